@@ -1,5 +1,6 @@
 using ClusterMonitor.Hosting.Links;
 using ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Cli;
 
 // The agent has only one link per seed, so socket completions run inline on the polling thread. This avoids waking two more threads per
 // message.

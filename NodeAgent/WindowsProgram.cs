@@ -1,5 +1,6 @@
 using System.Runtime.Versioning;
 using System.ServiceProcess;
+using ClusterMonitor.NodeAgent.Cli;
 
 namespace ClusterMonitor.NodeAgent;
 

@@ -1,3 +1,3 @@
-using ClusterMonitor.Seed;
+using ClusterMonitor.Seed.Cli;
 
 return await SeedCommand.Build(ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random())).RunAsync(args);

@@ -1,4 +1,4 @@
-namespace ClusterMonitor;
+namespace ClusterMonitor.Tests;
 
 /// <summary>Node filter test cases shared by the dashboard and the web UI, which use the same filter syntax.</summary>
 internal static class FilterCases

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Client;
+using ClusterMonitor.Client.Connection;
+
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Identifies the list in which an alert is displayed.</summary>
 internal enum AlertCategory

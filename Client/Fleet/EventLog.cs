@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Holds state transitions, rejected registrations and node actions, newest first.</summary>
 internal sealed class EventLog(int capacity = 2000)

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Reads events in pages, newest first, because the seed limits the number of events per response.</summary>
 internal static class EventPager

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>
 /// Aggregates that require a scan of all nodes. An instance is valid until a node is added or removed, or changes its identity or state.

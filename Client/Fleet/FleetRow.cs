@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>The latest identity, status and metrics that the seed has sent for a node.</summary>
 internal sealed class FleetRow(string id)

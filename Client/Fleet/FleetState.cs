@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Client-side fleet state built from the frames that the seed sends. This type is not thread-safe.</summary>
 internal sealed class FleetState

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Builds the history queries that populate a node's tables for a point in time.</summary>
 internal static class HistoryRequests

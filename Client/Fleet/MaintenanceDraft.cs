@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Hocon;
 
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Unvalidated user input for a recurring maintenance window.</summary>
 internal sealed record MaintenanceDraft(string Nodes, string Days, string StartTime, string Duration, string Zone, string Reason)

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Parses and formats metric selectors such as <c>system.disk.io{device=sda}</c>.</summary>
 internal static class MetricSelectors

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>Compares strings in natural order: digit sequences are compared numerically, so node-9 sorts before node-10.</summary>
 internal static class NaturalOrder

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Client;
+using ClusterMonitor.Client.Formatting;
+
+namespace ClusterMonitor.Client.Fleet;
 
 internal enum StatusLevel
 {

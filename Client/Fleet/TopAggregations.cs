@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>The aggregations by which nodes can be ranked.</summary>
 internal static class TopAggregations

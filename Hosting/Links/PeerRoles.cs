@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Enrollment;
 
 namespace ClusterMonitor.Hosting.Links;
 

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Hosting;
+namespace ClusterMonitor.Hosting.Seeds;
 
 /// <summary>Holds the seeds currently known to a running program. This type is thread-safe.</summary>
 public sealed class SeedList(SeedRoster roster)

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ClusterMonitor.Hosting;
+namespace ClusterMonitor.Hosting.Seeds;
 
 /// <param name="Name">The seed's name, or an empty string until the seed has responded.</param>
 /// <param name="Addresses">The addresses in the order in which they are tried. There is at least one.</param>

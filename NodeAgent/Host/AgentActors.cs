@@ -1,4 +1,7 @@
-namespace ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Sampling;
+using ClusterMonitor.NodeAgent.Uplink;
+
+namespace ClusterMonitor.NodeAgent.Host;
 
 /// <summary>
 /// Starts the agent actors in an actor system. Used by <see cref="AgentHost"/> for a standalone agent, and by the seed to monitor its own

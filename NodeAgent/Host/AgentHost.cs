@@ -1,6 +1,10 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Sampling;
+using ClusterMonitor.NodeAgent.Uplink;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Host;
 
 /// <summary>
 /// Keeps an agent connected to all configured and discovered seeds. Each seed has its own <see cref="SeedSession"/>, so a failure of one

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Profile;
+
+namespace ClusterMonitor.NodeAgent.Host;
 
 /// <param name="Settings">The complete settings, from which the Akka configuration is built.</param>
 internal sealed record AgentOptions(

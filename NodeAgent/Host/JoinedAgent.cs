@@ -1,4 +1,4 @@
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Host;
 
 /// <summary>
 /// The settings saved in the agent's <c>joined</c> file at join time, so that <c>NodeAgent</c> can be restarted without arguments.

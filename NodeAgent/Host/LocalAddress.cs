@@ -1,4 +1,4 @@
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Host;
 
 internal static class LocalAddress
 {

@@ -1,6 +1,7 @@
 using ClusterMonitor.Hosting.Links;
+using ClusterMonitor.NodeAgent.Sampling;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Host;
 
 /// <summary>Connects to a seed, retrying until the seed responds. Sampling continues during retries.</summary>
 /// <param name="getSeedAddresses">Returns the seed's current addresses, which can change between attempts.</param>

@@ -1,6 +1,10 @@
+using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Hosting.Links;
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.NodeAgent.Sampling;
+using ClusterMonitor.NodeAgent.Uplink;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Host;
 
 /// <summary>
 /// Manages an agent's membership in one seed's cluster. Creates an actor system, joins the seed, and recreates the system in-process if it

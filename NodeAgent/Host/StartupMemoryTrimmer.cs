@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Host;
 
 /// <summary>Releases memory that is only needed during startup, to minimize the footprint of the long-running agent.</summary>
 internal static partial class StartupMemoryTrimmer

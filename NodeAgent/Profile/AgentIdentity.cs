@@ -1,4 +1,4 @@
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Profile;
 
 /// <summary>
 /// The identity of an agent: a persistent node ID and an incarnation that is generated at each process start. The agent directory is locked

@@ -1,6 +1,6 @@
 using ClusterMonitor.NodeAgent.Collectors;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Profile;
 
 internal sealed record AgentProfile(
     string NodeId,

@@ -1,9 +1,12 @@
+using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.NodeAgent.Actions;
 using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Sampling;
 
 internal sealed record CollectedSample(MetricSchema Schema, Sample Sample);
 

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Buffering;
+
+namespace ClusterMonitor.NodeAgent.Sampling;
 
 /// <summary>
 /// Collects one sample per second, adds it to the outbox and publishes it to all uplinks. The owner drives the sampler with a timer.

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Sampling;
 
 /// <summary>Collects a sample at each wall-clock second boundary.</summary>
 internal sealed class SamplerActor : ReceiveActor, IWithTimers

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Sampling;
 
 /// <param name="MissedSeconds">The number of seconds skipped since the last sample.</param>
 /// <param name="NextMs">The time of the next sample, in Unix milliseconds.</param>

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Sampling;
+
+namespace ClusterMonitor.NodeAgent.Uplink;
 
 internal sealed class CheckResultSender(AgentState state, UplinkSettings settings)
 {

@@ -1,6 +1,9 @@
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.NodeAgent.Sampling;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Uplink;
 
 /// <summary>
 /// Manages the connection to a seed. Retries the hello until it is accepted, then streams live samples and sends sealed blocks in order at

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Uplink;
 
 /// <summary>Suppresses duplicate log messages until a seed accepts the agent, so that a long outage does not flood the log.</summary>
 internal sealed class UplinkLog(ILoggingAdapter log)

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Sampling;
+
+namespace ClusterMonitor.NodeAgent.Uplink;
 
 /// <param name="Registries">The actor path of the seed's node registry at each of its addresses, in order of preference.</param>
 internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string SelfAddress)

@@ -1,7 +1,8 @@
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Sampling;
 
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Uplink;
 
 /// <summary>A list request forwarded by the uplink. The sender is the requesting seed.</summary>
 internal sealed record ListRequested(ulong RequestId);

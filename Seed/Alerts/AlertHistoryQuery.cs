@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerts.Grouping;
+using ClusterMonitor.Seed.Alerts.Routing;
 
 namespace ClusterMonitor.Seed.Alerts;
 

@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerts.Grouping;
-using ClusterMonitor.Seed.Alerts.Life;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Routing;
 
 namespace ClusterMonitor.Seed.Alerts;
 

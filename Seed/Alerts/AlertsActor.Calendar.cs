@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerts.Grouping;
-using ClusterMonitor.Seed.Alerts.Notify.Sending;
+using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerts;
 

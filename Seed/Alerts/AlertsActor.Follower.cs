@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerts.Life;
-using ClusterMonitor.Seed.Alerts.Notify.Sending;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerts;
 

@@ -1,10 +1,9 @@
-using ClusterMonitor.Seed.Alerts.Grouping;
-using ClusterMonitor.Seed.Alerts.Life;
-using ClusterMonitor.Seed.Alerts.Notify;
-using ClusterMonitor.Seed.Alerts.Notify.Sending;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Journal;
-using ClusterMonitor.Seed.Upgrade;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Notifications.Delivery;
+using ClusterMonitor.Seed.Storage.Journal;
+using ClusterMonitor.Seed.Storage.Legacy;
 
 namespace ClusterMonitor.Seed.Alerts;
 

@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Alerts.Notify;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Alerts;
 

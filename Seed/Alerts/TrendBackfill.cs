@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Evaluation;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Alerts;
 

@@ -1,8 +1,8 @@
-using ClusterMonitor.Seed.Checks.Judging;
+using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Checks.Mesh;
-using ClusterMonitor.Seed.Checks.Reading;
-using ClusterMonitor.Seed.Journal;
+using ClusterMonitor.Seed.Checks.Quorum;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Checks;
 

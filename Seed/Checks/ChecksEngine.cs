@@ -1,7 +1,7 @@
-using ClusterMonitor.Seed.Checks.Judging;
+using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Checks.Mesh;
-using ClusterMonitor.Seed.Checks.Places;
-using ClusterMonitor.Seed.Checks.Reading;
+using ClusterMonitor.Seed.Checks.Placement;
+using ClusterMonitor.Seed.Checks.Quorum;
 
 namespace ClusterMonitor.Seed.Checks;
 

@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Checks.Reading;
-using ClusterMonitor.Seed.Journal;
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Checks;
 

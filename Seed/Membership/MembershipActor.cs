@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Journal;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Membership;
 

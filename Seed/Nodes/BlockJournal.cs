@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Nodes;
 

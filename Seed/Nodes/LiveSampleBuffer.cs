@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ClusterMonitor.Seed.Metrics;
 
 namespace ClusterMonitor.Seed.Nodes;
 

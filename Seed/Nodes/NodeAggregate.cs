@@ -1,5 +1,6 @@
-using ClusterMonitor.Seed.Nodes.Archive;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Nodes;
 

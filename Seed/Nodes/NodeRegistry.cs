@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Nodes.Archive;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Nodes;
 

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Metrics;
+
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>The event-sourced storage state of a node: schemas, sequence watermarks and the block index.</summary>

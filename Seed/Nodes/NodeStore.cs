@@ -1,4 +1,5 @@
-using ClusterMonitor.Seed.Nodes.Archive;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Archive;
 
 namespace ClusterMonitor.Seed.Nodes;
 

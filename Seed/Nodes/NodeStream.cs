@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Nodes.Archive;
+using ClusterMonitor.Seed.Metrics.Archive;
 
 namespace ClusterMonitor.Seed.Nodes;
 

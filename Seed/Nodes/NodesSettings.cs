@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Nodes;
 

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Metrics;
+
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>Tracks the schemas referenced by a node's blocks.</summary>

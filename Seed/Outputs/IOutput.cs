@@ -1,4 +1,5 @@
-using ClusterMonitor.Seed.Alerts.Notify;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Outbound;
 
 namespace ClusterMonitor.Seed.Outputs;
 

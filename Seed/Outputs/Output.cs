@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerts.Notify;
+using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Outputs;
 

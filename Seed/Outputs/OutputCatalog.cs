@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
-using ClusterMonitor.Seed.Alerts.Notify;
-using ClusterMonitor.Seed.Outputs.Kinds;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Outputs.Exporters;
 
 namespace ClusterMonitor.Seed.Outputs;
 

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Text.Json.Serialization;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Outputs;
 

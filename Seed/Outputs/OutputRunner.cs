@@ -1,5 +1,7 @@
-using ClusterMonitor.Seed.Alerts.Notify.Words;
-using ClusterMonitor.Seed.Alerts.Notify;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Outbound;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Outputs;
 

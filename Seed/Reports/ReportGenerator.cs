@@ -1,7 +1,7 @@
 using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Alerts.Notify.Sending;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Reports;
 

@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Reports;
 

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerts.Notify.Words;
+using ClusterMonitor.Seed.Notifications.Formatting;
 
 namespace ClusterMonitor.Seed.Reports;
 

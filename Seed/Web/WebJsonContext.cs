@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterMonitor.Seed.Web.Public;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Web;
 

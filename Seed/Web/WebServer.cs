@@ -1,6 +1,9 @@
 using System.Net.Security;
 using System.Text.Encodings.Web;
-using ClusterMonitor.Seed.Web.Public;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Web.Endpoints;
+using ClusterMonitor.Seed.Web.Live;
+using ClusterMonitor.Seed.Web.StatusPage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;

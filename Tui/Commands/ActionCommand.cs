@@ -1,6 +1,7 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Implements <c>Tui action NODE ACTION TARGET</c>, which runs an action that is allowed on a node.</summary>
 internal static class ActionCommand

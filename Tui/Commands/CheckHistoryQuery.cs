@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Builds the query for <c>Tui history CHECK</c>, which shows probe durations by location and phase.</summary>
 internal static class CheckHistoryQuery

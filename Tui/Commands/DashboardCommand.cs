@@ -1,6 +1,8 @@
+using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Hosting.Links;
+using ClusterMonitor.Tui.Terminal;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 internal static class DashboardCommand
 {

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>
 /// Implements <c>--follow</c>. Polls every second until the output is closed or the user interrupts, and keeps retrying while the seed is

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Threading.Channels;
+using ClusterMonitor.Tui.Connection;
+using ClusterMonitor.Tui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 internal static class FrameCommand
 {

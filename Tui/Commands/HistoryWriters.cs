@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Writes history in chunks so that the whole result does not have to fit in memory.</summary>
 internal interface IHistoryWriter

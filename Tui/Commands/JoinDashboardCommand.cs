@@ -1,6 +1,7 @@
 using System.CommandLine;
+using ClusterMonitor.Hosting.Enrollment;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>
 /// Implements <c>Tui join HOST:PORT --token TOKEN</c>, which obtains a dashboard or operator certificate from a seed and saves the seed

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 internal static class SilenceCommand
 {

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Hocon;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>Defines the time range options, either <c>--since DURATION</c> or <c>--from TIME --to TIME</c>.</summary>
 internal sealed class TimeRangeOptions

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Fleet;
 
 internal readonly record struct ChartRange(string Name, TimeSpan Span, TimeSpan Step)
 {

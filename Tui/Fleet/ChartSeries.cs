@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Fleet;
 
 /// <summary>A time series with a fixed step that is loaded from the seed's history and then extended with live values.</summary>
 internal sealed class ChartSeries

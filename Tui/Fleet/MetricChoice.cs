@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Fleet;
 
 /// <summary>A user-selected metric, either a summary column or any other metric that agents report.</summary>
 /// <param name="Text">The text as entered, such as <c>cpu</c> or <c>system.disk.io{direction=read}</c>.</param>

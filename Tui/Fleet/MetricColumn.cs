@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Fleet;
 
 /// <summary>
 /// A node list column for a metric that is not part of the summary. The latest values of all nodes are polled from the seed every few

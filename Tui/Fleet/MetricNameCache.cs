@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Fleet;
 
 /// <summary>Caches the metric names and attributes that nodes report, for use in autocompletion.</summary>
 internal sealed class MetricNameCache

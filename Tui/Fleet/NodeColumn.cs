@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Fleet;
 
 /// <summary>Defines the layout, content and sort order of a column in the node list.</summary>
 /// <param name="unit">The metric unit of the values, or an empty string if there is none or it is not known yet.</param>

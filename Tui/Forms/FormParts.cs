@@ -1,9 +1,10 @@
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Drawing;
 using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
 using Terminal.Gui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class FormTextField : TextField
 {

@@ -1,9 +1,10 @@
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Drawing;
 using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
 using Terminal.Gui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 /// <summary>Displays a form. Terminal.Gui handles fields, buttons, focus and mouse input, and drawing uses the dashboard theme.</summary>
 internal sealed class FormView : View

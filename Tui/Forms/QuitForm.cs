@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 /// <summary>Asks for confirmation before quitting when that would also stop a process that other users depend on.</summary>
 internal sealed class QuitForm : Form

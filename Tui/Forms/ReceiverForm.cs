@@ -1,6 +1,6 @@
 using Hocon;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class ReceiverForm : Form
 {

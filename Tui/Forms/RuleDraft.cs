@@ -1,6 +1,7 @@
+using ClusterMonitor.Tui.Fleet;
 using Hocon;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 /// <summary>An alert rule as entered in a form, which can be converted to a block for the rules file.</summary>
 internal sealed record RuleDraft

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Tui;
+using ClusterMonitor.Tui.Fleet;
+
+namespace ClusterMonitor.Tui.Forms;
 
 /// <summary>
 /// Creates a threshold alert rule for the selected metric. During editing, the form shows how often the rule would have fired in the last

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {

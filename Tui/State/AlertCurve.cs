@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Tui;
+using ClusterMonitor.Tui.Fleet;
+
+namespace ClusterMonitor.Tui.State;
 
 internal sealed class AlertCurve
 {

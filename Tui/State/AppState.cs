@@ -1,6 +1,7 @@
+using ClusterMonitor.Tui.Fleet;
 using Google.Protobuf;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 internal enum ConnectionStatus
 {
@@ -37,7 +38,7 @@ internal sealed class AppState
         SeedAddress = seedAddress;
         Theme = theme;
         AskBeforeQuit = askBeforeQuit;
-        History = new TimeTravel(clock);
+        History = new TimeTravelState(clock);
         Nodes = new NodeList
         {
             GetAlertSeverity = id => History.IsActive ? Severity.Unspecified : Alerts.GetHighestSeverity(id),
@@ -77,7 +78,7 @@ internal sealed class AppState
     public Prompt? Prompt => CommandInput.Prompt ?? (_activePrompt is { IsActive: true } ? _activePrompt : null);
     public MetricNameCache Metrics { get; } = new();
     public FleetState LiveFleet { get; } = new();
-    public TimeTravel History { get; }
+    public TimeTravelState History { get; }
 
     /// <summary>The fleet being displayed, either live or historical.</summary>
     public FleetState Fleet => History.Fleet ?? LiveFleet;

@@ -1,6 +1,6 @@
 using Terminal.Gui.Drivers;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>The command line opened with <c>:</c>. Suggestions for the typed text appear above the line, and Tab accepts one.</summary>
 internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> getCommands)

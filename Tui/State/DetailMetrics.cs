@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>Provides the current metric values of a node by name and attributes. Unknown metrics are ignored.</summary>
 internal sealed class DetailMetrics

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <param name="IsSuccess">True for success, false for an error, or null for a neutral message.</param>
 internal readonly record struct FormMessage(string Text, bool? IsSuccess = null);

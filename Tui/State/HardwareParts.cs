@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>A hardware component such as a RAID array, fan or GPU.</summary>
 /// <param name="Name">The type and device name, such as <c>raid md0</c>.</param>

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>Defines the key bindings, data requests and rendering of a dashboard view.</summary>
 internal interface IView

@@ -1,7 +1,8 @@
 using System.Collections;
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>Maps keys to dashboard actions using Terminal.Gui key bindings.</summary>
 internal sealed class KeyMap : IEnumerable

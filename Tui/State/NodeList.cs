@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Tui;
+using ClusterMonitor.Tui.Fleet;
+
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>A sorted, filtered and selectable list of nodes.</summary>
 /// <remarks>

@@ -1,7 +1,8 @@
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>
 /// Describes one key, or several keys with the same function. This is the single definition used by the footer, the help view, mouse

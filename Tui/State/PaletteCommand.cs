@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <param name="Arguments">The argument placeholders, such as <c>NODE DURATION REASON</c>, or an empty string if there are none.</param>
 /// <param name="Run">Runs the command with the rest of the line. Returns an error message, or null on success.</param>

@@ -1,6 +1,7 @@
+using ClusterMonitor.Tui.Fleet;
 using Hocon;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 internal sealed record Preferences
 {

@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.State;
 
 /// <summary>
 /// Keeps rows sorted by a numeric key and then by name. Only changed rows are re-evaluated and merged with the rest, because a large fleet

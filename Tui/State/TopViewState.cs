@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Tui;
+using ClusterMonitor.Tui.Fleet;
+
+namespace ClusterMonitor.Tui.State;
 
 internal readonly record struct TopSelection(MetricChoice Metric, ChartRange Range, TopBy Aggregation, bool LowestFirst, long? AtMs)
 {

@@ -1,4 +1,7 @@
-namespace ClusterMonitor.Tui;
+using ClusterMonitor.Tui.Connection;
+using ClusterMonitor.Tui.Views;
+
+namespace ClusterMonitor.Tui.Terminal;
 
 internal sealed record DashboardOptions
 {

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
 using Terminal.Gui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
 /// The full-screen Terminal.Gui window. Input events and updates from <see cref="Post"/> modify the state, and all changes since the last

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
 /// Limits the frame rate to what the terminal can display. Each frame ends with a device status request (<c>CSI 5 n</c>), and the next

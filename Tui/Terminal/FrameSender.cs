@@ -1,6 +1,6 @@
 using Terminal.Gui.Drivers;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
 /// Sends screen changes in a single write, no faster than the terminal can display them. This replaces the Terminal.Gui output, which sends

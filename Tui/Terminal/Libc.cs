@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>The libc imports needed for terminal I/O. The constants are the Linux values, which are identical on x64 and arm64.</summary>
 internal static unsafe partial class Libc

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
 /// Formats a struct termios in the <c>stty -g</c> format, a colon-separated list of hexadecimal flags and control characters.

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
 /// Runs a shell that waits on a pipe and restores the terminal if this process terminates abruptly (SIGKILL, out of memory or a native

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Terminal.Gui.App;
 using Terminal.Gui.Drivers;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
 /// Supplies keyboard input to Terminal.Gui from the UI thread, which blocks until input is available. This replaces the default input

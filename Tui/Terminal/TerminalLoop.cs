@@ -1,7 +1,8 @@
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.App;
 using Terminal.Gui.Drivers;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 internal enum ExitReason
 {

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>Escape sequences that override the Terminal.Gui defaults, which enable line wrapping and report all mouse motion.</summary>
 internal static class TerminalModes

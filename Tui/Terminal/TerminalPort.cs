@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
+using ClusterMonitor.Tui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 internal enum PortEvent
 {

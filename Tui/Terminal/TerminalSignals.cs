@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
 /// Handles POSIX signals, which Terminal.Gui ignores and which would otherwise leave the alternate screen and mouse reporting enabled.

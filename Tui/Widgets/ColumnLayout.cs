@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 /// <param name="MinWidth">The smallest usable width.</param>
 /// <param name="PreferredWidth">The width that the column receives before any column grows beyond its own preferred width.</param>

@@ -1,7 +1,8 @@
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Drivers;
 using Terminal.Gui.Input;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 internal static class InputEventExtensions
 {

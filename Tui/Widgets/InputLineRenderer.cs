@@ -1,6 +1,6 @@
 using Terminal.Gui.Drawing;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 internal static class InputLineRenderer
 {

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 /// <param name="Letter">The character used to draw the line when color or braille is unavailable.</param>
 /// <param name="Values">One value per column, oldest first. NaN indicates a gap.</param>

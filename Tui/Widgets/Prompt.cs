@@ -1,7 +1,8 @@
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 using Terminal.Gui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>
 /// A single-line text prompt. Editing is delegated to a Terminal.Gui text field, and <see cref="Footer"/> draws the prompt.

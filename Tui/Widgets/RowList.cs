@@ -2,7 +2,7 @@ using System.Drawing;
 using Terminal.Gui.App;
 using Terminal.Gui.Views;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>
 /// A list of rows with a single selection. The Terminal.Gui table handles selection and scrolling, while <see cref="TableColumns"/> draws

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>Draws the last minute of CPU usage as a one-row bar chart, with the newest value on the right.</summary>
 internal static class Sparkline

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>
 /// Draws the state history as a row of cells, with the newest on the right. Each cell shows the worst state in its interval.

@@ -1,6 +1,6 @@
 using Terminal.Gui.Drawing;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>Lays out the columns of a table, draws the headings and creates the cells for each row.</summary>
 internal sealed class TableColumns(params Column[] columns)

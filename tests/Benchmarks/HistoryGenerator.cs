@@ -2,9 +2,10 @@ using System.Diagnostics;
 using ClusterMonitor.Load;
 using ClusterMonitor.Messages;
 using ClusterMonitor.Messages.Metrics;
-using ClusterMonitor.Seed.Nodes;
-using ClusterMonitor.Seed.Nodes.Archive;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
 using Google.Protobuf;
 
 namespace ClusterMonitor.Benchmarks;

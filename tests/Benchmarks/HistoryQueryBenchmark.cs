@@ -1,9 +1,10 @@
-using System.Globalization;
 using System.Diagnostics;
+using System.Globalization;
 using ClusterMonitor.Messages;
-using ClusterMonitor.Seed.Nodes;
-using ClusterMonitor.Seed.Nodes.Archive;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Benchmarks;
 

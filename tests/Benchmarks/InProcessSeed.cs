@@ -1,10 +1,13 @@
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.Files;
+using ClusterMonitor.Hosting.Settings;
 using ClusterMonitor.Messages;
 using ClusterMonitor.Messages.Metrics;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
-using ClusterMonitor.Seed.Nodes.Archive;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Storage;
 using Hocon;
 
 namespace ClusterMonitor.Benchmarks;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ClusterMonitor.Load;
 using ClusterMonitor.Messages.Metrics;
-using ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Buffering;
 
 namespace ClusterMonitor.Benchmarks;
 

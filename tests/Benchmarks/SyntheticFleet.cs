@@ -1,9 +1,12 @@
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.Files;
+using ClusterMonitor.Hosting.Logging;
+using ClusterMonitor.Hosting.Settings;
 using ClusterMonitor.Load;
 using ClusterMonitor.Messages;
 using ClusterMonitor.Messages.Metrics;
-using ClusterMonitor.Seed;
-using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Startup;
 using Hocon;
 
 namespace ClusterMonitor.Benchmarks;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ClusterMonitor.Seed.Tests.Alerts.Notify;
+using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.EndToEnd;
 

@@ -1,5 +1,3 @@
-using ClusterMonitor.Tests;
-
 namespace ClusterMonitor.EndToEnd;
 
 public sealed class FullDiskRestartTests

@@ -3,9 +3,17 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.Files;
+using ClusterMonitor.Hosting.Logging;
+using ClusterMonitor.Hosting.Net;
+using ClusterMonitor.Hosting.Settings;
 using ClusterMonitor.Messages.Metrics;
-using ClusterMonitor.NodeAgent;
 using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.NodeAgent.Sampling;
+using ClusterMonitor.NodeAgent.Uplink;
 
 namespace ClusterMonitor.Load;
 

@@ -1,5 +1,8 @@
 using System.CommandLine;
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.CommandLine;
+using ClusterMonitor.Hosting.Files;
+using ClusterMonitor.Hosting.Logging;
 using ClusterMonitor.Load;
 
 // Usage: Load --seed HOST:PORT --data DIR --nodes N [--metrics 120] [--seconds S]

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ClusterMonitor.Messages.Metrics;
-using ClusterMonitor.NodeAgent;
 using ClusterMonitor.NodeAgent.Collectors;
 
 namespace ClusterMonitor.Load;

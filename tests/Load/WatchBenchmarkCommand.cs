@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.CommandLine;
+using ClusterMonitor.Hosting.Files;
+using ClusterMonitor.Hosting.Settings;
 using ClusterMonitor.Messages;
 
 namespace ClusterMonitor.Load;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using ClusterMonitor.Messages;
 
 namespace ClusterMonitor.Messages.Tests;
 

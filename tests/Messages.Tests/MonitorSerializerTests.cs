@@ -73,7 +73,7 @@ public sealed class MonitorSerializerTests
             .Except(Directory.GetFiles(WireFixtureDirectory, "*.bin").Select(f => Path.GetFileNameWithoutExtension(f)!));
         Assert.True(
             !missing.Any(),
-            $"{string.Join(" ", missing)}: make them with dotnet run --project tests/Hostile.Tests -- --wire "
+            $"{string.Join(" ", missing)}: make them with dotnet run --project tests/Fuzz.Tests -- --wire "
                 + "tests/Messages.Tests/Fixtures/wire");
     }
 

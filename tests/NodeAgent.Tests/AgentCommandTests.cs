@@ -1,4 +1,9 @@
 using System.Text.Json;
+using ClusterMonitor.NodeAgent.Cli;
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.NodeAgent.Sampling;
 
 namespace ClusterMonitor.NodeAgent.Tests;
 

@@ -1,4 +1,8 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Sampling;
+using ClusterMonitor.NodeAgent.Uplink;
 
 namespace ClusterMonitor.NodeAgent.Tests;
 

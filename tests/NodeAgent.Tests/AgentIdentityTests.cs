@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Profile;
+
 namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class AgentIdentityTests : IDisposable

@@ -1,7 +1,7 @@
 using System.Net;
 using ClusterMonitor.Hosting.Links;
 
-namespace ClusterMonitor.Tests;
+namespace ClusterMonitor.NodeAgent.Tests;
 
 /// <summary>
 /// Provides an authorizer that allows every message from any peer with a valid certificate, for tests that do not cover authorization.

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Links;
-using ClusterMonitor.Tests;
 
 namespace ClusterMonitor.NodeAgent.Tests;
 

@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Buffering;
+
 namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class OutboxFileTests : IDisposable

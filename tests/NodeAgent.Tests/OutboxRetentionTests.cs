@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Buffering;
+
 namespace ClusterMonitor.NodeAgent.Tests;
 
 /// <summary>Verifies that an agent retains at least one day of samples while no seed is reachable.</summary>

@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Buffering;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,3 +1,6 @@
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Uplink;
+
 namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class ReconnectPolicyTests

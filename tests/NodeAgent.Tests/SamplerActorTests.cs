@@ -1,3 +1,6 @@
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Sampling;
+
 namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class SamplerActorTests : TestKit

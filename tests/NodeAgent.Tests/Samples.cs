@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.NodeAgent.Sampling;
 
 namespace ClusterMonitor.NodeAgent.Tests;
 

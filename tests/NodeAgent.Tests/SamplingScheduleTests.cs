@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Sampling;
+
 namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class SamplingScheduleTests

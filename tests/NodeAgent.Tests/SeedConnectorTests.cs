@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Sampling;
 
 namespace ClusterMonitor.NodeAgent.Tests;
 

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Sampling;
+using ClusterMonitor.NodeAgent.Uplink;
 
 namespace ClusterMonitor.NodeAgent.Tests;
 

@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Sampling;
 using Hocon;
 
 namespace ClusterMonitor.NodeAgent.Tests;

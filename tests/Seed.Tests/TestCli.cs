@@ -1,4 +1,5 @@
-using ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Cli;
+using ClusterMonitor.Seed.Cli;
 
 namespace ClusterMonitor.Seed.Tests;
 

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Care;
+using ClusterMonitor.Seed.Storage.Backup;
 using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests;

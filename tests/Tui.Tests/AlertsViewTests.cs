@@ -1,3 +1,6 @@
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Nodes;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class AlertsViewTests : ViewTestBase

@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Fleet;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class ChartSeriesTests

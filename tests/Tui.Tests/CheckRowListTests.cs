@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Checks;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class CheckRowListTests

@@ -1,3 +1,7 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Views.CommandPalette;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class CommandLineTests : ViewTestBase

@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Map;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class FleetMapTests

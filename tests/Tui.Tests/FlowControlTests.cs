@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Terminal;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class FlowControlTests

@@ -1,3 +1,6 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Forms;
+
 namespace ClusterMonitor.Tui.Tests;
 
 /// <summary>Tests forms in the Terminal.Gui main loop with simulated keyboard input.</summary>

@@ -1,4 +1,14 @@
 using System.Runtime.CompilerServices;
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views;
+using ClusterMonitor.Tui.Views.Actions;
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Checks;
+using ClusterMonitor.Tui.Views.Events;
+using ClusterMonitor.Tui.Views.Help;
+using ClusterMonitor.Tui.Views.Map;
+using ClusterMonitor.Tui.Views.Top;
+using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Tests;
 

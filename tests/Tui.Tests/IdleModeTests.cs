@@ -1,3 +1,6 @@
+using ClusterMonitor.Tui.Views;
+using ClusterMonitor.Tui.Views.Map;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class IdleModeTests

@@ -1,5 +1,10 @@
 using System.Drawing;
 using System.Runtime.CompilerServices;
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views;
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Checks;
+using ClusterMonitor.Tui.Views.Map;
 using Terminal.Gui.Drivers;
 using Terminal.Gui.Input;
 

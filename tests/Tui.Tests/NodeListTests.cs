@@ -1,3 +1,6 @@
+using ClusterMonitor.Tests;
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests;

@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Processes;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class NodesPageTests : ViewTestBase

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ClusterMonitor.Tui.Terminal;
 
 namespace ClusterMonitor.Tui.Tests;
 

@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Views;
 using Xunit.Abstractions;
 
 namespace ClusterMonitor.Tui.Tests;

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.CommandLine;
+using ClusterMonitor.Tui.Commands;
 
 namespace ClusterMonitor.Tui.Tests;
 

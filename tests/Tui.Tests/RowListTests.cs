@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests;

@@ -1,3 +1,6 @@
+using ClusterMonitor.Tui.Views.Actions;
+using ClusterMonitor.Tui.Views.Workloads;
+
 namespace ClusterMonitor.Tui.Tests;
 
 internal static class SampleActions

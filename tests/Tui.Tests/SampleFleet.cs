@@ -1,3 +1,6 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views;
+using ClusterMonitor.Tui.Views.Top;
 using Google.Protobuf;
 
 namespace ClusterMonitor.Tui.Tests;

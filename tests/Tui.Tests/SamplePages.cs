@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views;
+
 namespace ClusterMonitor.Tui.Tests;
 
 internal static class SamplePages

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterMonitor.Tui.Connection;
 
 namespace ClusterMonitor.Tui.Tests;
 

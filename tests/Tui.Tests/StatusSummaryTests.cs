@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views.Nodes;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class StatusSummaryTests

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
+using ClusterMonitor.Tui.Terminal;
+using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.Tests;

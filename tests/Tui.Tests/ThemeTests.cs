@@ -1,4 +1,5 @@
 using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.Settings;
 using Hocon;
 
 namespace ClusterMonitor.Tui.Tests;

@@ -1,3 +1,6 @@
+using ClusterMonitor.Tui.Views;
+using ClusterMonitor.Tui.Views.NodeDetails;
+
 namespace ClusterMonitor.Tui.Tests;
 
 public sealed class TimeTravelTests : ViewTestBase

@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Views;
+
 namespace ClusterMonitor.Tui.Tests;
 
 /// <summary>Base class for dashboard tests that send keys and read the screen as text without a terminal.</summary>

@@ -1,3 +1,4 @@
+using ClusterMonitor.Tui.Terminal;
 using Terminal.Gui.App;
 using Terminal.Gui.Drivers;
 using Terminal.Gui.Time;

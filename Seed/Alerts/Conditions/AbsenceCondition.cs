@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Rules;
-
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
 /// <summary>The <c>absent = on</c> condition, which is true when a reporting node has no value for any matching series.</summary>

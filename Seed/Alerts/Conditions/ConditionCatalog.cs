@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Rules;
-
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
 /// <summary>Maps rule configuration keys to the readers of all supported conditions.</summary>

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Rules;
-
 namespace ClusterMonitor.Seed.Alerts.Conditions;
 
 /// <summary>

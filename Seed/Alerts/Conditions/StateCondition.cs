@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Rules;
 using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Alerts.Conditions;

@@ -1,6 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Metrics;
 
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 

@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerts.Notify;
+using ClusterMonitor.Seed.Maintenance;
+using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 

@@ -1,4 +1,5 @@
-using ClusterMonitor.Seed.Alerts.Notify;
+using ClusterMonitor.Seed.Maintenance;
+using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
 

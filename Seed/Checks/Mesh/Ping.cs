@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Checks.Places;
+using ClusterMonitor.Seed.Checks.Placement;
 
 namespace ClusterMonitor.Seed.Checks.Mesh;
 

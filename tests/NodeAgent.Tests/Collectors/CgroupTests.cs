@@ -1,4 +1,3 @@
-using ClusterMonitor.NodeAgent.Collectors.Linux;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 using ClusterMonitor.NodeAgent.Helper;
 

@@ -1,4 +1,4 @@
-using ClusterMonitor.NodeAgent.Collectors.Own;
+using ClusterMonitor.NodeAgent.Collectors.Custom;
 using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsHarness;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;

@@ -1,4 +1,4 @@
-using ClusterMonitor.NodeAgent.Collectors.Own;
+using ClusterMonitor.NodeAgent.Collectors.Custom;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using ClusterMonitor.NodeAgent.Collectors.Own;
+using ClusterMonitor.NodeAgent.Collectors.Custom;
 using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsHarness;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;

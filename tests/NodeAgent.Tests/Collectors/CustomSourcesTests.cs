@@ -1,4 +1,5 @@
-using ClusterMonitor.NodeAgent.Collectors.Own;
+using ClusterMonitor.NodeAgent.Cli;
+using ClusterMonitor.NodeAgent.Collectors.Custom;
 using Microsoft.Win32.SafeHandles;
 using static ClusterMonitor.NodeAgent.Tests.Collectors.CustomMetricsHarness;
 

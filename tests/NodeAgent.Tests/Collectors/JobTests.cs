@@ -1,4 +1,3 @@
-using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;

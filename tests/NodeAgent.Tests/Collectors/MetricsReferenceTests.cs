@@ -1,7 +1,6 @@
+using ClusterMonitor.NodeAgent.Collectors.Custom;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
-using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
-using ClusterMonitor.NodeAgent.Collectors.Own;
 using ClusterMonitor.NodeAgent.Collectors.Windows;
 using ClusterMonitor.NodeAgent.Tests.Helper;
 

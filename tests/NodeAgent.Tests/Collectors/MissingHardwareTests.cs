@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.NodeAgent.Helper;
 using ClusterMonitor.NodeAgent.Tests.Helper;
 

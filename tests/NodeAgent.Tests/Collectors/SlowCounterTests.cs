@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterMonitor.NodeAgent.Cli;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 

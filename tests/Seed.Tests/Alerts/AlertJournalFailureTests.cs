@@ -1,4 +1,5 @@
-using ClusterMonitor.Seed.Tests.Alerts.Notify;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Notifications;
 using Microsoft.Data.Sqlite;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;

@@ -1,8 +1,8 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerts.Grouping;
-using ClusterMonitor.Seed.Alerts.Notify.Words;
+using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Tests.Alerts.Notify;
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 

@@ -1,7 +1,7 @@
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Evaluation;
-using ClusterMonitor.Seed.Alerts.Grouping;
-using ClusterMonitor.Seed.Alerts.Life;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;

@@ -1,8 +1,7 @@
 using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Alerts.Notify.Sending;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Journal;
-using ClusterMonitor.Seed.Tests.Alerts.Notify;
+using ClusterMonitor.Seed.Notifications.Delivery;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 

@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Tests.Alerts.Notify;
+using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 

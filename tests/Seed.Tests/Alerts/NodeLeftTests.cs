@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Alerts.Life;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Membership;
 

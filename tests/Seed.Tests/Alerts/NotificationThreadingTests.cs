@@ -1,7 +1,7 @@
 using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Alerts.Grouping;
-using ClusterMonitor.Seed.Alerts.Notify.Sending;
-using ClusterMonitor.Seed.Tests.Alerts.Notify;
+using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Notifications.Delivery;
+using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 

@@ -1,7 +1,7 @@
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 

@@ -1,5 +1,5 @@
+using ClusterMonitor.Seed.Alerts.Backtesting;
 using ClusterMonitor.Seed.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerts.Replaying;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;

@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
-using ClusterMonitor.Seed.Alerts.Life;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Rules;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;

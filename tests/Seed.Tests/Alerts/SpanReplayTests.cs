@@ -1,6 +1,6 @@
-using ClusterMonitor.Seed.Alerts.Replaying;
+using ClusterMonitor.Seed.Alerts.Backtesting;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 

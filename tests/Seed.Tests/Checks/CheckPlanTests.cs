@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Checks.Places;
-using ClusterMonitor.Seed.Checks.Reading;
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Checks.Placement;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 

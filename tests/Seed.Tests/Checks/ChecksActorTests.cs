@@ -1,5 +1,5 @@
 using ClusterMonitor.Seed.Checks;
-using ClusterMonitor.Seed.Checks.Reading;
+using ClusterMonitor.Seed.Checks.Definitions;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Checks.Reading;
+using ClusterMonitor.Seed.Checks.Definitions;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 

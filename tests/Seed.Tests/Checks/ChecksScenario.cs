@@ -1,6 +1,6 @@
 using ClusterMonitor.Seed.Checks;
-using ClusterMonitor.Seed.Checks.Judging;
-using ClusterMonitor.Seed.Checks.Reading;
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Checks.Quorum;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 

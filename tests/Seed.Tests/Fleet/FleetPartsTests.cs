@@ -1,4 +1,4 @@
-using ClusterMonitor.Client;
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Tests.Fleet;

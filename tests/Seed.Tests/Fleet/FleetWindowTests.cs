@@ -1,6 +1,8 @@
-using ClusterMonitor.Client;
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Fleet;
-using ClusterMonitor.Tui;
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Rendering;
+using ClusterMonitor.Tui.State;
 using Xunit.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Fleet;

@@ -1,6 +1,6 @@
-using ClusterMonitor.NodeAgent;
+using ClusterMonitor.NodeAgent.Host;
 using ClusterMonitor.Seed.Membership;
-using ClusterMonitor.Seed.Tests.Trust;
+using ClusterMonitor.Seed.Tests.Certificates;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 

@@ -1,5 +1,5 @@
-using ClusterMonitor.Seed.Journal;
 using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Tests.Membership;
 

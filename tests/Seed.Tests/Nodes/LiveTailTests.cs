@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Metrics;
+
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class LiveTailTests

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Storage;
+
 namespace ClusterMonitor.Seed.Tests.Nodes;
 
 /// <summary>Hosts a node registry with test probes for its dependencies. The registry can be restarted on the same journal.</summary>

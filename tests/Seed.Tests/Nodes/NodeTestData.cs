@@ -1,4 +1,5 @@
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Tests.Nodes;
 

@@ -1,5 +1,6 @@
-using ClusterMonitor.NodeAgent;
 using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,5 +1,5 @@
 using System.IO.Compression;
-using ClusterMonitor.Seed.Outputs.Kinds.Otlp;
+using ClusterMonitor.Seed.Outputs.Exporters.Otlp;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,6 +1,6 @@
 using ClusterMonitor.Seed.Outputs;
-using ClusterMonitor.Seed.Outputs.Kinds;
-using ClusterMonitor.Seed.Outputs.Kinds.Otlp;
+using ClusterMonitor.Seed.Outputs.Exporters;
+using ClusterMonitor.Seed.Outputs.Exporters.Otlp;
 
 namespace ClusterMonitor.Seed.Tests.Outputs;
 
@@ -143,7 +143,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
     [Fact]
     public async Task Drops_a_permanently_rejected_batch_and_logs_the_reason()
     {
-        var refusal = new ClusterMonitor.Seed.Outputs.Kinds.Otlp.Status { Message = "no such tenant, Bearer s3cret" }.ToByteArray();
+        var refusal = new ClusterMonitor.Seed.Outputs.Exporters.Otlp.Status { Message = "no such tenant, Bearer s3cret" }.ToByteArray();
         await using var server = new FakeOtlpCollector((_, _) => (401, refusal));
         var log = await RunAsync(server, "headers { Authorization = \"env:TOKEN\" }", () => server.Requests.Count >= 4);
         var times = server.Requests

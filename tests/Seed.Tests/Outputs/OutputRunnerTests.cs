@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Outbound;
 using ClusterMonitor.Seed.Outputs;
 
 namespace ClusterMonitor.Seed.Tests.Outputs;

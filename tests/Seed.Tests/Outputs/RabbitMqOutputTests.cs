@@ -1,5 +1,6 @@
+using ClusterMonitor.Seed.Outbound;
 using ClusterMonitor.Seed.Outputs;
-using ClusterMonitor.Seed.Outputs.Kinds;
+using ClusterMonitor.Seed.Outputs.Exporters;
 
 namespace ClusterMonitor.Seed.Tests.Outputs;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Tests.Reports;
 

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Reports;
 
 namespace ClusterMonitor.Seed.Tests.Reports;

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Alerts.Notify.Words;
+using ClusterMonitor.Seed.Notifications.Formatting;
 using ClusterMonitor.Seed.Reports;
 using MimeKit;
 

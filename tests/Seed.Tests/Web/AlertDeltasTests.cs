@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.Live;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 

@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
-using ClusterMonitor.Seed.Tests.Trust;
-using ClusterMonitor.Seed.Web.Public;
-using ClusterMonitor.Client;
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Seed.Tests.Certificates;
+using ClusterMonitor.Seed.Web.StatusPage;
 using Json.Schema;
 
 namespace ClusterMonitor.Seed.Tests.Web;

@@ -1,6 +1,5 @@
 using System.Xml.Linq;
-using ClusterMonitor.Client;
-using ClusterMonitor.Seed.Web.Public;
+using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 

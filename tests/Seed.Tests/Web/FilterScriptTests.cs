@@ -1,5 +1,6 @@
-using ClusterMonitor.Client;
-using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.Seed.Web.Live;
+using ClusterMonitor.Tests;
 using Jint;
 using Jint.Native;
 

@@ -1,6 +1,8 @@
 using System.IO.Compression;
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Web;
-using ClusterMonitor.Client;
+using ClusterMonitor.Seed.Web.Live;
 using Xunit.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Web;

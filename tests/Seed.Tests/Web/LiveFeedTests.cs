@@ -1,5 +1,5 @@
 using System.IO.Compression;
-using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.Live;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 

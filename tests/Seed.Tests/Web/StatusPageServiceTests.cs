@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Xml.Linq;
-using ClusterMonitor.Seed.Web.Public;
-using ClusterMonitor.Client;
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 

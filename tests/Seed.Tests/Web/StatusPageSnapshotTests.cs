@@ -1,5 +1,5 @@
 using System.Xml.Linq;
-using ClusterMonitor.Seed.Web.Public;
+using ClusterMonitor.Seed.Web.StatusPage;
 using Past = System.Collections.Immutable.ImmutableDictionary<string, ClusterMonitor.Messages.ServicePast>;
 
 namespace ClusterMonitor.Seed.Tests.Web;

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.Live;
 using Jint;
 
 namespace ClusterMonitor.Seed.Tests.Web;

@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Net.Http.Json;
 using System.Net.WebSockets;
+using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Web;
 

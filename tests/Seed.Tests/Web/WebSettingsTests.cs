@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Tests.Web;

@@ -1,7 +1,8 @@
 using System.Net.Http.Headers;
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Reports;
 using ClusterMonitor.Seed.Web;
-using ClusterMonitor.Seed.Web.Public;
+using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 

@@ -1,0 +1,58 @@
+using System.Runtime.CompilerServices;
+using ClusterMonitor.Hosting.Links;
+using ClusterMonitor.Hosting.Seeds;
+
+namespace ClusterMonitor.Client.Connection;
+
+/// <summary>
+/// Routes dashboard requests to one of the known seeds and fails over to the next when the current seed does not respond.
+/// </summary>
+/// <param name="seeds">The known seeds, in the order in which they are tried.</param>
+/// <param name="file">The file in which to persist the seed list, or null to disable persistence.</param>
+internal sealed class SeedFailover(ActorSystem system, SeedList seeds, string? file)
+{
+    // Boxed so that the value can be read and replaced atomically from different threads.
+    private volatile StrongBox<HostPort> _seed = new(seeds.Current.Seeds[0].Addresses[0]);
+    private IActorRef? _router;
+
+    /// <summary>Gets the actor that forwards messages to the current seed. Responses go directly to the original sender.</summary>
+    public IActorRef Router => _router ??= system.ActorOf(Props.Create(typeof(ForwardingActor), this), "door");
+
+    public HostPort Seed => _seed.Value;
+    public IReadOnlyList<HostPort> AllAddresses => [.. seeds.Current.Seeds.SelectMany(s => s.Addresses)];
+
+    /// <summary>Switches to the next seed address, wrapping around after the last.</summary>
+    public void MoveNext()
+    {
+        var all = AllAddresses;
+        _seed = new(all[(all.ToList().IndexOf(Seed) + 1) % all.Count]);
+    }
+
+    /// <summary>Updates the known seeds from the current seed's welcome message.</summary>
+    public void HandleWelcome(DashboardWelcome welcome)
+    {
+        var previous = seeds.Current;
+        var key = previous.Seeds.FirstOrDefault(s => s.Addresses.Contains(Seed))?.Key ?? "";
+        seeds.Update(roster => roster.WithName(key, welcome.Seed.Name).Merge(SeedRoster.ParseAddresses(welcome.Others), welcome.Gone));
+        if (file is null || ReferenceEquals(previous, seeds.Current) || seeds.Current.Seeds.Length == 1)
+        {
+            return;
+        }
+
+        try
+        {
+            SeedList.Write(file, seeds.Current, FileModes.GroupFile);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The directory belongs to another user, whose own sessions persist the list.
+        }
+    }
+
+    private sealed class ForwardingActor : ReceiveActor
+    {
+        public ForwardingActor(SeedFailover failover) =>
+            ReceiveAny(message => Context.ActorSelection(SeedActorPaths.GetPath(Context.System, failover.Seed, "dashboards")).Tell(
+                message, Sender));
+    }
+}

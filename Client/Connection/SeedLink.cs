@@ -1,0 +1,270 @@
+using System.Net;
+using System.Net.Sockets;
+using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Hosting.Seeds;
+
+namespace ClusterMonitor.Client.Connection;
+
+/// <summary>A connection to a seed that lasts for the duration of a command.</summary>
+internal sealed class SeedLink : IAsyncDisposable
+{
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HelloTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan HistoryPartTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly ProgramContext _context;
+    private readonly IActorRef _errorTracker;
+    private readonly TaskCompletionSource<string> _rejection = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Task _renewalTask;
+    private readonly string _userName;
+
+    private SeedLink(ActorSystem system, SeedFailover failover, ProgramContext context, Task renewalTask)
+    {
+        _userName = CurrentUser.GetName(context.Environment.GetValueOrDefault);
+        _errorTracker = system.ActorOf(Props.Create(() => new ConnectionErrorTracker(ActorRefs.Nobody)));
+        var listener = system.ActorOf(Props.Create(() => new LinkRejectionListener(_rejection)));
+        system.EventStream.Subscribe(listener, typeof(Hosting.Links.LinkEnded));
+        System = system;
+        Failover = failover;
+        _context = context;
+        _renewalTask = renewalTask;
+    }
+
+    public ActorSystem System { get; }
+    public SeedFailover Failover { get; }
+    public HostPort Seed => Failover.Seed;
+
+    /// <summary>
+    /// Gets a value indicating whether the seed rejected this client and closed the link, in which case retrying cannot succeed.
+    /// </summary>
+    public bool IsRejected => _rejection.Task.IsCompleted;
+
+    /// <summary>Gets the actor that receives all requests defined in dashboard.proto.</summary>
+    public IActorRef Router => Failover.Router;
+
+    /// <summary>Opens a connection to the configured seed, with failover to other known seeds.</summary>
+    /// <exception cref="UserError">The certificate is missing, or the seed's host name cannot be resolved.</exception>
+    public static SeedLink Open(ProgramRun run) => OpenAny(run, JoinedSeed.ResolveAddress(run.Settings));
+
+    /// <summary>Opens a connection to the specified seed, with failover to other known seeds.</summary>
+    public static SeedLink OpenAny(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride = null) =>
+        Open(run, seed, certificateOverride, SeedList.Read(new DataFolder(run.Settings.GetString("monitor.data")).DashboardSeedListFile));
+
+    /// <summary>Opens a connection to the specified seed without failover.</summary>
+    public static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles certificateOverride) => Open(run, seed, certificateOverride, SeedRoster.Empty);
+
+    /// <summary>Verifies that the client certificate is readable and returns its files. Defaults to the dashboard certificate.</summary>
+    /// <exception cref="UserError">The certificate cannot be read.</exception>
+    public static CertificateFiles CheckCertificate(ProgramRun run, CertificateFiles? certificateOverride)
+    {
+        var folder = new DataFolder(run.Settings.GetString("monitor.data"));
+        var certificate = certificateOverride ?? folder.DashboardCertificate;
+        foreach (var file in new[] { certificate.Certificate, certificate.CaCertificate })
+        {
+            folder.EnsureReadable(
+                file,
+                "on the seed's machine give it the seed's --data; elsewhere join with the line that Seed token create --role dashboard "
+                    + "prints there");
+        }
+
+        return certificate;
+    }
+
+    /// <summary>Starts the actor system with the client certificate. No messages are sent until the first request.</summary>
+    private static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride, SeedRoster savedSeeds)
+    {
+        var settings = run.Settings;
+        var folder = new DataFolder(settings.GetString("monitor.data"));
+        var certificate = CheckCertificate(run, certificateOverride);
+        var config = AkkaConfig.ForDashboard(settings, certificate, GetLocalAddressFor(seed));
+        var actors = MonitorSystem.Start(config, log: null);
+
+        // In a seed's own data directory, the seed maintains the seed list and renews the certificates.
+        var hasJoined = certificateOverride is null && JoinedSeed.HasJoined(folder);
+        var failover = new SeedFailover(actors, new SeedList(SeedRoster.Create([seed], savedSeeds)), hasJoined ? folder.DashboardSeedListFile : null);
+        var renewalTask = hasJoined ? StartRenewal(actors, certificate, failover.AllAddresses, run.Context.Time) : Task.CompletedTask;
+        return new SeedLink(actors, failover, run.Context, renewalTask);
+    }
+
+    /// <summary>
+    /// Renews a certificate obtained by joining when it is due, so that it stays valid even if only short-lived commands are run.
+    /// </summary>
+    /// <returns>A task that completes when no renewal is pending.</returns>
+    private static Task StartRenewal(ActorSystem actors, CertificateFiles certificate, IReadOnlyList<HostPort> seeds, TimeProvider time)
+    {
+        var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var currentCertificate = LocalCertificateFile.TryRead(certificate);
+        var isDue = currentCertificate is not null && LocalCertificateFile.IsRenewalDue(currentCertificate, time.GetUtcNow());
+        var options = new RenewalOptions(certificate, FileModes.GroupFile, seeds, time)
+        {
+            InitialDelay = isDue ? TimeSpan.Zero : TimeSpan.FromHours(1),
+        };
+        Action onRenewed = () => completion.TrySetResult();
+        actors.ActorOf(Props.Create(() => new CertificateRenewal(options, onRenewed)), "renewal");
+        return isDue ? completion.Task : Task.CompletedTask;
+    }
+
+    /// <summary>Updates the fleet state. A fleet that exceeds the message size is read in multiple parts.</summary>
+    /// <returns>False if the changes do not apply to the known state and the full state must be requested again.</returns>
+    public async Task<bool> ReadAsync(FleetState fleet, bool includeMembers = false)
+    {
+        do
+        {
+            var pull = fleet.CreatePull();
+            pull.Members = includeMembers;
+            if (!fleet.Apply(await AskAsync<FleetFrame>(pull).ConfigureAwait(false)))
+            {
+                return false;
+            }
+        }
+        while (fleet.IsPartial);
+
+        return true;
+    }
+
+    /// <summary>Sends a request to the seed, waiting for the seed if it is still starting.</summary>
+    /// <param name="timeout">The response timeout, or null to use the default for requests that do not read from storage.</param>
+    /// <exception cref="UserError">The request timed out or was rejected.</exception>
+    public async Task<T> AskAsync<T>(object request, TimeSpan? timeout = null)
+        where T : class
+    {
+        var effectiveTimeout = timeout ?? DefaultTimeout;
+        var seed = Seed;
+        object response;
+        try
+        {
+            response = await HandshakeAsync().ConfigureAwait(false) ?? await SendAsync(request, effectiveTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            var error = await _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout).ConfigureAwait(false);
+            var detail = error.Text.Length > 0 ? $": {error.Text}" : "";
+            throw new UserError(
+                $"no answer from seed {seed} in {effectiveTimeout.TotalSeconds:0} s{detail}; is it running there? Start it with Seed, or name its address "
+                    + "with --seed HOST:PORT");
+        }
+
+        return response switch
+        {
+            T expected => expected,
+            QueryRefused rejection => throw CreateRejectionError(rejection),
+            _ => throw new UserError(
+                $"seed {Seed} answered with {response.GetType().Name}; are the seed and this program of the same version?"),
+        };
+    }
+
+    /// <summary>Streams a history of any length in parts. The seed stops reading when the caller stops enumerating.</summary>
+    /// <exception cref="UserError">The request timed out or was rejected.</exception>
+    public async IAsyncEnumerable<HistoryAnswer> StreamAsync(HistoryQuery query)
+    {
+        var part = await AskAsync<HistoryPart>(new HistoryOpen { Query = query }, HistoryPartTimeout).ConfigureAwait(false);
+        try
+        {
+            while (part.Answer is { } response)
+            {
+                yield return response;
+                if (part.Last)
+                {
+                    break;
+                }
+
+                part = await AskAsync<HistoryPart>(new HistoryNext { Stream = part.Stream }, HistoryPartTimeout).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            if (!part.Last)
+            {
+                // The sender must be an actor in this system, because a stream is owned by the client that opened it.
+                Router.Tell(new HistoryStop { Stream = part.Stream }, _errorTracker);
+            }
+        }
+    }
+
+    /// <exception cref="UserError">The seed rejected this client and closed the link.</exception>
+    private async Task<object> SendAsync(object request, TimeSpan timeout)
+    {
+        var response = Router.Ask<object>(request, timeout);
+        return await Task.WhenAny(response, _rejection.Task).ConfigureAwait(false) == response
+            ? await response.ConfigureAwait(false)
+            : throw new UserError($"seed {Seed} closed the connection: {await _rejection.Task.ConfigureAwait(false)}");
+    }
+
+    /// <summary>
+    /// Sends hello messages until a seed responds. The actual request can only be sent once and would be lost if no seed were listening.
+    /// </summary>
+    /// <returns>The rejection, or null if the handshake succeeded.</returns>
+    /// <exception cref="AskTimeoutException">No seed responded in time.</exception>
+    private async Task<object?> HandshakeAsync()
+    {
+        var startTimestamp = _context.Time.GetTimestamp();
+        var initialSeed = Seed;
+        while (true)
+        {
+            try
+            {
+                var response = await SendAsync(new DashboardHello { Who = _userName, Version = ProgramContext.Version }, HelloTimeout)
+                    .ConfigureAwait(false);
+                if (response is DashboardWelcome welcome)
+                {
+                    Failover.HandleWelcome(welcome);
+                }
+
+                if (Seed != initialSeed)
+                {
+                    _context.WriteError($"seed {initialSeed} does not answer, {Seed} does");
+                }
+
+                return response is QueryRefused ? response : null;
+            }
+            catch (AskTimeoutException) when (_context.Time.GetElapsedTime(startTimestamp) < DefaultTimeout)
+            {
+                // The next attempt reuses the link that this attempt started. Allow the first seed some time before failing over.
+                if (_context.Time.GetElapsedTime(startTimestamp) > DefaultTimeout / 3)
+                {
+                    Failover.MoveNext();
+                }
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAny(_renewalTask, Task.Delay(ShutdownTimeout, _context.Time, CancellationToken.None)).ConfigureAwait(false);
+        var shutdownTask = ProgramShutdown.Get(System).RunAsync(CoordinatedShutdown.ClrExitReason.Instance);
+        await Task.WhenAny(shutdownTask, Task.Delay(ShutdownTimeout, _context.Time, CancellationToken.None)).ConfigureAwait(false);
+    }
+
+    /// <summary>Maps a rejection to an error. Invalid requests exit with code 2, and all other failures with code 1.</summary>
+    private static UserError CreateRejectionError(QueryRefused rejection)
+    {
+        if (rejection.Reason == QueryRefusal.Ambiguous)
+        {
+            var choices = rejection.Choices.Select(c => string.Join(
+                ' ', c.Attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => $"--attr {a.Key}={a.Value}")));
+            return new UsageError($"{rejection.Text.TrimEnd('.')}; choose one: {string.Join(" | ", choices.Order(StringComparer.Ordinal))}");
+        }
+
+        return rejection.Reason is QueryRefusal.BadRange or QueryRefusal.TooLarge
+            ? new UsageError(rejection.Text)
+            : new UserError(rejection.Text);
+    }
+
+    /// <summary>Returns the local address that routes to the seed. No packets are sent.</summary>
+    private static string GetLocalAddressFor(HostPort seed)
+    {
+        try
+        {
+            using var probe = new Socket(SocketType.Dgram, ProtocolType.Udp);
+            probe.Connect(seed.Host, seed.Port);
+            var address = ((IPEndPoint)probe.LocalEndPoint!).Address;
+            return (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
+        }
+        catch (SocketException e)
+        {
+            throw new UserError($"seed {seed} can't be reached: {e.Message.ToLowerInvariant()}; name its address with --seed HOST:PORT", e);
+        }
+    }
+}

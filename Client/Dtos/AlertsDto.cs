@@ -1,0 +1,67 @@
+using ClusterMonitor.Client.Formatting;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>
+/// The active and recently resolved alerts, together with silences and alerting errors. Resolved alerts are included for one hour.
+/// </summary>
+internal readonly struct AlertsDto(AlertsFrame frame)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(frame.TimeMs);
+    public int Firing => frame.Counts is { } counts ? AlertFormatter.CountFiring(counts) : 0;
+    public IEnumerable<AlertDto> Alerts => frame.Alerts.Select(a => new AlertDto(a));
+    public IEnumerable<SilenceDto> Silences => frame.Silences.Select(s => new SilenceDto(s));
+    public IEnumerable<string> Troubles => AlertFormatter.FormatErrors(frame.Troubles, frame.RulesProblem);
+}
+
+internal readonly struct AlertDto(AlertInfo alert)
+{
+    public string Id => alert.Id;
+    public string State => alert.State.Word();
+    public string Severity => alert.Severity.Word();
+    public string Rule => alert.Rule;
+    public string Node => alert.Node;
+    public string NodeId => alert.NodeId;
+
+    /// <summary>Gets the ID of the node that hosts the checked service.</summary>
+    public string? MachineId => Json.NullIfEmpty(alert.MachineId);
+
+    public string Text => alert.Text;
+    public string Metric => alert.Metric;
+    public double? Value => Json.FiniteOrNull(alert.Value);
+    public string Unit => alert.Unit;
+    public DateTimeOffset? Since => Json.ToTimestamp(alert.SinceMs);
+    public DateTimeOffset? Fired => Json.ToTimestamp(alert.FiredMs);
+    public DateTimeOffset? Resolved => Json.ToTimestamp(alert.ResolvedMs);
+    public string Ended => alert.Ended;
+    public OperatorNoteDto? Acknowledged => alert.Acknowledged is { } note ? new OperatorNoteDto(note) : null;
+    public DateTimeOffset? SilencedUntil => Json.ToTimestamp(alert.SilencedUntilMs);
+    public string Silence => alert.SilenceId;
+    public bool Maintenance => alert.Held;
+    public string Cause => alert.Cause;
+    public string Incident => alert.Incident;
+    public bool Flapping => alert.Flapping;
+    public IEnumerable<string> Told => alert.Told;
+    public SortedList<string, string> Attributes => Json.ToSortedMap(alert.Attributes);
+    public SortedList<string, string> Labels => Json.ToSortedMap(alert.Labels);
+    public IEnumerable<ActionDto> Actions => alert.Actions.Select(a => new ActionDto(a));
+}
+
+internal readonly struct OperatorNoteDto(AlertWord note)
+{
+    public string Who => note.Who;
+    public DateTimeOffset? Time => Json.ToTimestamp(note.TimeMs);
+    public string Why => note.Why;
+}
+
+internal readonly struct SilenceDto(SilenceInfo silence)
+{
+    public string Id => silence.Id;
+    public string Rule => silence.Rule;
+    public string Node => silence.Node;
+    public string Alert => silence.AlertId;
+    public SortedList<string, string> Labels => Json.ToSortedMap(silence.Labels);
+    public DateTimeOffset? Until => Json.ToTimestamp(silence.UntilMs);
+    public string? Who => silence.Set?.Who;
+    public string? Why => silence.Set?.Why;
+}

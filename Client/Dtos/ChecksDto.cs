@@ -1,0 +1,80 @@
+using System.Text.Json.Serialization;
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Dtos;
+
+internal readonly struct ChecksDto(ChecksFrame frame)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(frame.TimeMs);
+    public string? Problem => Json.NullIfEmpty(frame.Problem);
+    public IEnumerable<CheckDto> Services => frame.Services.Select(s => new CheckDto(s));
+}
+
+/// <param name="includeHistory">Whether to include outages and state transitions.</param>
+internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false)
+{
+    private readonly NodeStanding _status = check.Standing ?? new NodeStanding();
+
+    public string Name => check.Name;
+    public string Kind => check.Kind.Word();
+    public string Target => check.Target;
+    public string State => _status.State.Word();
+    public DateTimeOffset? Since => Json.ToTimestamp(_status.SinceMs);
+    public string Reason => _status.Reason;
+    public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_status.MaintenanceUntilMs);
+    public string? Machine => Json.NullIfEmpty(check.Machine);
+    public AvailabilityDto Availability => new(_status);
+    public IEnumerable<LocationResultDto> Places => check.Places.Select(p => new LocationResultDto(p));
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<OutageDto>? Outages => includeHistory ? check.Outages.Select(o => new OutageDto(o)) : null;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<TransitionDto>? Events => includeHistory ? check.Transitions.Select(t => new TransitionDto(t)) : null;
+}
+
+/// <summary>The result of a check from a single location.</summary>
+internal readonly struct LocationResultDto(PlaceSeen location)
+{
+    private readonly CheckResult? _lastResult = location.Last;
+
+    public string Node => location.Node;
+    public string Says => location.Says.Word();
+    public DateTimeOffset? Since => Json.ToTimestamp(location.SinceMs);
+    public DateTimeOffset? Time => Json.ToTimestamp(_lastResult?.TimeMs ?? 0);
+    public string? Reason => _lastResult?.Reason;
+    public int? Status => _lastResult is { Status: > 0 and var status } ? status : null;
+    public DateTimeOffset? CertificateUntil => Json.ToTimestamp(_lastResult?.CertificateUntilMs ?? 0);
+    public PhasesDto Ms => new(_lastResult?.Phases ?? new CheckPhases());
+}
+
+/// <summary>The duration of each probe phase, in milliseconds.</summary>
+internal readonly struct PhasesDto(CheckPhases phases)
+{
+    public double? Dns => Json.ToMilliseconds(phases.DnsUs);
+    public double? Connect => Json.ToMilliseconds(phases.ConnectUs);
+    public double? Tls => Json.ToMilliseconds(phases.TlsUs);
+    public double? FirstByte => Json.ToMilliseconds(phases.FirstByteUs);
+    public double? All => Json.ToMilliseconds(phases.AllUs);
+}
+
+internal readonly struct TransitionDto(StateChanged change)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(change.TimeMs);
+    public string From => EventLine.FormatPreviousState(change.From);
+    public string To => change.To.Word();
+    public string Reason => change.Reason;
+    public string? Evidence => change.Evidence?.Detail;
+}
+
+/// <summary>The round-trip time between two agents, or between an agent and the seed.</summary>
+internal readonly struct LatencyDto(MeshPair pair)
+{
+    public string From => pair.From;
+    public string To => pair.To;
+    public string By => pair.IsSeed ? "link" : "ping";
+    public double? Ms => Json.ToMilliseconds(pair.RoundTripUs);
+    public DateTimeOffset? Since => Json.ToTimestamp(pair.SinceMs);
+    public double? BeforeMs => Json.ToMilliseconds(pair.BeforeUs);
+    public string? Reason => Json.NullIfEmpty(pair.Reason);
+}

@@ -1,0 +1,94 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Dtos;
+
+internal readonly struct FleetDto(FleetState fleet)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(fleet.TimeMs);
+    public SeedDto Seed => new(fleet.Seed);
+    public IEnumerable<NodeDto> Nodes => fleet.Rows.OrderBy(r => r.Name, NaturalOrder.Comparer).Select(r => new NodeDto(r));
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IEnumerable<MemberDto>? Members => fleet.Members.Count > 0 ? fleet.Members.Select(m => new MemberDto(m)) : null;
+}
+
+internal readonly struct SeedDto(SeedInfo seed)
+{
+    public string Name => seed.Name;
+    public string Address => Json.GetHostAndPort(seed.Address);
+    public string Version => seed.Version;
+}
+
+internal readonly struct NodeDto(FleetRow row)
+{
+    public string Name => row.Name;
+    public string Id => row.Id;
+    public string Address => Json.GetHostAndPort(row.Identity.Address);
+    public string State => row.State.Word();
+    public DateTimeOffset? Since => Json.ToTimestamp(row.Standing.SinceMs);
+    public string Reason => row.Standing.Reason;
+    public DateTimeOffset? LastSample => Json.ToTimestamp(row.Vitals.TimeMs);
+
+    /// <summary>Gets the incarnation as a hex string, because some JSON parsers lose precision on 64-bit integers.</summary>
+    public string Incarnation => row.Identity.Incarnation.ToString("x16", CultureInfo.InvariantCulture);
+    public SortedList<string, string> Labels => Json.ToSortedMap(row.Identity.Labels);
+    public string AgentVersion => row.Identity.AgentVersion;
+    public string Os => row.Identity.Os;
+    public SummaryDto Metrics => new(row);
+    public AvailabilityDto Availability => new(row.Standing);
+}
+
+/// <summary>The latest value of each summary column.</summary>
+[JsonConverter(typeof(SummaryConverter))]
+internal readonly record struct SummaryDto(FleetRow Row);
+
+internal sealed class SummaryConverter : JsonConverter<SummaryDto>
+{
+    public override SummaryDto Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) =>
+        throw new NotSupportedException();
+
+    public override void Write(Utf8JsonWriter writer, SummaryDto value, JsonSerializerOptions options)
+    {
+        writer.WriteStartObject();
+        foreach (var column in SummaryColumn.All)
+        {
+            writer.WritePropertyName(column.JsonName);
+            var number = value.Row.GetValue(column);
+            if (!double.IsFinite(number))
+            {
+                writer.WriteNullValue();
+            }
+            else if (column.Unit == "By/s")
+            {
+                writer.WriteNumberValue(Math.Round(number, 3));
+            }
+            else
+            {
+                // The source value is a float. Writing it as a double would add spurious digits to values such as 0.1.
+                writer.WriteNumberValue((float)number);
+            }
+        }
+
+        writer.WriteEndObject();
+    }
+}
+
+/// <summary>The fraction of each time window during which a node or check was up, from 0 to 1.</summary>
+internal readonly struct AvailabilityDto(NodeStanding status)
+{
+    [JsonPropertyName("1h")] public double? Hour => Json.FiniteOrNull(status.Availability1H);
+    [JsonPropertyName("24h")] public double? Day => Json.FiniteOrNull(status.Availability24H);
+    [JsonPropertyName("7d")] public double? Week => Json.FiniteOrNull(status.Availability7D);
+    [JsonPropertyName("30d")] public double? Month => Json.FiniteOrNull(status.Availability30D);
+}
+
+/// <summary>A member of the seed's Akka cluster.</summary>
+internal readonly struct MemberDto(ClusterMember member)
+{
+    public string Address => Json.GetHostAndPort(member.Address);
+    public string Status => member.Status;
+    public IEnumerable<string> Roles => member.Roles;
+    public bool Reachable => !member.Unreachable;
+}

@@ -1,0 +1,94 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>
+/// JSON helpers for command output and the web UI. Scripts depend on the report fields, so existing fields must not be removed or changed.
+/// </summary>
+internal static class Json
+{
+    private static readonly JsonWriterOptions s_writerOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)ReportJsonContext.Default.GetTypeInfo(typeof(T))!;
+
+    public static string Serialize<T>(T report)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(buffer, s_writerOptions);
+        JsonSerializer.Serialize(writer, report, GetTypeInfo<T>());
+        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+    }
+
+    public static void Write<T>(Utf8JsonWriter writer, string name, T report)
+    {
+        writer.WritePropertyName(name);
+        JsonSerializer.Serialize(writer, report, GetTypeInfo<T>());
+    }
+
+    /// <summary>Converts Unix time to a timestamp.</summary>
+    /// <param name="unixMs">The Unix time in milliseconds, or 0 to return null.</param>
+    public static DateTimeOffset? ToTimestamp(long unixMs) => unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
+
+    /// <summary>Returns null for NaN and infinity, which JSON cannot represent.</summary>
+    public static double? FiniteOrNull(double value) => double.IsFinite(value) ? value : null;
+
+    /// <summary>Converts a duration to milliseconds.</summary>
+    /// <param name="microseconds">The duration in microseconds, or 0 if it was not measured.</param>
+    public static double? ToMilliseconds(long microseconds) => microseconds > 0 ? microseconds / 1000.0 : null;
+
+    public static string? NullIfEmpty(string text) => text.Length > 0 ? text : null;
+
+    /// <summary>Sorts labels or attributes by key so that the output is deterministic.</summary>
+    public static SortedList<string, string> ToSortedMap(IDictionary<string, string>? map) =>
+        new(map ?? new Dictionary<string, string>(), StringComparer.Ordinal);
+
+    /// <summary>Extracts the host and port from an actor system address.</summary>
+    public static string GetHostAndPort(string address) => address[(address.LastIndexOf('@') + 1)..];
+}
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(TimeConverter)])]
+[JsonSerializable(typeof(FleetDto))]
+[JsonSerializable(typeof(NodeDetailDto))]
+[JsonSerializable(typeof(IEnumerable<SeriesDto>))]
+[JsonSerializable(typeof(TopDto))]
+[JsonSerializable(typeof(WorkloadsDto))]
+[JsonSerializable(typeof(IEnumerable<EventDto>))]
+[JsonSerializable(typeof(IEnumerable<AuditEntryDto>))]
+[JsonSerializable(typeof(AlertsDto))]
+[JsonSerializable(typeof(ChecksDto))]
+[JsonSerializable(typeof(LatencyDto))]
+[JsonSerializable(typeof(IEnumerable<IncidentDto>))]
+[JsonSerializable(typeof(StatusPageDto))]
+[JsonSerializable(typeof(CurrentUserDto))]
+[JsonSerializable(typeof(CommandResultDto))]
+[JsonSerializable(typeof(ErrorDto))]
+[JsonSerializable(typeof(EmptyRequest))]
+[JsonSerializable(typeof(ReasonRequest))]
+[JsonSerializable(typeof(DurationRequest))]
+[JsonSerializable(typeof(MaintenanceRequest))]
+[JsonSerializable(typeof(IEnumerable<MaintenanceDto>))]
+[JsonSerializable(typeof(JobRequest))]
+[JsonSerializable(typeof(ActionsDto))]
+[JsonSerializable(typeof(OutputDto))]
+[JsonSerializable(typeof(RunActionRequest))]
+[JsonSerializable(typeof(TextRequest))]
+[JsonSerializable(typeof(IncidentRequest))]
+internal sealed partial class ReportJsonContext : JsonSerializerContext;
+
+/// <summary>Writes timestamps in ISO 8601 format, in UTC and with millisecond precision.</summary>
+internal sealed class TimeConverter : JsonConverter<DateTimeOffset>
+{
+    public override DateTimeOffset Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetDateTimeOffset();
+
+    public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options)
+    {
+        Span<byte> text = stackalloc byte[24];
+        value.UtcDateTime.TryFormat(text, out var length, "yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+        writer.WriteStringValue(text[..length]);
+    }
+}

@@ -1,0 +1,66 @@
+using System.Text.Json.Serialization;
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <param name="firingCount">The number of firing alerts shown in the web UI menu, or null if unknown.</param>
+internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = null)
+{
+    private readonly FleetRow _row = FleetRow.From(detail.Node);
+
+    public DateTimeOffset? Time => Json.ToTimestamp(detail.TimeMs);
+
+    /// <summary>
+    /// Gets the node in the format used by node lists. The overlapping top-level fields are retained for backward compatibility.
+    /// </summary>
+    public NodeDto Node => new(_row);
+    public string Name => _row.Name;
+    public string Address => Json.GetHostAndPort(_row.Identity.Address);
+    public string Os => _row.Identity.Os;
+    public string Kernel => _row.Identity.Kernel;
+    public int Cores => _row.Identity.Cores;
+    public long MemoryBytes => _row.Identity.MemoryBytes;
+    public DateTimeOffset? Booted => Json.ToTimestamp(_row.Identity.BootedMs);
+    public string AgentVersion => _row.Identity.AgentVersion;
+    public string Labels => MetricSelectors.FormatPairs(_row.Identity.Labels);
+    public string State => _row.State.Word();
+    public DateTimeOffset? Since => Json.ToTimestamp(_row.Standing.SinceMs);
+    public string Reason => _row.Standing.Reason;
+    public DateTimeOffset? FirstSeen => Json.ToTimestamp(detail.FirstSeenMs);
+    public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Standing.MaintenanceUntilMs);
+    [JsonPropertyName("availability_24h")] public double? AvailabilityOfDay => Json.FiniteOrNull(_row.Standing.Availability24H);
+    [JsonPropertyName("availability_30d")] public double? AvailabilityOfMonth => Json.FiniteOrNull(_row.Standing.Availability30D);
+    public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
+    public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
+    public IEnumerable<MetricDto> Metrics => detail.Metrics
+        .Zip(detail.Current, detail.Totals.Concat(detail.Current.Select(_ => double.NaN)))
+        .Select(m => new MetricDto(m.First, m.Second, m.Third));
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? Firing => firingCount;
+}
+
+internal readonly struct OutageDto(OutageSpan outage)
+{
+    public DateTimeOffset? From => Json.ToTimestamp(outage.FromMs);
+    public DateTimeOffset? To => Json.ToTimestamp(outage.ToMs);
+    public string Reason => outage.Reason;
+}
+
+internal readonly struct ProcessDto(ProcessEntry process)
+{
+    public int Pid => process.Pid;
+    public string Name => process.Name;
+
+    /// <summary>Gets the CPU usage, where 1 equals one full core.</summary>
+    public double Cpu => process.CpuPermyriad / 10_000.0;
+    public long MemoryBytes => process.ResidentBytes;
+}
+
+/// <summary>A metric and its latest value. For a counter, the value is the rate and the total is reported separately.</summary>
+internal readonly struct MetricDto(MetricDescriptorProto metric, double value, double total)
+{
+    public string Name => metric.Name;
+    public Dictionary<string, string> Attributes => metric.Attributes.DistinctBy(a => a.Key).ToDictionary(a => a.Key, a => a.Value);
+    public string Unit => metric.Unit;
+    public double? Value => Json.FiniteOrNull(value);
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public double? Total => Json.FiniteOrNull(total);
+}

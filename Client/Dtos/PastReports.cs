@@ -1,0 +1,77 @@
+using System.Text.Json.Serialization;
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Dtos;
+
+/// <summary>A historical time series, or one part of a streamed series.</summary>
+internal readonly struct SeriesDto(HistoryAnswer response, HistorySeries series)
+{
+    public string Node => response.Node;
+    public string Metric => series.Selector?.Metric ?? "";
+    public SortedList<string, string> Attributes => Json.ToSortedMap(series.Selector?.Attributes);
+    public string Unit => series.Unit;
+    public double StepS => response.StepMs / 1000.0;
+
+    /// <summary>Gets the data points as arrays of Unix time in milliseconds, minimum, mean and maximum.</summary>
+    public IEnumerable<double?[]> Points
+    {
+        get
+        {
+            for (var i = 0; i < series.TimeMs.Count; i++)
+            {
+                yield return [series.TimeMs[i], Json.FiniteOrNull(series.MinOf(i)), Json.FiniteOrNull(series.Avg[i]), Json.FiniteOrNull(series.MaxOf(i))];
+            }
+        }
+    }
+}
+
+internal readonly struct TopDto(TopQuery query, TopAnswer response)
+{
+    public string Metric => query.Selector.Metric;
+    public SortedList<string, string> Attributes => Json.ToSortedMap(query.Selector.Attributes);
+    public string Unit => response.Unit;
+    public DateTimeOffset? From => Json.ToTimestamp(response.FromMs);
+    public DateTimeOffset? To => Json.ToTimestamp(response.ToMs);
+    public double StepS => response.StepMs / 1000.0;
+    public string By => TopAggregations.GetName(query.By);
+    public bool Lowest => query.Lowest;
+    public int Nodes => response.Nodes;
+    public int NodesWithout => response.NodesWithout;
+    public int NodesFailed => response.NodesFailed;
+    public IEnumerable<TopEntryDto> Entries => response.Entries.Select(e => new TopEntryDto(e));
+}
+
+internal readonly struct TopEntryDto(TopEntry entry)
+{
+    public string Node => entry.Node;
+    public string Id => entry.NodeId;
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SortedList<string, string>? Attributes => entry.Attributes.Count > 0 ? Json.ToSortedMap(entry.Attributes) : null;
+
+    public double? Mean => Json.FiniteOrNull(entry.Mean);
+    public double? Min => Json.FiniteOrNull(entry.Min);
+    public double? Max => Json.FiniteOrNull(entry.Max);
+    public DateTimeOffset? MaxTime => Json.ToTimestamp(entry.MaxMs);
+    public double? Last => Json.FiniteOrNull(entry.Last);
+}
+
+internal readonly struct EventDto(EventLine line)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(line.TimeMs);
+    public string Node => line.Name;
+    public string? From => line.IsStateChange ? EventLine.FormatPreviousState(line.From) : null;
+    public string To => line.ToStateName;
+    public string Reason => line.Reason;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool Service => line.IsCheck;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(line.Action);
+}
+
+internal readonly struct AuditEntryDto(AlertDeed entry)
+{
+    public DateTimeOffset? Time => Json.ToTimestamp(entry.Word.TimeMs);
+    public string Who => entry.Word.Who;
+    public string What => entry.What;
+    public string Why => entry.Word.Why;
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(entry.Action);
+}

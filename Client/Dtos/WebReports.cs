@@ -1,0 +1,74 @@
+using System.Text.Json.Serialization;
+
+namespace ClusterMonitor.Client.Dtos;
+
+internal sealed record CurrentUserDto(string Name, string Role, DateTimeOffset Until, bool PublicPage);
+
+/// <summary>An incident or maintenance announcement on the status page.</summary>
+internal sealed record IncidentDto(
+    int Id,
+    string Title,
+    string Kind,
+    string State,
+    IEnumerable<string> Services,
+    DateTimeOffset From,
+    DateTimeOffset? To,
+    IEnumerable<IncidentUpdateDto> Updates);
+
+internal sealed record IncidentUpdateDto(DateTimeOffset Time, string Text);
+
+internal sealed record StatusPageDto(
+    string Title, DateTimeOffset Time, string Answer, IEnumerable<StatusPageGroupDto> Groups, IEnumerable<IncidentDto> Incidents);
+
+internal sealed record StatusPageGroupDto(string Name, IEnumerable<StatusPageComponentDto> Services);
+
+internal sealed record StatusPageComponentDto(
+    string Name,
+    string State,
+    [property: JsonPropertyName("availability_90d")] double? Availability,
+    IEnumerable<StatusPageOutageDto> Outages);
+
+internal sealed record StatusPageOutageDto(string State, DateTimeOffset? From, DateTimeOffset? To);
+
+internal sealed record CommandResultDto(string Done);
+
+internal sealed record ErrorDto(string Error);
+
+internal sealed record EmptyRequest;
+
+internal sealed record ReasonRequest(string? Why);
+
+/// <param name="For">A duration such as <c>2h</c>.</param>
+internal sealed record DurationRequest(string? For, string? Why);
+
+/// <summary>Reports a job run.</summary>
+/// <param name="Node">The node name, or null for the seed's own node.</param>
+/// <param name="Started">True if the job has started; otherwise, the job has finished.</param>
+/// <param name="Duration">The run time, or null to measure from the reported start.</param>
+internal sealed record JobRequest(string? Node, bool? Started, int? ExitCode, string? Duration, string? Output);
+
+internal sealed record TextRequest(string? Text);
+
+/// <summary>A request to create a recurring maintenance window.</summary>
+/// <param name="Nodes">Node name patterns, such as <c>web-*</c>.</param>
+/// <param name="Every">The days on which the window recurs, such as <c>first sunday</c>.</param>
+/// <param name="At">The start time, such as <c>02:00</c>.</param>
+/// <param name="Zone">The time zone. Defaults to the seed's time zone.</param>
+internal sealed record MaintenanceRequest(
+    string? Name, string? Nodes, string? Every, string? At, string? For, string? Zone, string? Why, string? Public);
+
+/// <param name="From">The start of the current or next window, or null if there is none.</param>
+internal sealed record MaintenanceDto(
+    string Name, string Nodes, string When, string Why, string Public, DateTimeOffset? From, DateTimeOffset? To)
+{
+    public MaintenanceDto(PlannedMaintenance maintenance)
+        : this(maintenance.Name, maintenance.Nodes, maintenance.When, maintenance.Why, maintenance.Announcement, Json.ToTimestamp(maintenance.FromMs), Json.ToTimestamp(maintenance.ToMs))
+    {
+    }
+}
+
+/// <summary>
+/// A request to create an incident. If <c>from</c> and <c>for</c> are set, a maintenance announcement is created instead.
+/// </summary>
+internal sealed record IncidentRequest(
+    string? Title, string? Text, IReadOnlyList<string?>? Services, string? Alert, string? From, string? For);

@@ -1,0 +1,43 @@
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Formatting;
+
+/// <summary>Formats alerts and silences consistently across all views.</summary>
+internal static class AlertFormatter
+{
+    /// <summary>Returns the tab title for a category.</summary>
+    public static string Format(AlertCategory category) => category.ToString().ToLowerInvariant();
+
+    /// <summary>Returns the number of unacknowledged critical and warning alerts, as displayed in menus.</summary>
+    public static int CountFiring(AlertCounts counts) => counts.Critical + counts.Warning;
+
+    public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
+    [
+        .. receivers.Select(r => $"{r.Receiver} can't be reached: {r.Error}"),
+        .. rulesError.Length > 0 ? [$"the rules file is not used as it is: {rulesError}"] : Array.Empty<string>(),
+    ];
+
+    /// <summary>
+    /// Returns the reason an alert is muted (a silence, maintenance or an inhibiting alert), or an empty string if it is not muted.
+    /// </summary>
+    public static string FormatMuteReason(AlertInfo alert) => alert switch
+    {
+        { SilencedUntilMs: > 0 } => $"silence {alert.SilenceId}",
+        { Held: true } => "maintenance",
+        { Cause.Length: > 0 } => $"because of {alert.Cause}",
+        _ => "",
+    };
+
+    /// <summary>Formats the matchers of a silence, for example <c>rule=disk-full node=web-*</c>.</summary>
+    public static string Format(SilenceInfo silence)
+    {
+        (string Key, string Value)[] parts =
+        [
+            ("alert", silence.AlertId),
+            ("rule", silence.Rule),
+            ("node", silence.Node),
+            .. silence.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => (l.Key, l.Value)),
+        ];
+        return string.Join(' ', parts.Where(p => p.Value.Length > 0).Select(p => $"{p.Key}={p.Value}"));
+    }
+}

@@ -1,0 +1,111 @@
+using ClusterMonitor.Client.Fleet;
+using ClusterMonitor.Client.Formatting;
+
+namespace ClusterMonitor.Client.Tables;
+
+/// <summary>Writes checks as human-readable tables.</summary>
+internal static class CheckTables
+{
+    public static void WriteTable(ProgramContext context, ChecksFrame frame, Clock clock)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        var rows = frame.Services
+            .OrderBy(s => s.Standing.State == AvailabilityState.AvailabilityDown ? 0 : 1)
+            .ThenBy(s => s.Name, NaturalOrder.Comparer)
+            .Select(s => new[]
+            {
+                s.Name,
+                s.Standing.State.Word(),
+                clock.FormatShortTime(s.Standing.SinceMs, buffer).ToString(),
+                Quantity.Availability(s.Standing.Availability24H, buffer).ToString(),
+                FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
+                FormatTarget(s),
+                s.Standing.Reason,
+            }).ToList();
+        if (rows.Count > 0)
+        {
+            ReportTables.Write(
+                context, ["SERVICE", "STATE", "SINCE", "24h", "TOOK", "WHAT", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 4);
+        }
+        else if (frame.Problem.Length == 0)
+        {
+            context.Out.WriteLine("no service is checked: add one with `Seed checks add https://shop.example/` on the seed's machine");
+        }
+
+        if (frame.Problem.Length > 0)
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape($"the file of checks is not used as it is: {frame.Problem}"));
+        }
+
+        if (frame.Differing.Count > 0)
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape(FormatConfigMismatch(frame.Differing)));
+        }
+    }
+
+    /// <summary>Formats the warning for seeds whose checks.conf differs. The file is not replicated between seeds.</summary>
+    public static string FormatConfigMismatch(IReadOnlyCollection<string> seeds) =>
+        $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} another checks.conf: "
+            + "copy the right one, so that each seed watches the same";
+
+    public static void WriteDetails(ProgramContext context, ServiceInfo check, Clock clock)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        context.Out.WriteLine(ControlCharEscaper.Escape(
+            $"{check.Name} ({FormatTarget(check)}) is {check.Standing.State.Word()} since "
+                + $"{clock.FormatLongTime(check.Standing.SinceMs, buffer)}: {check.Standing.Reason}"));
+        WriteLocations(context, check.Places);
+        foreach (var (i, outage) in check.Outages.Index())
+        {
+            var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " so far" : "";
+            context.Out.WriteLine(ControlCharEscaper.Escape(
+                $"down {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: {outage.Reason}"));
+        }
+
+        if (check.Outages.Count == 0)
+        {
+            context.Out.WriteLine("no outage in the last 30 days");
+        }
+    }
+
+    /// <summary>
+    /// Formats the check target, for example <c>https://shop.example/</c>, <c>ping db-1</c> or <c>tls mail.example:443</c>.
+    /// </summary>
+    public static string FormatTarget(ServiceInfo check) =>
+        check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
+
+    public static void WriteLocations(ProgramContext context, IEnumerable<PlaceSeen> locations)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        var rows = locations.Select(p => new[]
+        {
+            p.Node,
+            p.Says.Word(),
+            FormatLatency(p.Last?.Phases?.DnsUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.ConnectUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.TlsUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.FirstByteUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.AllUs ?? 0, buffer).ToString(),
+            p.Last?.Reason ?? "",
+        }).ToList();
+        ReportTables.Write(
+            context, ["FROM", "SAYS", "DNS", "CONNECT", "TLS", "FIRST BYTE", "ALL", "REASON"], rows, firstNumericColumn: 2, lastNumericColumn: 6);
+    }
+
+    /// <summary>Returns the highest latency in microseconds among the locations where the check passes, or 0 if there are none.</summary>
+    public static long GetMaxLatencyUs(ServiceInfo check) =>
+        check.Places.Where(p => p.Says == PlaceSays.Good).Select(p => p.Last?.Phases?.AllUs ?? 0).DefaultIfEmpty().Max();
+
+    /// <summary>
+    /// Formats a latency such as <c>4.2ms</c> or <c>130ms</c>. Returns an empty span for 0, which means that the phase did not occur.
+    /// </summary>
+    public static ReadOnlySpan<char> FormatLatency(long microseconds, Span<char> buffer)
+    {
+        var written = 0;
+        _ = microseconds > 0
+            && (microseconds < 10_000
+                ? buffer.TryWrite(CultureInfo.InvariantCulture, $"{microseconds / 1000.0:0.0}ms", out written)
+                : buffer.TryWrite(CultureInfo.InvariantCulture, $"{microseconds / 1000}ms", out written));
+        return buffer[..written];
+    }
+}

@@ -1,0 +1,53 @@
+using System.CommandLine.Parsing;
+
+namespace ClusterMonitor.Hosting.CommandLine;
+
+/// <summary>
+/// Validators for command-line values. Each returns an error fragment that starts with "must", or null if the value is valid.
+/// </summary>
+public static class OptionValidators
+{
+    /// <summary>Accepts any non-empty value.</summary>
+    public static string? ValidateNotEmpty(string text) => text.Length > 0 ? null : "must not be empty";
+
+    /// <summary>Accepts a port number, where 0 selects an ephemeral port.</summary>
+    public static string? ValidatePort(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port <= 65535
+            ? null
+            : "must be a port from 0 to 65535";
+
+    public static string? ValidateHost(string text) => HostNames.ToAscii(text) is not null ? null : "must be a host name or an IP address";
+
+    public static string? ValidateAddress(string text) => HostPort.TryParse(text, 4053, out _, out var error) ? null : error;
+
+    public static string? ValidateNodeName(string text) => NodeName.IsValid(text) ? null : $"must be {NodeName.Hint}";
+
+    public static string? ValidateLabel(string text) => Labels.TryParse(text, out _, out var error) ? null : error;
+
+    public static string? ValidateDuration(string text) =>
+        HoconUnits.TryDuration(text, out var value) && value != Timeout.InfiniteTimeSpan
+            ? null
+            : "must be a duration such as 500ms, 10s, 5m, 2h, 1d";
+
+    /// <summary>Rejects a duration that is a bare number other than 0, which HOCON reads as milliseconds.</summary>
+    public static string? ValidateDurationUnit(string text) =>
+        HoconUnits.TryDuration(text, out var value) && value > TimeSpan.Zero && !char.IsLetter(text.TrimEnd()[^1])
+            ? $"needs a unit, such as {text.Trim()}m or {text.Trim()}h"
+            : null;
+
+    public static Func<string, string?> OneOf(params string[] choices) =>
+        text => choices.Contains(text, StringComparer.Ordinal) ? null : $"must be one of {string.Join(", ", choices)}";
+
+    /// <summary>Creates a validator that checks every value given for an option or argument.</summary>
+    /// <param name="name">The option or argument name to use in error messages.</param>
+    public static Action<SymbolResult> CreateValidator(string name, Func<string, string?> validate) => result =>
+    {
+        foreach (var token in result.Tokens.Where(t => t.Type == TokenType.Argument))
+        {
+            if (validate(token.Value) is { } error)
+            {
+                result.AddError($"{name} is \"{token.Value}\"; it {error}");
+            }
+        }
+    };
+}

@@ -1,0 +1,127 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Hosting.CommandLine;
+
+/// <summary>The context, settings and arguments of a single command invocation.</summary>
+/// <param name="Arguments">The parse result, used for options and arguments that are not bound to settings.</param>
+public sealed record ProgramRun(ProgramContext Context, MonitorSettings Settings, ParseResult Arguments);
+
+/// <summary>
+/// A command whose options are bound to settings keys and override the configuration file and the environment. Arguments and unbound
+/// options, such as <c>--json</c>, can also be added.
+/// </summary>
+public sealed class ProgramCommand
+{
+    private readonly ProgramContext _context;
+    private readonly List<(Option Option, string Key, string? Fixed)> _bindings;
+
+    internal ProgramCommand(Command command, ProgramContext context, IEnumerable<(Option Option, string Key, string? Fixed)> inherited)
+    {
+        Command = command;
+        _context = context;
+        _bindings = [.. inherited];
+    }
+
+    public Command Command { get; }
+
+    /// <summary>Gets the program context, for commands that load their own settings instead of using <see cref="SetHandler"/>.</summary>
+    public ProgramContext Context => _context;
+
+    /// <summary>Adds an option that is bound to a settings key.</summary>
+    /// <param name="valueName">The placeholder shown in the help, such as <c>PORT</c>.</param>
+    /// <param name="validate">A validator from <see cref="OptionValidators"/>.</param>
+    public void AddOption(string name, string key, string valueName, string description, Func<string, string?> validate, bool recursive = false)
+    {
+        var option = new Option<string>(name) { HelpName = valueName, Description = description, Recursive = recursive };
+        Bind(option, key, null, validate);
+    }
+
+    /// <summary>Adds a repeatable option that is bound to a list or block setting.</summary>
+    public void AddListOption(string name, string key, string valueName, string description, Func<string, string?> validate)
+    {
+        var option = new Option<string[]>(name)
+        {
+            HelpName = valueName,
+            Description = $"{description} (may be repeated)",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        Bind(option, key, null, validate);
+    }
+
+    /// <summary>Adds a flag that is bound to a Boolean setting.</summary>
+    /// <param name="value">The value that the flag assigns. For example, <c>--no-agent</c> assigns <c>false</c>.</param>
+    public void AddFlag(string name, string key, bool value, string description)
+    {
+        var option = new Option<bool>(name) { Description = description, Arity = ArgumentArity.Zero };
+        Bind(option, key, value ? "on" : "off", OptionValidators.ValidateNotEmpty);
+    }
+
+    public void Add(params IEnumerable<Symbol> symbols)
+    {
+        foreach (var symbol in symbols)
+        {
+            if (symbol is Argument argument)
+            {
+                Command.Add(argument);
+            }
+            else
+            {
+                Command.Add((Option)symbol);
+            }
+        }
+    }
+
+    /// <summary>Adds a subcommand that inherits the recursive options of this command.</summary>
+    public ProgramCommand AddCommand(string name, string description)
+    {
+        var subcommand = new Command(name, description);
+        Command.Add(subcommand);
+        return new ProgramCommand(subcommand, _context, _bindings.Where(b => b.Option.Recursive));
+    }
+
+    public void SetHandler(Func<ProgramRun, Task<int>> handler) => Command.SetAction(arguments =>
+    {
+        var settings = SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments));
+        foreach (var warning in settings.Warnings)
+        {
+            _context.WriteError(warning);
+        }
+
+        return handler(new ProgramRun(_context, settings, arguments));
+    });
+
+    /// <summary>Sets a handler that loads its own settings, for commands that reload settings or handle load errors.</summary>
+    /// <param name="handler">
+    /// The handler. Its second argument loads the settings, and takes the callback described in <see cref="SettingsLoader.Load"/>.
+    /// </param>
+    public void SetHandlerWithLoader(Func<ProgramContext, Func<Action<string>, MonitorSettings>, Task<int>> handler) => Command.SetAction(
+        arguments => handler(_context, beforeRead => SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments), beforeRead)));
+
+    private void Bind(Option option, string key, string? @fixed, Func<string, string?> validate)
+    {
+        if (SettingsLoader.Reference.Find(key) is null)
+        {
+            throw new ArgumentException($"{option.Name} sets {key}, which is in no reference.conf", nameof(key));
+        }
+
+        option.Validators.Add(OptionValidators.CreateValidator(option.Name, validate));
+        Command.Add(option);
+        _bindings.Add((option, key, @fixed));
+    }
+
+    private HoconObject CreateSettingsLayer(ParseResult arguments)
+    {
+        var layer = HoconObject.Empty;
+        foreach (var (option, key, @fixed) in _bindings)
+        {
+            if (arguments.GetResult(option) is { Implicit: false } result)
+            {
+                var values = @fixed is null ? result.Tokens.Select(t => t.Value) : [@fixed];
+                var value = SettingsLoader.CreateValue(key, values, new HoconOrigin($"option {option.Name}", 0, 0));
+                layer = SettingsLoader.CreateTree(key, value).Over(layer);
+            }
+        }
+
+        return layer;
+    }
+}

@@ -1,0 +1,163 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using ClusterMonitor.Hosting.Manual;
+
+namespace ClusterMonitor.Hosting.CommandLine;
+
+/// <summary>
+/// Parses and runs a command line. Errors are written to stderr as a single line. Usage errors exit with code 2, and all other failures
+/// with code 1.
+/// </summary>
+public sealed class ProgramRunner
+{
+    private readonly ProgramContext _context;
+    private readonly RootCommand _root;
+    private readonly List<CommandExample> _examples = [];
+
+    /// <summary>
+    /// Creates a runner with the common options <c>--config</c>, <c>--data</c>, <c>--log-level</c>, <c>--help</c> and <c>--version</c>.
+    /// </summary>
+    public ProgramRunner(ProgramContext context, string description)
+    {
+        _context = context;
+        _root = new RootCommand(description);
+        _root.Directives.Clear();
+        foreach (var version in _root.Options.OfType<VersionOption>())
+        {
+            version.Action = new PrintVersionAction(
+                $"{context.Name} {ProgramContext.Version}{(ProgramContext.Commit.Length > 0 ? $" (commit {ProgramContext.Commit})" : "")}");
+        }
+
+        Root = new ProgramCommand(_root, context, []);
+        Root.AddOption(
+            "--config", SettingsLoader.ConfigKey, "FILE", "Settings in HOCON, over the defaults", OptionValidators.ValidateNotEmpty, recursive: true);
+        Root.AddOption(
+            "--data",
+            "monitor.data",
+            "DIR",
+            "Folder of certificates, history and logs [default: ./data]",
+            OptionValidators.ValidateNotEmpty,
+            recursive: true);
+        Root.AddOption(
+            "--log-level",
+            ProgramLogging.LevelKey,
+            "LEVEL",
+            "debug, info, warning or error [default: info]",
+            OptionValidators.OneOf(ProgramLogging.Levels.ToArray()),
+            recursive: true);
+    }
+
+    public ProgramCommand Root { get; }
+
+    /// <summary>Adds an example to the help of the matching command and its parent commands.</summary>
+    /// <param name="line">The command line, including the program name.</param>
+    public void AddExample(string line, string description) => _examples.Add(new CommandExample(line, description));
+
+    /// <summary>Parses a command line without running it. Returns the error message, or null if the command line is valid.</summary>
+    public string? Validate(IReadOnlyList<string> args) => GetParseError(Parse(args));
+
+    /// <summary>Runs the command line. This method can only be called once and does not throw.</summary>
+    /// <returns>One of the <see cref="ExitCodes"/> values, or the exit code returned by the command handler.</returns>
+    public async Task<int> RunAsync(IReadOnlyList<string> args)
+    {
+        var parseResult = Parse(args);
+        if (GetParseError(parseResult) is { } error)
+        {
+            return ReportUsageError(error);
+        }
+
+        try
+        {
+            // Signals are handled by ProgramSignals, and exceptions are handled below.
+            return await parseResult.InvokeAsync(new InvocationConfiguration
+            {
+                Output = _context.Out,
+                Error = _context.Error,
+                EnableDefaultExceptionHandler = false,
+                ProcessTerminationTimeout = null,
+            }).ConfigureAwait(false);
+        }
+        catch (BrokenPipeException)
+        {
+            return ExitCodes.Success;
+        }
+        catch (UsageError e)
+        {
+            return ReportUsageError(e.Message);
+        }
+        catch (Exception e) when (e is UserError or HoconException or ConfigurationException)
+        {
+            _context.WriteError(e.Message);
+            WriteExceptionDetails(parseResult, e);
+            return (e as UserError)?.ExitCode ?? ExitCodes.Failure;
+        }
+#pragma warning disable CA1031 // The last line of defence: whatever it is becomes one line and an exit code.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            var cause = e is AggregateException { InnerException: { } inner } ? inner : e;
+            _context.WriteError($"unexpected {cause.GetType().Name}: {cause.Message} (run with --log-level debug for the details)");
+            WriteExceptionDetails(parseResult, e);
+            return ExitCodes.Failure;
+        }
+    }
+
+    private ParseResult Parse(IReadOnlyList<string> args)
+    {
+        HelpCommands.AddTo(_root, _context, _examples);
+        return _root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+    }
+
+    private int ReportUsageError(string error)
+    {
+        _context.WriteError($"{error.TrimEnd('.')}; see {_context.Name} --help");
+        return ExitCodes.Usage;
+    }
+
+    private string? GetParseError(ParseResult parseResult)
+    {
+        // A positional argument would consume a misspelled option. Allow that only after an explicit -- separator.
+        var misplacedOption = parseResult.Tokens.Any(t => t.Type == TokenType.DoubleDash) ? null : parseResult.CommandResult.Children
+            .OfType<ArgumentResult>()
+            .SelectMany(a => a.Tokens)
+            .FirstOrDefault(t => t.Value.StartsWith("--", StringComparison.Ordinal))?.Value;
+        if (parseResult.Action is not ParseErrorAction && misplacedOption is null)
+        {
+            return null;
+        }
+
+        if ((misplacedOption ?? parseResult.UnmatchedTokens.FirstOrDefault()) is not { } unknownToken)
+        {
+            return parseResult.Errors[0].Message;
+        }
+
+        var command = parseResult.CommandResult.Command;
+        var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
+        return unknownToken.StartsWith('-')
+            ? $"there is no option {unknownToken}{DidYouMean.FormatHint(unknownToken.Split('=')[0], options)}"
+            : $"\"{unknownToken}\" is not expected here{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
+    }
+
+    private void WriteExceptionDetails(ParseResult parseResult, Exception e)
+    {
+        var level = parseResult.GetResult("--log-level") is { Tokens: [var token, ..] }
+            ? token.Value
+            : _context.Environment.GetValueOrDefault(SettingsLoader.GetEnvironmentVariableName(ProgramLogging.LevelKey));
+        if (level == "debug")
+        {
+            _context.Error.WriteLine(e);
+        }
+    }
+
+    private sealed class PrintVersionAction(string line) : SynchronousCommandLineAction
+    {
+        public override bool ClearsParseErrors => true;
+
+        public override int Invoke(ParseResult parseResult)
+        {
+            parseResult.InvocationConfiguration.Output.WriteLine(line);
+            return ExitCodes.Success;
+        }
+    }
+}

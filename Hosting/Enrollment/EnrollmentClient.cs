@@ -1,0 +1,208 @@
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Links;
+using Google.Protobuf;
+
+namespace ClusterMonitor.Hosting.Enrollment;
+
+/// <param name="NodeId">The node ID of an agent, or an empty string for other programs.</param>
+public sealed record EnrollmentOptions(HostPort Seed, JoinToken Token, string Name, string NodeId, string Role)
+{
+    public LinkSecurity Security { get; init; } = LinkSecurity.Default;
+}
+
+/// <param name="Certificate">The issued certificate, without the private key.</param>
+/// <param name="Key">The locally generated private key.</param>
+/// <param name="Role">The role granted by the join token.</param>
+public sealed record EnrollmentCredentials(X509Certificate2 Certificate, LocalPrivateKey Key, X509Certificate2 CaCertificate, string Role) : IDisposable
+{
+    public void Dispose()
+    {
+        Certificate.Dispose();
+        Key.Dispose();
+        CaCertificate.Dispose();
+    }
+}
+
+/// <summary>
+/// The client side of enrollment. Connects to a seed without a client certificate and verifies the seed against the token's fingerprint
+/// before sending the token's secret. The private key never leaves this host.
+/// </summary>
+public static class EnrollmentClient
+{
+    /// <summary>
+    /// The maximum clock difference from the seed. With a larger skew, certificates would be invalid and samples would be recorded under
+    /// the wrong day.
+    /// </summary>
+    public static readonly TimeSpan MaxClockSkew = TimeSpan.FromHours(6);
+
+    private const int MaxResponseSize = 16 * 1024;
+
+    private static readonly TimeSpan EnrollmentTimeout = TimeSpan.FromSeconds(10);
+
+    /// <exception cref="UserError">Enrollment failed or was rejected.</exception>
+    public static async Task<EnrollmentCredentials> RunAsync(EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var startTimestamp = time.GetTimestamp();
+        try
+        {
+            return await EnrollWithTimeoutAsync(options, time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (UserError e) when (e.InnerException is IOException or AuthenticationException
+            && time.GetElapsedTime(startTimestamp) >= LinkSettings.DefaultHandshakeTimeout)
+        {
+            // Retry once. On a busy host, JIT compilation can delay the first handshake past the seed's timeout.
+            return await EnrollWithTimeoutAsync(options, time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<EnrollmentCredentials> EnrollWithTimeoutAsync(EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
+    {
+        using var timeoutSource = new CancellationTokenSource(EnrollmentTimeout, time);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(timeoutSource.Token, cancellationToken);
+        try
+        {
+            return await EnrollAsync(options, time, linkedSource.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw CreateError(options, $"no answer in {EnrollmentTimeout.TotalSeconds:0} s; is a firewall in between?", e);
+        }
+        catch (SocketException e)
+        {
+            throw CreateError(
+                options,
+                $"{e.Message.ToLowerInvariant()}; is a seed running there, and does it listen on that address (Seed --host ADDR)?",
+                e);
+        }
+        catch (Exception e) when (e is AuthenticationException or EndOfStreamException or IOException or InvalidProtocolBufferException
+            or CryptographicException)
+        {
+            throw CreateError(options, "what answers there does not speak as a seed of ClusterMonitor does (TLS 1.3); check host and port", e);
+        }
+        catch (InvalidDataException e)
+        {
+            throw CreateError(options, e.Message, e);
+        }
+    }
+
+    private static async Task<EnrollmentCredentials> EnrollAsync(EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
+    {
+        using var socket = new TcpClient { NoDelay = true };
+        await socket.ConnectAsync(options.Seed.Host, options.Seed.Port, cancellationToken).ConfigureAwait(false);
+        byte[] seedCertificateData = [];
+        await using var tls = await options.Security.CreateClient(null, []).ConnectAsync(
+            socket.GetStream(),
+            options.Seed.Host,
+            null,
+            (_, certificate, _, _) =>
+            {
+                // The certificate is verified below, after the seed sends its CA certificate. No secret is sent before then.
+                seedCertificateData = certificate?.GetRawCertData() ?? [];
+                return seedCertificateData.Length > 0;
+            },
+            cancellationToken).ConfigureAwait(false);
+        using var reader = new FrameReader(tls, MaxResponseSize);
+        var greeting = EnrolmentGreeting.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
+        var caCertificate = VerifySeed(options, greeting, seedCertificateData);
+        var key = options.Security.CreateKey();
+        try
+        {
+            var request = CreateRequest(options, key, greeting, time.GetUtcNow());
+            await tls.WriteAsync(LinkFrame.Create(FrameKind.Enrollment, request.ToByteArray()), cancellationToken).ConfigureAwait(false);
+            var response = EnrolmentAnswer.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
+            if (response.Refusal.Length > 0)
+            {
+                throw new InvalidDataException($"the seed refuses: {ControlCharEscaper.Escape(response.Refusal)}");
+            }
+
+            var certificate = X509CertificateLoader.LoadCertificate(response.Certificate.Span);
+            return options.Security.IsIssuedBy(certificate, caCertificate)
+                ? new EnrollmentCredentials(certificate, key, caCertificate, response.Role)
+                : throw new InvalidDataException("the certificate that came is not of this cluster's authority");
+        }
+        catch
+        {
+            key.Dispose();
+            caCertificate.Dispose();
+            throw;
+        }
+    }
+
+    private static EnrolmentRequest CreateRequest(EnrollmentOptions options, LocalPrivateKey key, EnrolmentGreeting greeting, DateTimeOffset now)
+    {
+        var isSkewed = (now - DateTimeOffset.FromUnixTimeMilliseconds(greeting.ClockMs)).Duration() > MaxClockSkew;
+        return new EnrolmentRequest
+        {
+            // The seed rejects and logs a request with excessive clock skew. Omit the secret so that the token is not consumed.
+            Secret = isSkewed ? ByteString.Empty : ByteString.CopyFrom(options.Token.Secret),
+            Name = options.Name,
+            NodeId = options.NodeId,
+            Role = options.Role,
+            CertificateRequest = ByteString.CopyFrom(key.CreateSigningRequest(options.Name)),
+            ClockMs = now.ToUnixTimeMilliseconds(),
+            Version = ProgramContext.Version,
+        };
+    }
+
+    private static async Task<ReadOnlyMemory<byte>> ReadResponseAsync(FrameReader reader, CancellationToken cancellationToken)
+    {
+        const string NotASeedMessage = "what answers there is no seed of ClusterMonitor, or one of another version";
+        LinkFrame frame;
+        try
+        {
+            frame = await reader.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new InvalidDataException(NotASeedMessage, e);
+        }
+
+        return frame.Kind switch
+        {
+            FrameKind.Enrollment => frame.Body,
+            FrameKind.Goodbye => throw new InvalidDataException($"the seed refuses: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
+            _ => throw new InvalidDataException(NotASeedMessage),
+        };
+    }
+
+    /// <summary>
+    /// Verifies that the CA matches the token and that it issued the peer's certificate for the seed role. The TLS handshake has already
+    /// proved that the peer holds the private key.
+    /// </summary>
+    private static X509Certificate2 VerifySeed(EnrollmentOptions options, EnrolmentGreeting greeting, byte[] seedCertificateData)
+    {
+        if (greeting.Version != 1)
+        {
+            throw new InvalidDataException(
+                $"the seed speaks version {greeting.Version} of joining, and this program 1; upgrade the older one");
+        }
+
+        var fingerprint = SHA256.HashData(greeting.Authority.Span);
+        if (!options.Token.Fingerprint.SequenceEqual(fingerprint))
+        {
+            throw new InvalidDataException(string.Create(
+                CultureInfo.InvariantCulture,
+                $"what answers there is not the seed that made the token (its authority is {FormatFingerprint(fingerprint)}, the token's "
+                    + $"{FormatFingerprint(options.Token.Fingerprint)}); another cluster, or somebody in between: the token was not sent. Check "
+                    + $"HOST:PORT, and make a token on that very seed"));
+        }
+
+        var caCertificate = X509CertificateLoader.LoadCertificate(greeting.Authority.Span);
+        using var leaf = X509CertificateLoader.LoadCertificate(seedCertificateData);
+        if (options.Security.IsIssuedBy(leaf, caCertificate) && CertificateNames.GetRole(leaf) == AkkaConfig.SeedRole)
+        {
+            return caCertificate;
+        }
+
+        caCertificate.Dispose();
+        throw new InvalidDataException(
+            "what answers there shows the seed's authority but not a seed's certificate; somebody is in between: the token was not sent");
+    }
+
+    private static string FormatFingerprint(ReadOnlySpan<byte> fingerprint) => Convert.ToHexStringLower(fingerprint[..8]);
+
+    private static UserError CreateError(EnrollmentOptions options, string reason, Exception cause) =>
+        new($"can't join by seed {options.Seed}: {reason}", cause);
+}

@@ -1,0 +1,70 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Links;
+
+namespace ClusterMonitor.Hosting.Enrollment;
+
+/// <summary>Reads and writes a program's own certificate and private key.</summary>
+public static class LocalCertificateFile
+{
+    /// <summary>
+    /// Writes the CA certificate and then the program's certificate. The order matters because the presence of the latter marks the join as
+    /// complete.
+    /// </summary>
+    public static void Write(
+        CertificateFiles files, X509Certificate2 certificate, LocalPrivateKey key, X509Certificate2 caCertificate, UnixFileMode mode)
+    {
+        try
+        {
+            var caPem = Encoding.ASCII.GetBytes(caCertificate.ExportCertificatePem() + "\n");
+            FileModes.WriteAtomically(files.CaCertificate, caPem, FileModes.GroupFile);
+            FileModes.WriteAtomically(files.Certificate, key.ExportPkcs12(certificate), mode);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(Path.GetDirectoryName(files.Certificate)!, "write to", e);
+        }
+    }
+
+    /// <summary>Reads the certificate. Returns null if the file is missing or corrupt.</summary>
+    public static X509Certificate2? TryRead(CertificateFiles files)
+    {
+        try
+        {
+            return LinkSecurity.Default.LoadCertificate(File.ReadAllBytes(files.Certificate));
+        }
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Determines whether a currently valid certificate exists that was issued by the CA with the given fingerprint.</summary>
+    public static bool IsValidForCluster(CertificateFiles files, ReadOnlySpan<byte> fingerprint, DateTimeOffset now)
+    {
+        using var certificate = TryRead(files);
+        if (certificate is null || now < certificate.NotBefore || now > certificate.NotAfter)
+        {
+            return false;
+        }
+
+        try
+        {
+            using var caCertificate = X509CertificateLoader.LoadCertificateFromFile(files.CaCertificate);
+            return fingerprint.SequenceEqual(caCertificate.GetCertHash(HashAlgorithmName.SHA256))
+                && CertificateNames.IsIssuedBy(certificate, caCertificate);
+        }
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Determines whether less than a third of the certificate's lifetime remains.</summary>
+    public static bool IsRenewalDue(X509Certificate2 certificate, DateTimeOffset now)
+    {
+        var notBefore = certificate.NotBefore.ToUniversalTime();
+        var notAfter = certificate.NotAfter.ToUniversalTime();
+        return now.UtcDateTime > notAfter - ((notAfter - notBefore) / 3);
+    }
+}

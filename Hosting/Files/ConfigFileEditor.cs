@@ -1,0 +1,74 @@
+namespace ClusterMonitor.Hosting.Files;
+
+/// <summary>
+/// Edits configuration files that users also maintain by hand. The file's encoding and all other content are preserved byte for byte.
+/// </summary>
+public static class ConfigFileEditor
+{
+    /// <summary>Appends lines to a file after validating the result.</summary>
+    /// <param name="path">The file, which is created if it does not exist. Symbolic links are preserved.</param>
+    /// <param name="header">The first line of a newly created file.</param>
+    /// <param name="parse">Parses the new content from the given path. If the callback throws, the file is left unchanged.</param>
+    /// <exception cref="HoconException">The new content is invalid, for example because the entire file is enclosed in braces.</exception>
+    public static T Append<T>(string path, string header, string lines, Func<string, T> parse)
+    {
+        return Update(
+            path,
+            bytes =>
+            {
+                var existing = bytes ?? Encoding.UTF8.GetBytes(header);
+                var encoding = TextFile.EncodingOf(existing);
+                var lineEnd = existing.Length > 0 && !encoding.GetString(existing).EndsWith('\n') ? "\n" : "";
+                return [.. existing, .. encoding.GetBytes(lineEnd + lines)];
+            },
+            parse);
+    }
+
+    /// <summary>Removes a range of lines from an existing file after validating the result.</summary>
+    /// <param name="firstLine">The one-based number of the first line to remove.</param>
+    /// <param name="parse">Parses the new content from the given path. If the callback throws, the file is left unchanged.</param>
+    public static T RemoveLines<T>(string path, int firstLine, int count, Func<string, T> parse)
+    {
+        return Update(
+            path,
+            bytes =>
+            {
+                var encoding = TextFile.EncodingOf(bytes);
+                var lines = encoding.GetString(bytes!).Split('\n');
+                return encoding.GetBytes(string.Join('\n', lines.Where((_, i) => i < firstLine - 1 || i >= firstLine - 1 + count)));
+            },
+            parse);
+    }
+
+    private static T Update<T>(string path, Func<byte[]?, byte[]> transform, Func<string, T> parse)
+    {
+        var file = new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : path;
+        var exists = File.Exists(file);
+
+        // Use the same directory so that relative includes resolve.
+        var tempPath = $"{file}.proposed";
+        FileModes.WriteAtomically(
+            tempPath,
+            transform(exists ? File.ReadAllBytes(file) : null),
+            exists && !OperatingSystem.IsWindows() ? File.GetUnixFileMode(file) : FileModes.OwnerFile);
+        try
+        {
+            var result = parse(tempPath);
+            File.Move(tempPath, file, overwrite: true);
+            return result;
+        }
+        catch (HoconException e)
+        {
+            throw new HoconException(
+                e.Origin with
+                {
+                    Source = e.Origin.Source.Replace(Path.GetFileName(tempPath), Path.GetFileName(path), StringComparison.Ordinal),
+                },
+                e.Problem);
+        }
+        finally
+        {
+            File.Delete(tempPath);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+namespace ClusterMonitor.Hosting.Files;
+
+/// <summary>The modification time and size of a file, used to detect changes without reading the file.</summary>
+/// <param name="Ticks">The last write time, or 0 if the file does not exist.</param>
+public readonly record struct FileStamp(long Ticks, long Length)
+{
+    /// <summary>
+    /// Returns the stamp of a file, following symbolic links. Kubernetes, certbot and package managers update files by changing a link's
+    /// target, which does not change the timestamp of the link itself.
+    /// </summary>
+    public static FileStamp FromPath(string path)
+    {
+        try
+        {
+            var file = new FileInfo(path);
+            if (file.Exists && file.Attributes.HasFlag(FileAttributes.ReparsePoint))
+            {
+                file = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
+            }
+
+            return file.Exists ? new FileStamp(file.LastWriteTimeUtc.Ticks, file.Length) : default;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The error is reported when the file is read.
+            return default;
+        }
+    }
+}

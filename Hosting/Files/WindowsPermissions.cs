@@ -1,0 +1,82 @@
+using System.Runtime.Versioning;
+using System.Security.AccessControl;
+using System.Security.Principal;
+
+namespace ClusterMonitor.Hosting.Files;
+
+/// <summary>Restricts directory access on Windows, where directories outside a user profile are readable by all users by default.</summary>
+[SupportedOSPlatform("windows")]
+public static class WindowsPermissions
+{
+    /// <summary>
+    /// The SID of <c>NT SERVICE\ClusterMonitorAgent</c>, the account that the installer assigns to the agent. The SID is derived from the
+    /// name and can be printed with <c>sc showsid</c>.
+    /// </summary>
+    private const string AgentServiceSid = "S-1-5-80-3768441106-3716403846-2070870052-2799220413-3918548413";
+
+    public static bool IsAdministrator { get; } =
+        new WindowsPrincipal(WindowsIdentity.GetCurrent()).IsInRole(WindowsBuiltInRole.Administrator);
+
+    /// <summary>
+    /// Creates a directory that only Administrators, SYSTEM, the agent service and the current user can access. Missing parent directories
+    /// are also created.
+    /// </summary>
+    public static void CreateFolder(string path)
+    {
+        var folder = new DirectoryInfo(path);
+        if (!folder.Exists)
+        {
+            folder.Parent?.Create();
+            folder.Create(CreateSecurity(GetTrustedSids()));
+        }
+    }
+
+    /// <summary>
+    /// Verifies the owner of an existing directory, because any user can create directories where service data is stored.
+    /// </summary>
+    /// <exception cref="UserError">The directory exists and is owned by an untrusted account.</exception>
+    public static void EnsureTrustedOwner(string path)
+    {
+        if (Directory.Exists(path)
+            && new DirectoryInfo(path).GetAccessControl(AccessControlSections.Owner).GetOwner(typeof(SecurityIdentifier)) is { } owner
+            && !GetTrustedSids().Contains(owner))
+        {
+            throw new UserError($"{path} belongs to another user ({owner}), who could change what the agent does; remove it first");
+        }
+    }
+
+    private static SecurityIdentifier[] GetTrustedSids()
+    {
+        using var user = WindowsIdentity.GetCurrent();
+        return
+        [
+            new(WellKnownSidType.BuiltinAdministratorsSid, null),
+            new(WellKnownSidType.LocalSystemSid, null),
+            new(AgentServiceSid),
+            user.User!,
+        ];
+    }
+
+    private static DirectorySecurity CreateSecurity(SecurityIdentifier[] trusted)
+    {
+        var security = new DirectorySecurity();
+        if (IsAdministrator)
+        {
+            // Make the Administrators group the owner so that other administrators also trust the directory.
+            security.SetOwner(trusted[0]);
+        }
+
+        security.SetAccessRuleProtection(isProtected: true, preserveInheritance: false);
+        foreach (var account in trusted)
+        {
+            security.AddAccessRule(new FileSystemAccessRule(
+                account,
+                FileSystemRights.FullControl,
+                InheritanceFlags.ContainerInherit | InheritanceFlags.ObjectInherit,
+                PropagationFlags.None,
+                AccessControlType.Allow));
+        }
+
+        return security;
+    }
+}

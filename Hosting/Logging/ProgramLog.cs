@@ -1,0 +1,144 @@
+namespace ClusterMonitor.Hosting.Logging;
+
+/// <summary>A thread-safe log that writes to stderr or a file. Stdout is reserved for command output and the dashboard.</summary>
+public sealed class ProgramLog : IDisposable
+{
+    /// <summary>
+    /// The period for which duplicate journal plugin errors are suppressed. The plugin retries every second while the database is
+    /// unavailable.
+    /// </summary>
+    private static readonly TimeSpan JournalErrorSuppressionPeriod = TimeSpan.FromMinutes(10);
+
+    private readonly TextWriter _writer;
+    private readonly bool _ownsWriter;
+    private readonly TimeProvider _time;
+    private readonly LogLevel _minLevel;
+    private readonly object _lock = new();
+    private readonly Dictionary<string, DateTime> _journalErrorTimes = [];
+
+    private ProgramLog(TextWriter writer, bool ownsWriter, TimeProvider time, MonitorSettings settings)
+    {
+        _writer = writer;
+        _ownsWriter = ownsWriter;
+        _time = time;
+        _minLevel = (LogLevel)ProgramLogging.Levels.IndexOf(settings.GetChoice(ProgramLogging.LevelKey, ProgramLogging.Levels));
+    }
+
+    public static ProgramLog ToStandardError(ProgramContext context, MonitorSettings settings) =>
+        new ProgramLog(context.Error, ownsWriter: false, context.Time, settings);
+
+    /// <summary>Creates a log that writes to a file with size-based rotation.</summary>
+    /// <exception cref="UserError">The file cannot be opened.</exception>
+    public static ProgramLog ToFile(ProgramContext context, MonitorSettings settings, string path)
+    {
+        var file = new RotatingFile(path, settings.GetByteSize("monitor.log.file-size", 1024), settings.GetInt32("monitor.log.files", 0, 1000));
+        return new ProgramLog(file, ownsWriter: true, context.Time, settings);
+    }
+
+    public void Debug(string source, string text) => Write(LogLevel.DebugLevel, source, text);
+
+    public void Info(string source, string text) => Write(LogLevel.InfoLevel, source, text);
+
+    public void Warning(string source, string text) => Write(LogLevel.WarningLevel, source, text);
+
+    public void Error(string source, string text) => Write(LogLevel.ErrorLevel, source, text);
+
+    /// <summary>Forwards the log events of an actor system to this log until the system terminates.</summary>
+    public void Attach(ActorSystem system)
+    {
+        var listener = system.ActorOf(Props.Create(() => new LogListener(this)), "log");
+        system.EventStream.Subscribe(listener, typeof(LogEvent));
+    }
+
+    public void Dispose()
+    {
+        if (_ownsWriter)
+        {
+            _writer.Dispose();
+        }
+    }
+
+    internal void Write(LogEvent entry)
+    {
+        var text = entry.Message?.ToString() ?? "";
+        if (entry.Cause is { } cause)
+        {
+            // Include the stack trace only at the debug level.
+            text += _minLevel == LogLevel.DebugLevel ? $": {cause}" : $": {cause.GetType().Name}: {cause.Message}";
+        }
+
+        var source = ProgramLogging.ShortenSource(entry.LogSource);
+        var isRepeated = source.StartsWith("system/akka.persistence.", StringComparison.Ordinal) && IsRepeated(text, entry.Timestamp);
+        Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), isRepeated ? LogLevel.DebugLevel : GetEffectiveLevel(entry), source, text);
+    }
+
+    /// <summary>
+    /// Demotes Akka's internal messages to the debug level, including association failures, which the link layer already logs. Other
+    /// errors, such as oversized messages, keep their level.
+    /// </summary>
+    private static LogLevel GetEffectiveLevel(LogEvent entry)
+    {
+        var level = entry.LogLevel();
+        var isRemoting = entry.LogSource.Contains("endpointManager", StringComparison.Ordinal)
+            || entry.LogSource.StartsWith("remoting", StringComparison.Ordinal);
+        var isInternal = entry.LogClass == typeof(CoordinatedShutdown)
+            || (level < LogLevel.ErrorLevel && IsSeedClusterNamespace(entry.LogClass.Namespace ?? ""))
+            || (isRemoting && (level < LogLevel.ErrorLevel || entry.Cause?.GetType().Namespace == "Akka.Remote"));
+        return isInternal ? LogLevel.DebugLevel : level;
+    }
+
+    /// <summary>
+    /// Determines whether a namespace belongs to the Akka components used by seeds that share a database. The seed logs membership and
+    /// failover events itself.
+    /// </summary>
+    private static bool IsSeedClusterNamespace(string namespaceName) =>
+        namespaceName is "Akka.Cluster.SBR" || namespaceName.StartsWith("Akka.Cluster.Sharding", StringComparison.Ordinal)
+        || namespaceName.StartsWith("Akka.Cluster.Tools", StringComparison.Ordinal);
+
+    private bool IsRepeated(string text, DateTime now)
+    {
+        lock (_lock)
+        {
+            if (_journalErrorTimes.TryGetValue(text, out var lastLogged) && now - lastLogged < JournalErrorSuppressionPeriod)
+            {
+                return true;
+            }
+
+            if (_journalErrorTimes.Count >= 100)
+            {
+                _journalErrorTimes.Clear();
+            }
+
+            _journalErrorTimes[text] = now;
+            return false;
+        }
+    }
+
+    private void Write(LogLevel level, string source, string text) => Write(_time.GetUtcNow(), level, source, text);
+
+    private void Write(DateTimeOffset time, LogLevel level, string source, string text)
+    {
+        if (level < _minLevel)
+        {
+            return;
+        }
+
+        var line = ProgramLogging.FormatLine(time, level, source, text);
+        lock (_lock)
+        {
+            _writer.WriteLine(line);
+        }
+    }
+}
+
+/// <summary>Forwards log events from the event stream to the program log.</summary>
+internal sealed class LogListener(ProgramLog log) : UntypedActor
+{
+    protected override void OnReceive(object message)
+    {
+        if (message is LogEvent entry)
+        {
+            log.Write(entry);
+        }
+    }
+}

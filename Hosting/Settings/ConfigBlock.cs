@@ -1,0 +1,202 @@
+using System.Collections.Immutable;
+
+namespace ClusterMonitor.Hosting.Settings;
+
+/// <summary>
+/// Provides typed access to one block of a configuration file. Invalid values throw a <see cref="HoconException"/> that reports the
+/// location, key and allowed values. Call <see cref="RejectUnknownKeys"/> after reading all keys to detect misspellings.
+/// </summary>
+/// <param name="path">The path of the block, such as <c>rules.disk-full</c>, or an empty string for the root.</param>
+public class ConfigBlock(HoconObject block, string path)
+{
+    private readonly SortedSet<string> _knownKeys = new(StringComparer.Ordinal);
+
+    /// <summary>Parses a string value, returning false if the value is invalid.</summary>
+    public delegate bool ValueParser<T>(string text, out T value);
+
+    public HoconOrigin Origin => block.Origin;
+
+    public bool Contains(string key) => Find(key) is not null;
+
+    public bool IsBlock(string key) => Find(key) is HoconObject;
+
+    public string GetString(string key) => GetOptionalString(key) ?? throw MissingKeyError(key);
+
+    /// <summary>Returns a string value, or null if the key is not set.</summary>
+    public string? GetOptionalString(string key) => Find(key) is { } value ? ReadString(key, value) : null;
+
+    /// <summary>Returns a parsed value, or null if the key is not set.</summary>
+    /// <param name="expected">A description of the allowed values, used after "must be" in the error message.</param>
+    public T? GetValue<T>(string key, ValueParser<T> parser, string expected)
+        where T : struct => Find(key) switch
+        {
+            null => null,
+            HoconScalar scalar when parser(scalar.Text, out var value) => value,
+            _ => throw InvalidValueError(key, expected),
+        };
+
+    public bool GetBoolean(string key, bool defaultValue) => GetValue<bool>(key, HoconUnits.TryBoolean, HoconUnits.BooleanHint) ?? defaultValue;
+
+    /// <summary>Returns an integer within the specified inclusive range.</summary>
+    public int GetInt32(string key, int defaultValue, int min, int max = int.MaxValue) =>
+        GetValue(
+            key,
+            (string t, out int v) =>
+                int.TryParse(t, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out v) && v >= min && v <= max,
+            max == int.MaxValue ? $"a whole number of at least {min}" : $"a whole number from {min} to {max}") ?? defaultValue;
+
+    /// <summary>Returns a finite duration within the specified inclusive range.</summary>
+    public TimeSpan GetDuration(string key, TimeSpan defaultValue, TimeSpan min, TimeSpan max)
+    {
+        var value = GetValue(
+            key,
+            (string t, out TimeSpan v) => HoconUnits.TryDuration(t, out v) && v != Timeout.InfiniteTimeSpan,
+            "a duration such as 10s, 5m, 2h, 1d") ?? defaultValue;
+        if (value >= min && value <= max)
+        {
+            return value;
+        }
+
+        var allowed = max == TimeSpan.MaxValue ? $"at least {FormatDuration(min)}" : $"a duration from {FormatDuration(min)} to {FormatDuration(max)}";
+        throw InvalidValueError(key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed}; without a unit it is milliseconds" : allowed);
+    }
+
+    public string GetChoice(string key, string defaultValue, params ReadOnlySpan<string> allowed)
+    {
+        var choice = GetOptionalString(key) ?? defaultValue;
+        return allowed.Contains(choice) ? choice : throw InvalidValueError(key, $"one of {string.Join(", ", allowed!)}");
+    }
+
+    public T GetChoice<T>(string key, T defaultValue, IReadOnlyDictionary<string, T> choices)
+        where T : struct => GetValue<T>(key, choices.TryGetValue, FormatChoices(choices.Keys)) ?? defaultValue;
+
+    public ImmutableArray<T> GetChoices<T>(string key, IReadOnlyDictionary<string, T> choices) =>
+        [.. GetScalars(key).Select(s => choices.TryGetValue(s.Text, out var choice) ? choice : throw InvalidValueError(key, s, FormatChoices(choices.Keys)))];
+
+    /// <summary>Returns a single string or a list of strings as an array, which is empty if the key is not set.</summary>
+    public ImmutableArray<string> GetStrings(string key) => [.. GetScalars(key).Select(s => ReadString(key, s))];
+
+    /// <summary>Returns the key-value pairs of a nested block, in file order.</summary>
+    public IEnumerable<(string Key, string Value)> GetPairs(string key) =>
+        FindObject(key)?.Fields.Select(f => (f.Key, ReadString($"{key}.{HoconPath.Render([f.Key])}", f.Value))) ?? [];
+
+    /// <summary>Returns the key-value pairs of a nested block, sorted by key.</summary>
+    public ImmutableSortedDictionary<string, string> GetDictionary(string key) =>
+        GetPairs(key).ToImmutableSortedDictionary(p => p.Key, p => p.Value, StringComparer.Ordinal);
+
+    /// <summary>Returns a <c>HOST:PORT</c> value. The port is required if there is no default port.</summary>
+    public HostPort GetEndpoint(string key, int? defaultPort) =>
+        ParseEndpoint(key, Find(key) as HoconScalar ?? throw InvalidValueError(key, HostPort.Hint), defaultPort);
+
+    /// <summary>Returns a list of <c>HOST:PORT</c> values, which is empty if the key is not set.</summary>
+    public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort) => [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort))];
+
+    /// <summary>Returns a nested block, or null if the key is not set.</summary>
+    public ConfigBlock? GetSection(string key) => FindObject(key) is { } inner ? new ConfigBlock(inner, GetFullPath(key)) : null;
+
+    public IEnumerable<string> Keys => block.Fields.Select(f => f.Key);
+
+    /// <summary>Returns a list of nested blocks, which is empty if the key is not set.</summary>
+    public IEnumerable<ConfigBlock> GetSections(string key)
+    {
+        if (Find(key) is not { } value)
+        {
+            return [];
+        }
+
+        var items = value is HoconArray array ? array.Items : throw InvalidValueError(key, value, "a list of blocks: [ { … } ]");
+        return items.Select((item, i) => item is HoconObject inner
+            ? new ConfigBlock(inner, $"{GetFullPath(key)}[{i}]")
+            : throw InvalidValueError($"{key}[{i}]", item, "a block: { … }"));
+    }
+
+    /// <summary>Throws if the block contains a key that has not been read.</summary>
+    public void RejectUnknownKeys()
+    {
+        foreach (var (key, value) in block.Fields)
+        {
+            if (!_knownKeys.Contains(key))
+            {
+                throw new HoconException(
+                    value.Origin, $"{GetFullPath(key)} is no key{DidYouMean.FormatHint(key, _knownKeys)}; allowed here: {string.Join(", ", _knownKeys)}");
+            }
+        }
+    }
+
+    /// <summary>
+    /// Creates the error for a block in which none of the given keys is set. A likely misspelling is reported instead if there is one.
+    /// </summary>
+    public HoconException MissingKeyError(IReadOnlyCollection<string> keys, string message)
+    {
+        foreach (var (key, value) in block.Fields.Where(f => !_knownKeys.Contains(f.Key)))
+        {
+            if (DidYouMean.FormatHint(key, keys) is { Length: > 0 } hint)
+            {
+                return new HoconException(value.Origin, $"{GetFullPath(key)} is no key{hint}");
+            }
+        }
+
+        return CreateError(message);
+    }
+
+    public HoconException MissingKeyError(string key, string expected = "set") => new(block.Origin, $"{path} has no {key}; it must be {expected}");
+
+    public HoconException InvalidValueError(string key, string expected) =>
+        Find(key) is { } value ? InvalidValueError(key, value, expected) : new(block.Origin, $"{GetFullPath(key)} is not set; it must be {expected}");
+
+    /// <summary>Creates an error for a key.</summary>
+    /// <param name="message">The text that follows the key in the error message.</param>
+    public HoconException CreateError(string key, string message) => CreateError(key, Find(key) ?? block, message);
+
+    public HoconException CreateError(string message) => new(block.Origin, $"{path}: {message}");
+
+    /// <summary>Creates an error located at a specific value, such as one item of a list.</summary>
+    protected HoconException CreateError(string key, HoconValue value, string message) => new(value.Origin, $"{GetFullPath(key)} {message}");
+
+    /// <summary>Returns a single scalar or the items of a list. The sequence is empty if the key is not set.</summary>
+    protected IEnumerable<HoconScalar> GetScalars(string key) => Find(key) switch
+    {
+        null => [],
+        HoconArray array => array.Items.Select(i => i as HoconScalar ?? throw InvalidValueError(key, i, "a text")),
+        var value => [value as HoconScalar ?? throw InvalidValueError(key, value, "a text or a list of texts")],
+    };
+
+    /// <summary>Returns the text of a value. Derived classes can override this method to add validation.</summary>
+    protected virtual string ReadString(string key, HoconValue value) =>
+        value is HoconScalar { IsNull: false } scalar ? scalar.Text : throw InvalidValueError(key, value, "a text");
+
+    private HoconException InvalidValueError(string key, HoconValue value, string expected) =>
+        CreateError(key, value, $"is {(value is HoconScalar { IsNull: false } s ? $"\"{s.Text}\"" : value.Kind)}; it must be {expected}");
+
+    private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort) =>
+        HostPort.TryParse(value.Text, defaultPort, out var endpoint, out var message)
+            ? endpoint
+            : throw CreateError(key, value, $"is \"{value.Text}\"; it {message}");
+
+    private static string FormatChoices(IEnumerable<string> choices) => "one of " + string.Join(", ", choices);
+
+    private static string FormatDuration(TimeSpan time) => time.Ticks switch
+    {
+        0 => "0s",
+        var t when t % TimeSpan.TicksPerDay == 0 => $"{time.TotalDays}d",
+        var t when t % TimeSpan.TicksPerHour == 0 => $"{time.TotalHours}h",
+        var t when t % TimeSpan.TicksPerMinute == 0 => $"{time.TotalMinutes}m",
+        var t when t % TimeSpan.TicksPerSecond == 0 => $"{time.TotalSeconds}s",
+        _ => $"{time.TotalMilliseconds}ms",
+    };
+
+    private string GetFullPath(string key) => path.Length == 0 ? key : $"{path}.{key}";
+
+    private HoconObject? FindObject(string key) => Find(key) switch
+    {
+        null => null,
+        HoconObject inner => inner,
+        var value => throw InvalidValueError(key, value, "a block: { … }"),
+    };
+
+    private HoconValue? Find(string key)
+    {
+        _knownKeys.Add(key);
+        return block.TryGet(key, out var value) && value is not HoconScalar { IsNull: true } ? value : null;
+    }
+}

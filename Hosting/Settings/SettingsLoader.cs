@@ -1,0 +1,256 @@
+using System.Reflection;
+
+namespace ClusterMonitor.Hosting.Settings;
+
+/// <summary>
+/// Builds <see cref="MonitorSettings"/> from the configuration layers and rejects keys that the reference configuration does not define.
+/// </summary>
+public static class SettingsLoader
+{
+    /// <summary>The key for the configuration file path, which can only be set by an option or an environment variable.</summary>
+    public const string ConfigKey = "monitor.config";
+
+    private const string EnvironmentPrefix = "MONITOR_";
+    private const string ObsoleteSettingWarning = "has no effect; remove it";
+
+    /// <summary>The settings that contain paths, in which a leading <c>~</c> is expanded.</summary>
+    private static readonly string[] PathKeys =
+    [
+        "monitor.data", "monitor.seed.alerts.file", "monitor.seed.web.certificate", "monitor.seed.web.key",
+    ];
+
+    /// <summary>The settings that accept either a single value or a list.</summary>
+    private static readonly string[] ScalarOrListKeys = ["monitor.agent.checks", "monitor.agent.helper"];
+
+    /// <summary>Obsolete settings that are ignored with a warning instead of being rejected.</summary>
+    private static readonly string[] ObsoleteKeys =
+    [
+        "monitor.cluster.heartbeat-interval",
+        "monitor.cluster.acceptable-pause",
+        "monitor.cluster.overdue-after",
+        "monitor.cluster.retry-after",
+    ];
+
+    private static readonly string[] ReferenceNames = ["common", "seed", "agent", "tui"];
+    private static readonly Lazy<HoconObject> LazyReference = new(ReadReference);
+
+    /// <summary>Gets the default value of every key. All programs use the same tree so that they can share a configuration file.</summary>
+    public static HoconObject Reference => LazyReference.Value;
+
+    /// <summary>Loads the defaults, the configuration file, the environment and the options, in increasing order of precedence.</summary>
+    /// <param name="environment">The environment variables. Each <c>MONITOR_…</c> variable sets the corresponding key.</param>
+    /// <param name="options">The command-line options, as a tree rooted at <c>monitor</c>.</param>
+    /// <param name="beforeRead">
+    /// Invoked with the path of each configuration file before it is read. The callback can throw to reject the file.
+    /// </param>
+    public static MonitorSettings Load(
+        IReadOnlyDictionary<string, string> environment, HoconObject options, Action<string>? beforeRead = null)
+    {
+        var warnings = new List<string>();
+        var overrides = options.Over(FromEnvironment(environment, warnings));
+        var file = overrides.Find(ConfigKey) is HoconScalar { Text.Length: > 0 } path ? path : null;
+        try
+        {
+            var root = file is null ? Reference : HoconFile.Read(file.Text, environment.GetValueOrDefault, Reference, beforeRead);
+            ValidateTopLevelKeys(root);
+            ValidateObject(root, Reference, []);
+            warnings.AddRange(ObsoleteKeys.Where(k => root.Find(k) is not null).Select(k => $"{root.Find(k)!.Origin}: {k} {ObsoleteSettingWarning}"));
+            var settings = PathKeys.Aggregate(overrides.Over(root), (all, key) => ExpandHomePath(all, key, environment));
+            return new MonitorSettings(settings, [.. warnings, .. GetKeys().Select(k => GetMissingUnitWarning(settings, k)).OfType<string>()]);
+        }
+        catch (HoconException e)
+        {
+            var sourceHint = e.Origin.Line == 0 && file is not null ? $" (named by {file.Origin})" : "";
+            throw new UserError(e.Message + sourceHint, e) { ExitCode = ExitCodes.Usage };
+        }
+    }
+
+    /// <summary>
+    /// A number without a unit is read as milliseconds or bytes. Returns a warning if the result is less than 1% of the default, which
+    /// suggests a missing unit.
+    /// </summary>
+    private static string? GetMissingUnitWarning(HoconObject settings, string key)
+    {
+        if (Reference.Find(key) is not HoconScalar defaultValue || settings.Find(key) is not HoconScalar { Text: not "0" } value
+            || !value.Text.All(char.IsAsciiDigit))
+        {
+            return null;
+        }
+
+        var (unit, example) = HoconUnits.TryDuration(defaultValue.Text, out var defaultDuration) && HoconUnits.TryDuration(value.Text, out var duration)
+            && duration * 100 < defaultDuration ? ("milliseconds", "s")
+            : HoconUnits.TrySize(defaultValue.Text, out var defaultSize) && HoconUnits.TrySize(value.Text, out var actualSize) && actualSize < defaultSize / 100
+                ? ("bytes", " MiB")
+            : ("", "");
+        return unit.Length == 0 || defaultValue.Text.All(char.IsAsciiDigit)
+            ? null
+            : $"{value.Origin}: {key} is {value.Text}, which is {value.Text} {unit}; write a unit, as in {value.Text}{example}";
+    }
+
+    private static HoconObject ExpandHomePath(HoconObject settings, string key, IReadOnlyDictionary<string, string> environment)
+    {
+        if (settings.Find(key) is not HoconScalar { Text: ['~', ..] } path)
+        {
+            return settings;
+        }
+
+        var expanded = HomePath.Expand(path.Text, environment.GetValueOrDefault, out var error);
+        return error is null
+            ? CreateTree(key, new HoconScalar(expanded, quoted: true, path.Origin)).Over(settings)
+            : throw new HoconException(path.Origin, $"{key} is \"{path.Text}\"; it {error}");
+    }
+
+    /// <summary>
+    /// Returns the paths of all settings in the reference configuration. An empty block counts as one setting because its content is
+    /// user-defined.
+    /// </summary>
+    public static IEnumerable<string> GetKeys() => GetLeafKeys(Reference, []);
+
+    internal static string GetEnvironmentVariableName(string key) =>
+        EnvironmentPrefix + key["monitor.".Length..].Replace('.', '_').Replace('-', '_').ToUpperInvariant();
+
+    /// <summary>Creates a tree that contains a single value at the given key.</summary>
+    internal static HoconObject CreateTree(string key, HoconValue value) => (HoconObject)HoconPath.Parse(key)
+        .Reverse()
+        .Aggregate(value, (inner, name) => new HoconObject([new(name, inner)], value.Origin));
+
+    /// <summary>Converts strings to a value of the type that the reference configuration defines for the key.</summary>
+    internal static HoconValue CreateValue(string key, IEnumerable<string> values, HoconOrigin origin) => Reference.Find(key) switch
+    {
+        HoconArray => new HoconArray([.. values.Select(t => CreateScalar(key, t, origin))], origin),
+        HoconObject => CreateMap(key, values, origin),
+        _ => CreateScalar(key, values.Single(), origin),
+    };
+
+    /// <summary>
+    /// Rejects values that start with a curly quote. Shells and unit files recognize only straight quotes, so curly quotes pasted from a
+    /// document become part of the value.
+    /// </summary>
+    private static HoconScalar CreateScalar(string key, string text, HoconOrigin origin) => text is ['\u201c' or '\u201d' or '\u201e', ..]
+        ? throw new UserError(
+            $"{origin}: {key} is {(SeedStorage.IsSecret(key) ? "in curly quotes" : text)}; curly quotes do not quote, write straight ones")
+        {
+            ExitCode = ExitCodes.Usage,
+        }
+        : new HoconScalar(text, quoted: true, origin);
+
+    private static HoconObject CreateMap(string key, IEnumerable<string> values, HoconOrigin origin)
+    {
+        var fields = new Dictionary<string, HoconValue>(StringComparer.Ordinal);
+        foreach (var text in values)
+        {
+            if (!Labels.TryParse(text, out var label, out var error))
+            {
+                throw new UserError($"{origin}: {key} has \"{text}\"; it {error}") { ExitCode = ExitCodes.Usage };
+            }
+
+            fields[label.Key] = CreateScalar($"{key}.{label.Key}", label.Value, origin);
+        }
+
+        return new HoconObject([.. fields], origin);
+    }
+
+    private static HoconObject FromEnvironment(IReadOnlyDictionary<string, string> environment, List<string> warnings)
+    {
+        var keys = GetKeys().ToDictionary(GetEnvironmentVariableName, StringComparer.Ordinal);
+        var layer = HoconObject.Empty;
+        foreach (var (name, text) in environment
+            .Where(e => e.Key.StartsWith(EnvironmentPrefix, StringComparison.Ordinal))
+            .OrderBy(e => e.Key, StringComparer.Ordinal))
+        {
+            if (!keys.TryGetValue(name, out var key))
+            {
+                var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name) ? ObsoleteSettingWarning : $"sets nothing{DidYouMean.FormatHint(name, keys.Keys)}";
+                warnings.Add($"the environment variable {name} {warning}");
+                continue;
+            }
+
+            var origin = new HoconOrigin($"environment variable {name}", 0, 0);
+            var isScalar = Reference.Find(key) is HoconScalar;
+            var values = isScalar ? [text] : text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+            layer = CreateTree(key, CreateValue(key, values, origin)).Over(layer);
+        }
+
+        return layer;
+    }
+
+    /// <summary>
+    /// Unknown top-level keys are allowed for use in substitutions. Only likely misspellings of the known keys are rejected.
+    /// </summary>
+    private static void ValidateTopLevelKeys(HoconObject root)
+    {
+        string[] knownKeys = ["monitor", "akka"];
+        foreach (var (key, value) in root.Fields.Where(f => !knownKeys.Contains(f.Key)))
+        {
+            if (DidYouMean.FindClosest(key, knownKeys) is { } suggestion)
+            {
+                throw new HoconException(value.Origin, $"there is no group {key}; did you mean {suggestion}?");
+            }
+        }
+    }
+
+    private static void ValidateObject(HoconObject user, HoconObject reference, string[] path)
+    {
+        foreach (var (key, defaultValue) in reference.Fields)
+        {
+            if (user.TryGet(key, out var value) && !ReferenceEquals(value, defaultValue))
+            {
+                ValidateValueType(value, defaultValue, [.. path, key]);
+            }
+        }
+
+        foreach (var (key, value) in path.Length == 0 ? [] : user.Fields.Where(f => !reference.TryGet(f.Key, out _)))
+        {
+            string[] keyPath = [.. path, key];
+            var name = HoconPath.Render(keyPath);
+            if (!ObsoleteKeys.Contains(name))
+            {
+                throw new HoconException(value.Origin, $"there is no setting {name}{DidYouMean.FormatHint(name, GetKeys())}");
+            }
+        }
+    }
+
+    private static void ValidateValueType(HoconValue value, HoconValue defaultValue, string[] path)
+    {
+        var name = HoconPath.Render(path);
+        switch (defaultValue, value)
+        {
+            case (HoconScalar, HoconScalar { IsNull: true }):
+                throw new HoconException(value.Origin, $"{name} has no value; write one, or remove the line for the default");
+            case (HoconObject { Fields.Count: 0 }, HoconObject):
+                return;
+            case (HoconObject group, HoconObject fields):
+                ValidateObject(fields, group, path);
+                return;
+            case (HoconScalar, HoconArray) when ScalarOrListKeys.Contains(name):
+                return;
+            case (HoconScalar, HoconScalar) when name == ConfigKey:
+                throw new HoconException(value.Origin, "a configuration file can't name another one here; write include \"file\"");
+        }
+
+        if (defaultValue.GetType() != value.GetType())
+        {
+            var expected = defaultValue is HoconScalar ? "a single value" : defaultValue is HoconArray ? "a list [a, b]" : "a group { … }";
+            throw new HoconException(value.Origin, $"{name} is {value.Kind}; it must be {expected}");
+        }
+    }
+
+    private static IEnumerable<string> GetLeafKeys(HoconObject parent, string[] path) => parent.Fields.SelectMany(f =>
+        f.Value is HoconObject { Fields.Count: > 0 } group
+            ? GetLeafKeys(group, [.. path, f.Key])
+            : [HoconPath.Render([.. path, f.Key])]);
+
+    private static HoconObject ReadReference()
+    {
+        var merged = HoconObject.Empty;
+        foreach (var name in ReferenceNames.Select(r => $"{r}.reference.conf"))
+        {
+            using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream(name)
+                ?? throw new InvalidOperationException($"{name} is not embedded");
+            using var reader = new StreamReader(stream);
+            merged = HoconReader.Read(reader.ReadToEnd(), name).Over(merged);
+        }
+
+        return merged;
+    }
+}

@@ -1,0 +1,370 @@
+namespace ClusterMonitor.NodeAgent.Buffering;
+
+/// <param name="SamplesPerBlock">The number of samples at which a block is sealed.</param>
+/// <param name="MaxBytes">The maximum total size of sealed blocks. 16 MiB holds one day of 120 metrics at 1 s resolution.</param>
+/// <param name="DownsampleBlockCount">The number of blocks merged in one downsampling pass.</param>
+/// <param name="DownsampleFactor">The number of samples averaged into one.</param>
+internal sealed record OutboxLimits(int SamplesPerBlock = 10, long MaxBytes = 16L * 1024 * 1024, int DownsampleBlockCount = 36, int DownsampleFactor = 10)
+{
+    /// <summary>The agent's default limits, which retain at least one day of history regardless of the number of metrics.</summary>
+    public static OutboxLimits OneDayRetention { get; } = new() { MinRetention = TimeSpan.FromDays(1) };
+
+    /// <summary>Aggregates newer than this duration are downsampled further before any samples are dropped.</summary>
+    public TimeSpan MinRetention { get; init; }
+}
+
+/// <param name="DownsampledSamples">The number of samples removed by downsampling before any seed received them.</param>
+/// <param name="DroppedSamples">The number of samples dropped before any seed received them.</param>
+/// <param name="LastSequence">The sequence number of the newest sealed block, or 0 if there is none.</param>
+/// <param name="OldestSequence">The sequence number of the oldest retained block, or 0 if there is none.</param>
+/// <param name="AckedSequence">The highest sequence number acknowledged by all seeds.</param>
+internal readonly record struct OutboxCounters(
+    int Blocks,
+    long Bytes,
+    long DownsampledSamples,
+    long DroppedSamples,
+    long LastSequence,
+    long OldestSequence,
+    long AckedSequence,
+    long SealedBytes);
+
+/// <summary>
+/// A sealed block of samples. <see cref="PrecedingDroppedSamples"/> is the number of samples dropped between the previous block and this one.
+/// </summary>
+internal sealed record OutboxBlock(
+    long Sequence,
+    long FirstMs,
+    long LastMs,
+    int Samples,
+    MetricSchema Schema,
+    byte[] Bytes,
+    bool IsDownsampled,
+    long PrecedingDroppedSamples)
+{
+    // Approximate per-entry overhead of the array header, the record fields and the list slot.
+    private const int OverheadBytes = 160;
+
+    public long MemoryBytes => Bytes.Length + OverheadBytes;
+}
+
+/// <summary>A snapshot of a flushed outbox, from which another process can resume with the same incarnation.</summary>
+/// <param name="Cursors">The delivery position of each seed.</param>
+internal sealed record OutboxState(
+    long LastSequence,
+    IReadOnlyList<OutboxCursorState> Cursors,
+    long DownsampledSamples,
+    long DroppedSamples,
+    IReadOnlyList<OutboxBlock> Blocks);
+
+/// <summary>
+/// Buffers samples in sealed blocks until every seed has committed them, across actor system restarts and reconnects. Blocks are numbered
+/// consecutively from 1 per incarnation, and each seed reads them through its own <see cref="OutboxCursor"/>. When the outbox is full, the
+/// oldest blocks are downsampled to 10 s averages, then downsampled further until one day fits, and older blocks are dropped. All losses
+/// are counted.
+/// </summary>
+/// <remarks>This type is thread-safe because the sampler adds samples while the uplinks send blocks.</remarks>
+internal sealed class Outbox(OutboxLimits limits)
+{
+    private readonly Dictionary<string, OutboxCursor> _cursors = new(StringComparer.Ordinal);
+    private readonly List<Sample> _pendingSamples = [];
+    private MetricSchema _pendingSchema = MetricSchema.Empty;
+    private long _bytes;
+    private long _lastSequence;
+    private long _downsampledSamples;
+    private long _droppedSamples;
+    private long _sealedBytes;
+    private LossLevel _loggedLossLevel;
+
+    /// <summary>The stages of reclaiming space, in order of increasing data loss.</summary>
+    private enum LossLevel
+    {
+        None,
+        Seconds,
+        Means,
+        Samples,
+    }
+
+    /// <summary>Receives a log message each time the level of data loss increases.</summary>
+    public Action<string> Log { get; init; } = _ => { };
+
+    public Outbox(OutboxLimits limits, OutboxState state)
+        : this(limits)
+    {
+        _lastSequence = state.LastSequence;
+        _downsampledSamples = state.DownsampledSamples;
+        _droppedSamples = state.DroppedSamples;
+        foreach (var cursor in state.Cursors)
+        {
+            _cursors.Add(cursor.Seed, new OutboxCursor(this, cursor));
+        }
+
+        foreach (var block in state.Blocks)
+        {
+            Blocks.Add(block);
+            _bytes += block.MemoryBytes;
+            _sealedBytes += block.Bytes.Length;
+        }
+    }
+
+    /// <summary>Guards all state of the outbox and its cursors.</summary>
+    internal Lock SyncRoot { get; } = new();
+
+    internal List<OutboxBlock> Blocks { get; } = [];
+
+    public OutboxCounters Counters
+    {
+        get
+        {
+            lock (SyncRoot)
+            {
+                var oldest = Blocks.Count == 0 ? 0 : Blocks[0].Sequence;
+                return new OutboxCounters(
+                    Blocks.Count, _bytes, _downsampledSamples, _droppedSamples, _lastSequence, oldest, MinAckedSequence, _sealedBytes);
+            }
+        }
+    }
+
+    private long MinAckedSequence => _cursors.Count == 0 ? 0 : _cursors.Values.Min(l => l.AckedSequence);
+
+    /// <summary>Returns the cursor for a seed. Once a cursor exists, blocks are retained until that seed acknowledges them.</summary>
+    public OutboxCursor GetOrCreateCursor(string seed)
+    {
+        lock (SyncRoot)
+        {
+            return _cursors.TryGetValue(seed, out var cursor) ? cursor : _cursors[seed] = new OutboxCursor(this, new OutboxCursorState(seed, 0, 0));
+        }
+    }
+
+    /// <summary>Removes the cursors of all seeds except the given seeds and the in-process seed.</summary>
+    public void RetainCursors(IReadOnlyCollection<string> seeds)
+    {
+        lock (SyncRoot)
+        {
+            foreach (var removedSeed in _cursors.Keys.Where(k => k.Length > 0).Except(seeds, StringComparer.Ordinal).ToList())
+            {
+                _cursors.Remove(removedSeed);
+            }
+
+            RemoveAckedBlocks();
+        }
+    }
+
+    /// <summary>Seals any pending samples and returns the complete outbox state.</summary>
+    public OutboxState CreateSnapshot()
+    {
+        Flush();
+        lock (SyncRoot)
+        {
+            return new OutboxState(_lastSequence, [.. _cursors.Values.Select(l => l.State)], _downsampledSamples, _droppedSamples, [.. Blocks]);
+        }
+    }
+
+    /// <summary>
+    /// Adds a sample. The pending block is sealed when it is full, the schema changes, or the clock jumps in either direction, so that a
+    /// block's time range does not cover samples of another block.
+    /// </summary>
+    /// <returns>True if a block was sealed.</returns>
+    public bool Add(MetricSchema schema, Sample sample)
+    {
+        lock (SyncRoot)
+        {
+            var hasSealed = false;
+            if (_pendingSamples.Count > 0
+                && (schema.Hash != _pendingSchema.Hash || sample.TimeMs <= _pendingSamples[^1].TimeMs
+                    || sample.TimeMs - _pendingSamples[^1].TimeMs > limits.SamplesPerBlock * 1000L))
+            {
+                Seal();
+                hasSealed = true;
+            }
+
+            _pendingSchema = schema.Hash == _pendingSchema.Hash ? _pendingSchema : InternSchema(schema);
+            _pendingSamples.Add(sample);
+            var age = sample.TimeMs - _pendingSamples[0].TimeMs;
+            if (_pendingSamples.Count < limits.SamplesPerBlock && age < (limits.SamplesPerBlock - 1) * 1000L)
+            {
+                return hasSealed;
+            }
+
+            Seal();
+            return true;
+        }
+    }
+
+    /// <summary>Seals the pending block even if it is not full. Called during shutdown.</summary>
+    /// <returns>True if there were pending samples.</returns>
+    public bool Flush()
+    {
+        lock (SyncRoot)
+        {
+            if (_pendingSamples.Count == 0)
+            {
+                return false;
+            }
+
+            Seal();
+            return true;
+        }
+    }
+
+    /// <summary>Returns the index of the first block with a higher sequence number.</summary>
+    internal int IndexAfter(long sequence)
+    {
+        int low = 0, high = Blocks.Count;
+        while (low < high)
+        {
+            var middle = (low + high) >>> 1;
+            (low, high) = Blocks[middle].Sequence > sequence ? (low, middle) : (middle + 1, high);
+        }
+
+        return low;
+    }
+
+    internal void RemoveAckedBlocks()
+    {
+        var acked = IndexAfter(MinAckedSequence);
+        _bytes -= Blocks.Take(acked).Sum(b => b.MemoryBytes);
+        Blocks.RemoveRange(0, acked);
+        _loggedLossLevel = Blocks.Count == 0 ? LossLevel.None : _loggedLossLevel;
+    }
+
+    /// <summary>
+    /// Reuses an existing schema instance, because each block holds a reference to its schema and columns can change repeatedly.
+    /// </summary>
+    private MetricSchema InternSchema(MetricSchema schema) => Blocks.FindLast(b => b.Schema.Hash == schema.Hash)?.Schema ?? schema;
+
+    private void Seal()
+    {
+        var bytes = SampleBlock.Encode(_pendingSchema, _pendingSamples);
+        var isDownsampled = _pendingSamples.TrueForAll(s => (s.Flags & SampleFlags.Thinned) != 0);
+        var block = new OutboxBlock(++_lastSequence, _pendingSamples[0].TimeMs, _pendingSamples[^1].TimeMs, _pendingSamples.Count, _pendingSchema, bytes, isDownsampled, 0);
+        _pendingSamples.Clear();
+        Blocks.Add(block);
+        _bytes += block.MemoryBytes;
+        _sealedBytes += bytes.Length;
+        while (_bytes > limits.MaxBytes && ReclaimSpace() is var loss and not LossLevel.None)
+        {
+            if (loss > _loggedLossLevel)
+            {
+                _loggedLossLevel = loss;
+                Log($"{_bytes >> 20} MiB of samples wait for a seed; {DescribeLoss(loss)}");
+            }
+        }
+    }
+
+    private LossLevel ReclaimSpace()
+    {
+        var isWithinRetention = Blocks[^1].LastMs - Blocks[0].FirstMs < limits.MinRetention.TotalMilliseconds;
+        return TryDownsampleOldest(requireFullBatch: isWithinRetention) ? LossLevel.Seconds
+            : isWithinRetention && TryDownsampleAggregates() ? LossLevel.Means
+            : TryDownsampleOldest(requireFullBatch: false) ? LossLevel.Seconds
+            : TryDropOldest() ? LossLevel.Samples
+            : LossLevel.None;
+    }
+
+    private static string DescribeLoss(LossLevel loss) => loss switch
+    {
+        LossLevel.Seconds => "the oldest seconds become means of 10 s",
+        LossLevel.Means => "the oldest means are kept at longer intervals, so that a day fits",
+        _ => "the oldest are deleted",
+    };
+
+    /// <summary>
+    /// A block that was sent but not acknowledged may already be committed. Downsampling such a block would store both the raw samples and
+    /// their averages.
+    /// </summary>
+    private bool IsInDoubt(OutboxBlock block) => _cursors.Values.Any(l => l.IsInDoubt(block.Sequence));
+
+    /// <summary>Samples that at least one seed has acknowledged are not counted as lost.</summary>
+    private bool IsAckedByAnySeed(OutboxBlock block) => _cursors.Values.Any(l => l.AckedSequence >= block.Sequence);
+
+    /// <summary>
+    /// Returns the exclusive end index of the blocks that can be merged with the first. The range excludes the newest block and never
+    /// crosses a backward clock jump or a seed's acknowledged position.
+    /// </summary>
+    private int FindMergeRangeEnd(int first, int maxBlocks, bool isDownsampled)
+    {
+        var end = first;
+        while (end < Blocks.Count - 1 && end - first < maxBlocks && Blocks[end].IsDownsampled == isDownsampled && !IsInDoubt(Blocks[end])
+            && (end == first || (Blocks[end].FirstMs > Blocks[end - 1].LastMs
+                && !_cursors.Values.Any(l => l.AckedSequence == Blocks[end - 1].Sequence))))
+        {
+            end++;
+        }
+
+        return end;
+    }
+
+    /// <param name="requireFullBatch">
+    /// Whether to wait for enough blocks to produce a full block, because small blocks have a high per-sample overhead.
+    /// </param>
+    private bool TryDownsampleOldest(bool requireFullBatch)
+    {
+        var first = Blocks.FindIndex(b => !b.IsDownsampled && !IsInDoubt(b));
+        var end = first < 0 ? first : FindMergeRangeEnd(first, limits.DownsampleBlockCount, isDownsampled: false);
+        if (end == first || (requireFullBatch && end == Blocks.Count - 1 && end - first < limits.DownsampleBlockCount))
+        {
+            return false;
+        }
+
+        Merge(first, end, (schema, samples) => Downsampler.Downsample(schema, samples, limits.DownsampleFactor));
+        return true;
+    }
+
+    /// <summary>Further downsamples the aggregates with the highest resolution, oldest first.</summary>
+    private bool TryDownsampleAggregates()
+    {
+        var best = (First: -1, Step: double.MaxValue);
+        for (var first = 0; first < Blocks.Count - 1; first++)
+        {
+            var end = FindMergeRangeEnd(first, Downsampler.AggregateMergeFactor, isDownsampled: true);
+            var step = GetStepMs(Blocks[first]);
+            if (end - first == Downsampler.AggregateMergeFactor && step < best.Step / 2 && step * 2 > GetStepMs(Blocks[end - 1]))
+            {
+                best = (first, step);
+            }
+        }
+
+        if (best.First < 0)
+        {
+            return false;
+        }
+
+        Merge(best.First, best.First + Downsampler.AggregateMergeFactor, Downsampler.DownsampleAggregates);
+        return true;
+
+        static double GetStepMs(OutboxBlock block) => (double)(block.LastMs - block.FirstMs + 1) / block.Samples;
+    }
+
+    private void Merge(int first, int end, Func<MetricSchema, IReadOnlyList<Sample>, List<Sample>> downsample)
+    {
+        var run = Blocks[first..end];
+        var schema = InternSchema(Downsampler.MergeSchemas([.. run.Select(b => b.Schema)]));
+        var last = run[^1];
+        var samples = run.SelectMany(b => Downsampler.ConvertToSchema(schema, b.Schema, SampleBlock.Open(b.Bytes).ReadSamples())).ToList();
+        var retained = downsample(schema, samples);
+        var merged = new OutboxBlock(
+            last.Sequence, retained[0].TimeMs, last.LastMs, retained.Count, schema, SampleBlock.Encode(schema, retained), true,
+            run.Sum(b => b.PrecedingDroppedSamples));
+        _downsampledSamples += IsAckedByAnySeed(last) ? 0 : samples.Count - retained.Count;
+        _bytes += merged.MemoryBytes - run.Sum(b => b.MemoryBytes);
+        Blocks.RemoveRange(first, run.Count);
+        Blocks.Insert(first, merged);
+    }
+
+    private bool TryDropOldest()
+    {
+        // Never drop the newest block, so that a block larger than the limit can still be sent.
+        if (Blocks.Count <= 1)
+        {
+            return false;
+        }
+
+        var first = Blocks[0];
+        var nextBlock = Blocks[1];
+        _droppedSamples += IsAckedByAnySeed(first) ? 0 : first.Samples;
+        _bytes -= first.MemoryBytes;
+        Blocks[1] = nextBlock with { PrecedingDroppedSamples = nextBlock.PrecedingDroppedSamples + first.Samples + first.PrecedingDroppedSamples };
+        Blocks.RemoveAt(0);
+        return true;
+    }
+}

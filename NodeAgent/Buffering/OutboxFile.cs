@@ -1,0 +1,212 @@
+using System.Security.Cryptography;
+
+namespace ClusterMonitor.NodeAgent.Buffering;
+
+/// <summary>An outbox saved by a previous process, with the incarnation that its sequence numbers belong to.</summary>
+internal sealed record SavedOutbox(ulong Incarnation, OutboxState State);
+
+/// <summary>
+/// Persists the outbox when the agent stops while no seed is reachable. The next process resumes with the same incarnation, so each block
+/// keeps its sequence number and is committed exactly once.
+/// </summary>
+/// <remarks>
+/// The file contains the magic string <c>CMOUTBOX</c>, a version, the payload and a SHA-256 checksum. The file is invalidated on disk
+/// before use, because loading it twice would assign the same sequence numbers to different samples. A corrupt file is renamed.
+/// </remarks>
+internal sealed class OutboxFile(string folder, string nodeId, Action<string> logWarning)
+{
+    public const string FileName = "outbox";
+    public const string CorruptFileName = "outbox.damaged";
+
+    private const byte Version = 2;
+    private const int HashBytes = 32;
+
+    // Four times the default outbox capacity.
+    private const long MaxFileBytes = 64L << 20;
+
+    private static readonly byte[] _magic = Encoding.ASCII.GetBytes("CMOUTBOX");
+    private static readonly byte[] _consumedMarker = Encoding.ASCII.GetBytes("--taken-");
+
+    private string FilePath => Path.Combine(folder, FileName);
+
+    public void Save(ulong incarnation, OutboxState state)
+    {
+        if (state.Blocks.Count == 0)
+        {
+            return;
+        }
+
+        try
+        {
+            FileModes.WriteAtomically(FilePath, Encode(incarnation, state), FileModes.OwnerFile);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            logWarning(
+                $"{state.Blocks.Sum(b => b.Samples)} samples that no seed has are lost: "
+                    + $"{DataFolder.CreateIOError(FilePath, "write", e).Message}");
+        }
+    }
+
+    /// <summary>Loads and deletes the saved outbox. Returns null if the file is missing or unusable.</summary>
+    public SavedOutbox? Restore()
+    {
+        try
+        {
+            if (!File.Exists(FilePath))
+            {
+                return null;
+            }
+
+            SavedOutbox saved;
+            using (var file = new FileStream(FilePath, FileMode.Open, FileAccess.ReadWrite, FileShare.None))
+            {
+                saved = Decode(Read(file));
+                file.Position = 0;
+                file.Write(_consumedMarker);
+                file.Flush(flushToDisk: true);
+            }
+
+            File.Delete(FilePath);
+            return saved;
+        }
+        catch (Exception e) when (e is InvalidDataException or EndOfStreamException or Google.Protobuf.InvalidProtocolBufferException)
+        {
+            QuarantineFile(e.Message);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            logWarning($"what an earlier process left for the seed is not sent: {DataFolder.CreateIOError(FilePath, "use", e).Message}");
+        }
+
+        return null;
+    }
+
+    private static byte[] Read(FileStream file)
+    {
+        if (file.Length is < HashBytes or > MaxFileBytes)
+        {
+            throw new InvalidDataException($"it has {file.Length} bytes");
+        }
+
+        var content = new byte[file.Length];
+        file.ReadExactly(content);
+        return content;
+    }
+
+    private byte[] Encode(ulong incarnation, OutboxState state)
+    {
+        using var content = new MemoryStream();
+        using var writer = new BinaryWriter(content, Encoding.UTF8);
+        writer.Write(_magic);
+        writer.Write(Version);
+        writer.Write(nodeId);
+        writer.Write(incarnation);
+        writer.Write(state.LastSequence);
+        writer.Write(state.Cursors.Count);
+        foreach (var cursor in state.Cursors)
+        {
+            writer.Write(cursor.Seed);
+            writer.Write(cursor.AckedSequence);
+            writer.Write(cursor.MaxSentSequence);
+        }
+
+        writer.Write(state.DownsampledSamples);
+        writer.Write(state.DroppedSamples);
+        var schemas = state.Blocks.Select(b => b.Schema).DistinctBy(s => s.Hash).ToList();
+        writer.Write(schemas.Count);
+        foreach (var schema in schemas)
+        {
+            WriteBytes(writer, Google.Protobuf.MessageExtensions.ToByteArray(schema.ToProto()));
+        }
+
+        writer.Write(state.Blocks.Count);
+        foreach (var block in state.Blocks)
+        {
+            writer.Write(block.Sequence);
+            writer.Write(block.FirstMs);
+            writer.Write(block.LastMs);
+            writer.Write(block.Samples);
+            writer.Write(schemas.FindIndex(s => s.Hash == block.Schema.Hash));
+            writer.Write(block.IsDownsampled);
+            writer.Write(block.PrecedingDroppedSamples);
+            WriteBytes(writer, block.Bytes);
+        }
+
+        writer.Flush();
+        content.Write(SHA256.HashData(content.GetBuffer().AsSpan(0, (int)content.Length)));
+        return content.ToArray();
+    }
+
+    private SavedOutbox Decode(byte[] file)
+    {
+        var content = file.AsSpan(0, file.Length - HashBytes);
+        if (content.StartsWith(_consumedMarker))
+        {
+            throw new InvalidDataException("it was taken up before");
+        }
+
+        if (!content.StartsWith(_magic) || !SHA256.HashData(content).AsSpan().SequenceEqual(file.AsSpan(content.Length)))
+        {
+            throw new InvalidDataException("its checksum does not fit");
+        }
+
+        using var reader = new BinaryReader(new MemoryStream(file, _magic.Length, content.Length - _magic.Length), Encoding.UTF8);
+        if (reader.ReadByte() is var version and not Version)
+        {
+            throw new InvalidDataException($"it is of version {version}");
+        }
+
+        if (reader.ReadString() != nodeId)
+        {
+            throw new InvalidDataException("it is of another node");
+        }
+
+        var incarnation = reader.ReadUInt64();
+        var last = reader.ReadInt64();
+        var cursors = Enumerable
+            .Range(0, reader.ReadInt32())
+            .Select(_ => new OutboxCursorState(reader.ReadString(), reader.ReadInt64(), reader.ReadInt64()))
+            .ToList();
+        var downsampled = reader.ReadInt64();
+        var dropped = reader.ReadInt64();
+        var schemas = Enumerable.Range(0, reader.ReadInt32())
+            .Select(_ => MetricSchema.FromProto(SchemaAnnounced.Parser.ParseFrom(ReadBytes(reader)))).ToList();
+        var blocks = Enumerable.Range(0, reader.ReadInt32()).Select(_ => ReadBlock(reader, schemas)).ToList();
+        return new SavedOutbox(incarnation, new OutboxState(last, cursors, downsampled, dropped, blocks));
+    }
+
+    private static OutboxBlock ReadBlock(BinaryReader reader, List<MetricSchema> schemas)
+    {
+        var sequence = reader.ReadInt64();
+        var first = reader.ReadInt64();
+        var last = reader.ReadInt64();
+        var samples = reader.ReadInt32();
+        var schema = schemas[reader.ReadInt32()];
+        var downsampled = reader.ReadBoolean();
+        var precedingDroppedSamples = reader.ReadInt64();
+        return new OutboxBlock(sequence, first, last, samples, schema, ReadBytes(reader), downsampled, precedingDroppedSamples);
+    }
+
+    private static void WriteBytes(BinaryWriter writer, byte[] bytes)
+    {
+        writer.Write(bytes.Length);
+        writer.Write(bytes);
+    }
+
+    private static byte[] ReadBytes(BinaryReader reader) => reader.ReadBytes(reader.ReadInt32());
+
+    private void QuarantineFile(string reason)
+    {
+        var corruptPath = Path.Combine(folder, CorruptFileName);
+        logWarning($"what an earlier process left for the seed can't be used, and is set aside as {corruptPath}: {reason}");
+        try
+        {
+            File.Move(FilePath, corruptPath, overwrite: true);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            logWarning(DataFolder.CreateIOError(FilePath, "rename", e).Message);
+        }
+    }
+}

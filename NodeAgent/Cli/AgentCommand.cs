@@ -1,0 +1,200 @@
+using System.CommandLine;
+using ClusterMonitor.NodeAgent.Actions;
+using ClusterMonitor.NodeAgent.Checks;
+using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Collectors.Linux;
+using ClusterMonitor.NodeAgent.Collectors.Windows;
+using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.NodeAgent.Sampling;
+
+namespace ClusterMonitor.NodeAgent.Cli;
+
+internal static class AgentCommand
+{
+    /// <summary>By this time, the agent has joined and sealed its first blocks.</summary>
+    private static readonly TimeSpan MemoryTrimDelay = TimeSpan.FromSeconds(25);
+
+    public static ProgramRunner Build(ProgramContext context)
+    {
+        var runner = new ProgramRunner(context, "Samples this machine once a second and reports to a ClusterMonitor seed");
+        var root = runner.Root;
+        root.AddListOption("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to [default: the one it joined by]", OptionValidators.ValidateAddress);
+        AddNodeOptions(root);
+        root.SetHandler(RunAsync);
+        JoinAgentCommand.AddTo(root, AddNodeOptions, RunAgentAsync);
+
+        var sample = root.AddCommand("sample", "Prints what this machine would report; needs no seed");
+        var count = new Option<int>("--count")
+        {
+            HelpName = "N",
+            Description = "Number of samples, one a second",
+            DefaultValueFactory = _ => 1,
+        };
+        count.Validators.Add(OptionValidators.CreateValidator(
+            count.Name, text => int.TryParse(text, out var n) && n >= 1 ? null : "must be a number of at least 1"));
+        var json = new Option<bool>("--json") { Description = "One JSON object a line" };
+        sample.Add(count, json);
+        sample.SetHandler(run => RunSampleAsync(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
+        HelperCommand.AddTo(root);
+        JobCommand.AddTo(root);
+        HardwareCommand.AddTo(root);
+
+        runner.AddExample(
+            "NodeAgent join seed.example:4053 --token cm1.…", "Joins, and reports from now on; Seed token create prints the line");
+        runner.AddExample("NodeAgent join seed.example:4053 --token cm1.… --label rack=r12", "The same, with a label to filter by");
+        runner.AddExample("NodeAgent", "Goes on after a restart, when it has joined");
+        runner.AddExample("NodeAgent job backup -- /usr/local/bin/backup /srv", "In a crontab: alerts tell when it fails or is late");
+        runner.AddExample("NodeAgent sample --json", "Prints what this machine would report");
+        return runner;
+    }
+
+    private static void AddNodeOptions(ProgramCommand command)
+    {
+        command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: the machine's]", OptionValidators.ValidateNodeName);
+        command.AddOption("--host", "monitor.agent.host", "ADDR", "Without effect: agents listen on no port", OptionValidators.ValidateHost);
+        command.AddOption("--port", "monitor.agent.port", "PORT", "Without effect: agents listen on no port", OptionValidators.ValidatePort);
+        command.AddListOption("--label", "monitor.agent.labels", "KEY=VALUE", "Label shown with the node", OptionValidators.ValidateLabel);
+    }
+
+    private static async Task<int> RunSampleAsync(ProgramRun run, int count, bool json)
+    {
+        using var stopSource = new CancellationTokenSource();
+        using var signals = new ProgramSignals(_ => stopSource.Cancel());
+        var timeProvider = run.Context.Time;
+        var jobs = new JobRegistry(null, timeProvider, run.Context.WriteError);
+        var machine = CreateLocalMachine(run.Settings, timeProvider, jobs);
+        var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false); // The running agent owns the socket.
+        var collectors = CollectorCatalog.CreateAll(machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider)]);
+        await SampleCommand.RunAsync(run.Context, collectors, count, json, stopSource.Token).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> RunAsync(ProgramRun run)
+    {
+        var options = AgentOptions.FromSettings(run.Settings, Environment.MachineName);
+        using var identity = AgentIdentity.Open(options.Data, options.Name, run.Context.Random);
+        return await RunAgentAsync(run, options, identity).ConfigureAwait(false);
+    }
+
+    private static async Task<int> RunAgentAsync(ProgramRun run, AgentOptions options, AgentIdentity identity)
+    {
+        var context = run.Context;
+        using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(context.StopToken);
+        using var signals = new ProgramSignals(_ => stopSource.Cancel());
+        using var log = ProgramLog.ToStandardError(context, run.Settings);
+        foreach (var warning in AgentOptions.GetObsoleteSettingWarnings(run.Settings))
+        {
+            log.Warning(AgentHost.LogSource, warning);
+        }
+
+        var outboxFile = new OutboxFile(options.Data.GetAgentDirectory(identity.Name), identity.NodeId, text => log.Warning(AgentHost.LogSource, text));
+        using var state = CreateState(options, identity, context.Time, text => log.Warning(AgentHost.LogSource, text), outboxFile.Restore());
+        var environment = new AgentEnvironment(context.Time, context.Random, log)
+        {
+            SeedsFile = Path.Combine(options.Data.GetAgentDirectory(identity.Name), "seeds"),
+        };
+        using var systemdNotifier = new SystemdNotifier(context.Environment, context.Time);
+        using var stopRegistration = stopSource.Token.Register(systemdNotifier.NotifyStopping);
+        using var memoryTrimTimer = context.Time.CreateTimer(_ => StartupMemoryTrimmer.Release(), null, MemoryTrimDelay, Timeout.InfiniteTimeSpan);
+        context.OnReady();
+        systemdNotifier.NotifyReady($"node {options.Name}, seeds {string.Join(", ", options.Seeds)}");
+        log.Info(AgentHost.LogSource, $"node {options.Name} ({identity.NodeId}), seeds {string.Join(", ", options.Seeds)}");
+        try
+        {
+            await new AgentHost(options, state, environment).RunAsync(stopSource.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stopSource.IsCancellationRequested)
+        {
+            // Shutdown was requested before the agent had an address, so no cleanup is needed.
+        }
+        finally
+        {
+            log.Info(AgentHost.LogSource, $"took {state.SampleCount} samples, {state.MissedTicks} seconds have none");
+
+            // Save undelivered blocks so that they are sent after the next start.
+            var unsent = state.Outbox.CreateSnapshot();
+            outboxFile.Save(state.Profile.Incarnation, unsent);
+            if (unsent.Blocks.Count > 0)
+            {
+                log.Info(
+                    AgentHost.LogSource,
+                    $"leaves to the next start what no seed has: {unsent.Blocks.Sum(b => b.Samples)} samples from "
+                        + $"{FormatTimestamp(unsent.Blocks[0].FirstMs)} to {FormatTimestamp(unsent.Blocks[^1].LastMs)}");
+            }
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static string FormatTimestamp(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+
+    /// <summary>Returns the mount point of the host's root file system, without a trailing slash.</summary>
+    private static string GetHostRoot(MonitorSettings settings) => settings.GetString("monitor.agent.root").TrimEnd('/');
+
+    internal static IMachine CreateLocalMachine(
+        MonitorSettings settings, TimeProvider timeProvider, JobRegistry? jobs = null, HardwareInventory? inventory = null) =>
+        OperatingSystem.IsWindows()
+            ? new WindowsMachine(new WindowsCalls(), new WindowsProgramRunner(), timeProvider)
+            : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory);
+
+    private static CustomMetricsCollector CreateCustomMetricsCollector(MonitorSettings settings, IMachine machine, TimeProvider timeProvider, bool hasSocket) =>
+        new(
+            new MetricFolders(settings.GetStrings(MetricFolders.FoldersKey), settings.GetStrings(MetricFolders.TextfilesKey), machine.Programs, timeProvider),
+            hasSocket ? settings.GetOptionalString("monitor.agent.metrics-socket") : null,
+            machine.Programs,
+            timeProvider);
+
+    /// <summary>
+    /// Creates the collectors and the outbox. If a previous process left undelivered blocks, the agent restores that outbox and continues
+    /// that incarnation.
+    /// </summary>
+    public static AgentState CreateState(
+        AgentOptions options, AgentIdentity identity, TimeProvider timeProvider, Action<string> log, SavedOutbox? savedOutbox = null)
+    {
+        var directory = options.Data.GetAgentDirectory(identity.Name);
+        var jobs = new JobRegistry(Path.Combine(directory, "jobs"), timeProvider, log);
+        var machine = CreateLocalMachine(options.Settings, timeProvider, jobs, new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName)));
+        var profile = new AgentProfile(
+            identity.NodeId,
+            identity.Name,
+            savedOutbox?.Incarnation ?? identity.Incarnation,
+            timeProvider.GetUtcNow().ToUnixTimeMilliseconds(),
+            ProgramContext.Version,
+            machine.GetMachineInfo(),
+            options.Labels);
+        var watchedCommands = new WatchedCommands();
+        var runningSystem = new RunningSystem();
+        var outbox = savedOutbox is null
+            ? new Outbox(OutboxLimits.OneDayRetention) { Log = log }
+            : new Outbox(OutboxLimits.OneDayRetention, savedOutbox.State) { Log = log };
+        var prober = new Prober(
+            CheckPermissions.FromSettings(options.Settings), SystemHostResolver.CreateDefault(), TrustedRoots.CreateDefault(), machine, timeProvider);
+        var checks = new AgentCheckRunner(prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
+        var customMetrics = CreateCustomMetricsCollector(options.Settings, machine, timeProvider, hasSocket: true);
+        ICollector[] additionalCollectors = [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider)];
+        var source = new CollectorSet(CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
+
+        // Utilization is computed from deltas, so the first sample needs a baseline.
+        source.Collect();
+        return new AgentState(profile, source, outbox)
+        {
+            LastSecondMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
+            LastTimestamp = timeProvider.GetTimestamp(),
+            WatchedProcesses = watchedCommands,
+            Running = runningSystem,
+            Checks = checks,
+            Jobs = jobs,
+            Actions = new NodeActionRunner(new HelperClient(GetHostRoot(options.Settings), timeProvider), timeProvider),
+            JobReports = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
+                ? new JobReportSocket(machine.Programs, endpoint).Listen(jobs, log)
+                : null,
+            Machine = machine,
+        };
+    }
+}

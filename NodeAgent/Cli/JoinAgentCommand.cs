@@ -1,0 +1,71 @@
+using System.CommandLine;
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Profile;
+
+namespace ClusterMonitor.NodeAgent.Cli;
+
+/// <summary>
+/// Implements <c>NodeAgent join HOST:PORT --token …</c>, which obtains the node's certificate from the seed, saves the seed address and
+/// starts the agent.
+/// </summary>
+internal static class JoinAgentCommand
+{
+    public static void AddTo(
+        ProgramCommand root, Action<ProgramCommand> addNodeOptions, Func<ProgramRun, AgentOptions, AgentIdentity, Task<int>> runAgent)
+    {
+        var command = root.AddCommand(
+            "join", "Joins a cluster by a seed, and runs; Seed token create on the seed's machine prints the line to paste");
+        var seed = new Argument<string>("HOST:PORT") { Description = "The seed" };
+        seed.Validators.Add(OptionValidators.CreateValidator("the seed", OptionValidators.ValidateAddress));
+        var token = new Option<string>("--token")
+        {
+            HelpName = "TOKEN",
+            Description = "The token, from Seed token create",
+            Required = true,
+        };
+        var noRun = new Option<bool>("--no-run") { Description = "Join without running the agent: a service does that" };
+        command.Add(seed, token, noRun);
+        addNodeOptions(command);
+        command.SetHandler(async run =>
+        {
+            HostPort.TryParse(run.Arguments.GetValue(seed)!, AgentOptions.DefaultSeedPort, out var seedAddress, out _);
+            if (!JoinToken.TryParse(run.Arguments.GetValue(token)!, out var joinToken, out var error))
+            {
+                throw new UsageError(error);
+            }
+
+            var agentOptions = AgentOptions.CreateForJoin(run.Settings, Environment.MachineName, seedAddress);
+            using var identity = AgentIdentity.Open(agentOptions.Data, agentOptions.Name, run.Context.Random);
+            await JoinAsync(run.Context, agentOptions, identity, seedAddress, joinToken).ConfigureAwait(false);
+            return run.Arguments.GetValue(noRun) ? ExitCodes.Success : await runAgent(run, agentOptions, identity).ConfigureAwait(false);
+        });
+    }
+
+    private static async Task JoinAsync(
+        ProgramContext context, AgentOptions options, AgentIdentity identity, HostPort seed, JoinToken token)
+    {
+        var certificateFiles = options.Data.GetJoinedAgentCertificate(options.Name);
+        var joinedAgent = new JoinedAgent([seed], options.Labels);
+        using var existingCertificate = LocalCertificateFile.TryRead(certificateFiles);
+        if (existingCertificate is not null && CertificateNames.GetName(existingCertificate) == options.Name
+            && LocalCertificateFile.IsValidForCluster(certificateFiles, token.Fingerprint, context.Time.GetUtcNow()))
+        {
+            joinedAgent.Write(options.Data, options.Name);
+            context.WriteError(
+                $"{options.Name} has joined this cluster already; the token was not used. To join again, first remove {certificateFiles.Certificate} "
+                    + $"and, on the seed, Seed cert revoke {options.Name}");
+            return;
+        }
+
+        using var enrollment = await EnrollmentClient
+            .RunAsync(
+                new EnrollmentOptions(seed, token, options.Name, identity.NodeId, AkkaConfig.AgentRole), context.Time, CancellationToken.None)
+            .ConfigureAwait(false);
+        LocalCertificateFile.Write(certificateFiles, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
+        joinedAgent.Write(options.Data, options.Name);
+        context.WriteError(
+            $"joined as {options.Name}; key and certificate are in {options.Data.GetAgentDirectory(options.Name)}, and from now on plain NodeAgent "
+                + "with the same --data is enough");
+    }
+}

@@ -1,0 +1,35 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Custom;
+
+/// <summary>A single value of a user-defined metric.</summary>
+/// <param name="Metric">The name, unit, kind and attributes. The scale is assigned when the series is created.</param>
+/// <param name="Value">The value, or NaN if there is no current value.</param>
+/// <param name="ReadAt">The measurement time, used to compute counter rates.</param>
+internal readonly record struct CustomMetricValue(MetricDescriptor Metric, double Value, ReadingTime ReadAt = default);
+
+/// <summary>The metrics reported by one program, file or socket client.</summary>
+/// <param name="Error">A human-readable error message, or null if there is no error.</param>
+internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetricValue> Values, string? Error = null)
+{
+    /// <summary>Gets the source name, sanitized for display because file names are untrusted.</summary>
+    public string Name { get; } = SafeName.Sanitize(Name);
+
+    /// <summary>Gets the number of series that were dropped because the limit was exceeded.</summary>
+    public int DroppedCount { get; init; }
+
+    /// <summary>Gets the modification time of the source file, or null if the source is not a file.</summary>
+    public DateTimeOffset? LastWriteTime { get; init; }
+
+    /// <summary>Formats an error with the source name for the node view and the log.</summary>
+    public string FormatError(string error) => $"{SafeName.Sanitize(Name, 60)} ({error})";
+}
+
+/// <summary>Compares series by name and labels, ignoring type, unit and scale.</summary>
+internal sealed class SeriesIdentityComparer : IEqualityComparer<MetricDescriptor>
+{
+    public static SeriesIdentityComparer Instance { get; } = new();
+
+    public bool Equals(MetricDescriptor? x, MetricDescriptor? y) =>
+        x is not null && y is not null && x.Name == y.Name && x.Attributes.AsSpan().SequenceEqual(y.Attributes.AsSpan());
+
+    public int GetHashCode(MetricDescriptor obj) => obj.GetHashCode();
+}

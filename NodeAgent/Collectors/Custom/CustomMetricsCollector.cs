@@ -1,0 +1,97 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Custom;
+
+/// <summary>Collects user-defined metrics from directories and from a socket.</summary>
+/// <param name="folders">The metric directories. The collector takes ownership of this instance.</param>
+/// <param name="socketPath">The socket path, or null to disable the socket. The socket is created only if its directory exists.</param>
+internal sealed class CustomMetricsCollector(MetricFolders folders, string? socketPath, ILocalPrograms programs, TimeProvider time)
+    : ICollector, ISlowCounters
+{
+    private const string AgeMetricName = "own_metrics_age_seconds";
+    private const int MaxErrors = 20;
+
+    // The periodic refresh updates file ages and creates delayed series even when no source has changed.
+    private const int ListenRetryIntervalTicks = 60;
+    private const int RefreshIntervalTicks = 5;
+
+    private readonly CustomSeriesSet _seriesSet = new();
+    private MetricSocket? _socket;
+    private IReadOnlyList<CustomMetricSource> _socketSources = [];
+    private bool _isInUse;
+
+    public string Name => "own-metrics";
+
+    public ImmutableArray<MetricDescriptor> Descriptors => _seriesSet.Descriptors;
+
+    public IReadOnlyList<string> Errors { get; private set; } = [];
+
+    /// <summary>
+    /// Waits for the initial result of every file and program. If used, this method must be called before the first <see cref="Read"/>.
+    /// </summary>
+    public Task LoadAsync() => folders.LoadAsync();
+
+    public void Read(in CollectorTick tick)
+    {
+        var updatedSources = _socket is null && socketPath is not null && tick.Number % ListenRetryIntervalTicks == 0 ? Listen(socketPath) : _socket?.GetSourcesIfChanged();
+        _socketSources = updatedSources ?? _socketSources;
+        if (folders.Poll(tick.Number) || updatedSources is not null || (_isInUse && tick.Number % RefreshIntervalTicks == 0))
+        {
+            Refresh(tick.Number);
+        }
+    }
+
+    public void Write(Span<long> values) => _seriesSet.Write(values);
+
+    public ReadingTime GetReadingTime(int column) => _seriesSet.ReadAt(column);
+
+    public void Dispose()
+    {
+        folders.Stop();
+        _socket?.Dispose();
+        _socket = null;
+    }
+
+    private IReadOnlyList<CustomMetricSource> Listen(string path)
+    {
+        try
+        {
+            _socket = MetricSocket.Open(path, programs, time);
+            return [];
+        }
+        catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return [new CustomMetricSource(MetricSocket.SourceName, [], $"{path}: {e.Message}")];
+        }
+    }
+
+    private void Refresh(long tick)
+    {
+        var sources = SeriesBudget.Enforce([.. folders.Sources.Select(AddAgeMetric)], _socketSources);
+        List<string> errors =
+        [
+            .. sources.Where(s => s.Error is not null).Select(s => s.FormatError(s.Error!)),
+            .. sources.Where(s => s.DroppedCount > 0).Select(s => s.FormatError(SeriesBudget.FormatOverflowError(s))),
+            .. _seriesSet.ApplyValues(tick, sources),
+        ];
+        if (errors.Count > MaxErrors)
+        {
+            var omittedCount = errors.Count - MaxErrors;
+            errors = [.. errors.Take(MaxErrors), string.Create(CultureInfo.InvariantCulture, $"{Name} ({omittedCount} more errors)")];
+        }
+
+        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
+        _isInUse = sources.Count > 0 || !Descriptors.IsEmpty;
+    }
+
+    /// <summary>Adds the file age, rounded down to whole minutes. The series is inserted first so that it survives trimming.</summary>
+    private CustomMetricSource AddAgeMetric(CustomMetricSource source)
+    {
+        if (source.LastWriteTime is not { } lastWriteTime)
+        {
+            return source;
+        }
+
+        var minutes = Math.Max(0, Math.Floor((time.GetUtcNow() - lastWriteTime).TotalMinutes));
+        var age = MetricDescriptor.Of(AgeMetricName, "s", MetricKind.Gauge, 0, ("file", source.Name));
+        return source with { Values = source.Values.Insert(0, new CustomMetricValue(age, minutes * 60)) };
+    }
+}

@@ -1,0 +1,177 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Custom;
+
+/// <summary>
+/// Maintains the set of custom metric series. Each distinct set is persisted, so churn is limited: a series is retained for an hour without
+/// values, and changes are rate-limited per source and globally.
+/// </summary>
+internal sealed class CustomSeriesSet
+{
+    // One tick is one second. Changes within the batch interval are coalesced, for example when several programs start together.
+    private const int RetentionTicks = 3600;
+    private const int BatchIntervalTicks = 5;
+    private const int CleanupIntervalTicks = 600;
+
+    private static readonly RateLimit PerSourceLimit = new(Burst: 6, Interval: 600);
+    private static readonly RateLimit GlobalLimit = new(Burst: 12, Interval: 300);
+
+    private readonly Dictionary<MetricDescriptor, SeriesState> _seriesByMetric = new(SeriesIdentityComparer.Instance);
+    private readonly Dictionary<string, long> _sourceRefilledAt = new(StringComparer.Ordinal);
+    private List<SeriesState> _orderedSeries = [];
+    private long _refilledAt;
+    private long _lastChangeTick = -BatchIntervalTicks;
+
+    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
+
+    /// <summary>Applies the latest values and returns any errors. Series that are not included have no value.</summary>
+    /// <param name="sources">
+    /// The sources, whose combined size must not exceed <see cref="SeriesBudget.Max"/>. If a series is duplicated, the first occurrence is
+    /// used.
+    /// </param>
+    public List<string> ApplyValues(long tick, IReadOnlyList<CustomMetricSource> sources)
+    {
+        _orderedSeries.ForEach(column => column.Value = double.NaN);
+        var errors = new List<string>();
+        var owners = new Dictionary<MetricDescriptor, CustomMetricSource>(SeriesIdentityComparer.Instance);
+        var pending = new List<SeriesState>();
+        var waitingSources = new List<CustomMetricSource>();
+        var incompleteSources = new List<CustomMetricSource>();
+        foreach (var source in sources)
+        {
+            var pendingCountBefore = pending.Count;
+            var isIncomplete = false;
+            string? error = null;
+            foreach (var value in source.Values)
+            {
+                if (!owners.TryAdd(value.Metric, source))
+                {
+                    error ??= $"{value.Metric.Name} with the same labels is also in {owners[value.Metric].Name}";
+                    continue;
+                }
+
+                var isInRange = ValueScale.IsInRange(value.Value);
+                error ??= isInRange ? null : $"{value.Metric.Name} is out of range: the magnitude of a value must be below 1e30";
+                if (UpdateSeries(isInRange ? value : value with { Value = double.NaN }, tick) is { } newSeries)
+                {
+                    pending.Add(newSeries);
+                    isIncomplete |= !IsStored(newSeries);
+                }
+            }
+
+            errors.AddRange(error is null ? [] : [source.FormatError(error)]);
+            waitingSources.AddRange(pending.Count == pendingCountBefore ? [] : [source]);
+            incompleteSources.AddRange(isIncomplete ? [source] : []);
+        }
+
+        if (waitingSources.Count > 0 && !IsChangeAllowed(tick, waitingSources))
+        {
+            errors.AddRange(incompleteSources.Select(s => s.FormatError("new series wait up to 10 minutes, as names or labels change too often")));
+        }
+        else if (waitingSources.Count > 0 ? tick - _lastChangeTick >= BatchIntervalTicks : IsCleanupDue(tick))
+        {
+            ConsumeTokens(tick, waitingSources);
+            ApplyChanges(tick, pending);
+        }
+
+        return errors;
+    }
+
+    public void Write(Span<long> values)
+    {
+        for (var c = 0; c < _orderedSeries.Count; c++)
+        {
+            values[c] = ValueScale.ToStored(_orderedSeries[c].Value, _orderedSeries[c].Scale);
+        }
+    }
+
+    public ReadingTime ReadAt(int column) => _orderedSeries[column].ReadAt;
+
+    /// <summary>Stores the value in its series. Returns a new series if none exists or if the type, unit or scale must change.</summary>
+    private SeriesState? UpdateSeries(CustomMetricValue value, long tick)
+    {
+        if (_seriesByMetric.TryGetValue(value.Metric, out var column))
+        {
+            column.Value = value.Value;
+            column.ReadAt = value.ReadAt;
+            column.LastSeenTick = tick;
+            if (column.Metric.Kind == value.Metric.Kind && column.Metric.Unit == value.Metric.Unit
+                && ValueScale.CanRepresent(value.Value, column.Scale))
+            {
+                return null;
+            }
+        }
+
+        return new SeriesState(value.Metric, ValueScale.ChooseScale(value.Value)) { Value = value.Value, ReadAt = value.ReadAt, LastSeenTick = tick };
+    }
+
+    /// <summary>Returns true if the existing series can hold the value. Rounding while a scale change is pending is not an error.</summary>
+    private bool IsStored(SeriesState pending) => _seriesByMetric.TryGetValue(pending.Metric, out var current)
+        && current.Metric.Kind == pending.Metric.Kind
+        && (double.IsNaN(pending.Value) || ValueScale.ToStored(pending.Value, current.Scale) != MetricValue.Missing);
+
+    private bool IsChangeAllowed(long tick, List<CustomMetricSource> waitingSources) =>
+        GlobalLimit.HasToken(_refilledAt, tick) && waitingSources.Exists(s => PerSourceLimit.HasToken(_sourceRefilledAt.GetValueOrDefault(s.Name), tick));
+
+    private bool IsCleanupDue(long tick) => tick - _lastChangeTick >= CleanupIntervalTicks && _orderedSeries.Exists(c => tick - c.LastSeenTick > RetentionTicks);
+
+    /// <summary>
+    /// Consumes a token from every waiting source, so that frequently changing sources share one update instead of alternating.
+    /// </summary>
+    private void ConsumeTokens(long tick, List<CustomMetricSource> waitingSources)
+    {
+        _refilledAt = GlobalLimit.Consume(_refilledAt, tick);
+        foreach (var (name, _) in _sourceRefilledAt.Where(s => s.Value <= tick).ToList())
+        {
+            _sourceRefilledAt.Remove(name);
+        }
+
+        foreach (var source in waitingSources)
+        {
+            _sourceRefilledAt[source.Name] = PerSourceLimit.Consume(_sourceRefilledAt.GetValueOrDefault(source.Name), tick);
+        }
+    }
+
+    private void ApplyChanges(long tick, List<SeriesState> pending)
+    {
+        _lastChangeTick = tick;
+        foreach (var column in pending)
+        {
+            _seriesByMetric.Remove(column.Metric);
+            _seriesByMetric.Add(column.Metric, column);
+        }
+
+        // Evict series without a current value, oldest first, to make room for active series.
+        var size = SeriesSize.Sum(_seriesByMetric.Keys.Select(SeriesSize.Measure));
+        foreach (var column in _seriesByMetric.Values.Where(c => c.LastSeenTick < tick).OrderBy(c => c.LastSeenTick).ToList())
+        {
+            if (tick - column.LastSeenTick > RetentionTicks || !size.FitsIn(SeriesBudget.Max))
+            {
+                _seriesByMetric.Remove(column.Metric);
+                size -= SeriesSize.Measure(column.Metric);
+            }
+        }
+
+        _orderedSeries = [.. _seriesByMetric.Values.OrderBy(c => c.Metric.ToString(), StringComparer.Ordinal)];
+        Descriptors = [.. _orderedSeries.Select(c => c.Metric with { Scale = c.Scale })];
+    }
+
+    /// <summary>A token bucket whose state is represented by the tick at which the bucket is full again.</summary>
+    private readonly record struct RateLimit(int Burst, int Interval)
+    {
+        public bool HasToken(long refilledAt, long tick) => refilledAt <= tick + ((Burst - 1) * Interval);
+
+        public long Consume(long refilledAt, long tick) => Math.Min(Math.Max(refilledAt, tick) + Interval, tick + (Burst * Interval));
+    }
+
+    private sealed class SeriesState(MetricDescriptor metric, int scale)
+    {
+        public MetricDescriptor Metric => metric;
+
+        public int Scale => scale;
+
+        public double Value { get; set; }
+
+        public ReadingTime ReadAt { get; set; }
+
+        public long LastSeenTick { get; set; }
+    }
+}

@@ -1,0 +1,83 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Custom;
+
+/// <summary>Reads a <c>*.prom</c> file in the format of the node_exporter textfile collector.</summary>
+internal sealed class MetricFile(string path, ILocalPrograms programs)
+{
+    /// <summary>
+    /// The maximum combined size of the large files in a directory. Parsing allocates several times the file size before
+    /// <see cref="SeriesBudget"/> trims the result, and that memory is not reclaimed immediately.
+    /// </summary>
+    public const long MaxDirectoryBytes = 8 << 20;
+
+    // Files up to this size are exempt from the limit so that large files cannot displace them.
+    private const int SmallFileBytes = 32 * 1024;
+
+    private const string BudgetExceededMessage = "skipped: the files above 32 KiB in its folder exceed 8 MiB in total; remove or shrink some";
+
+    private (DateTime Written, long Length, bool Fits)? _lastStamp;
+
+    /// <summary>Parses the file if it has changed or <paramref name="force"/> is true; otherwise, returns null.</summary>
+    /// <param name="remainingBytes">
+    /// The remaining part of <see cref="MaxDirectoryBytes"/> for this scan. Unchanged files also count toward the limit.
+    /// </param>
+    public CustomMetricSource? Read(bool force, ref long remainingBytes)
+    {
+        var name = Path.GetFileName(path);
+        try
+        {
+            // Use the handle to get the metadata of a symbolic link's target. FileInfo would describe the link itself.
+            using var file = programs.OpenRead(path);
+            var length = RandomAccess.GetLength(file);
+            var cost = length is > SmallFileBytes and <= OpenMetricsParser.MaxBytes ? length : 0;
+            var stamp = (Written: File.GetLastWriteTimeUtc(file), Length: length, Fits: cost <= remainingBytes);
+            remainingBytes -= stamp.Fits ? cost : 0;
+            if (stamp == _lastStamp && !force)
+            {
+                return null;
+            }
+
+            var readAt = new ReadingTime(stamp.Written.Ticks / TimeSpan.TicksPerMillisecond, IsPushed: true);
+            var source = stamp.Length > OpenMetricsParser.MaxBytes ? new CustomMetricSource(name, [], OpenMetricsParser.TooLargeMessage)
+                : !stamp.Fits ? new CustomMetricSource(name, [], BudgetExceededMessage)
+                : OpenMetricsParser.Parse(name, ReadAll(file, stamp.Length), readAt, includeTextInErrors: IsWorldReadable(file));
+            _lastStamp = stamp;
+            return source with { LastWriteTime = stamp.Written };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
+        {
+            _lastStamp = null;
+            var error = e is NotSupportedException ? "it is no file"
+                : !File.Exists(path) ? null // Deleted after enumeration.
+                : FileStamp.FromPath(path) == default ? "it is a symbolic link whose target is missing or not accessible"
+                : "it can't be read: may the agent's user do so?";
+            return new CustomMetricSource(name, [], error);
+        }
+    }
+
+    // Errors quote only world-readable files, because a user with write access to the directory could link to a secret that the agent can
+    // read, such as a receiver token.
+    private bool IsWorldReadable(SafeFileHandle file) => new FileInfo(path).LinkTarget is null
+        && (OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.OtherRead));
+
+    /// <summary>
+    /// Reads until the end of the file or until the size limit is exceeded. The expected length is only a hint because devices report no
+    /// length and files can grow.
+    /// </summary>
+    private static ReadOnlySpan<byte> ReadAll(SafeFileHandle file, long expectedLength)
+    {
+        var buffer = new byte[expectedLength + 1];
+        var length = 0;
+        while (length <= OpenMetricsParser.MaxBytes && RandomAccess.Read(file, buffer.AsSpan(length), length) is > 0 and var bytesRead)
+        {
+            length += bytesRead;
+            if (length == buffer.Length)
+            {
+                Array.Resize(ref buffer, Math.Clamp(2 * length, 4096, OpenMetricsParser.MaxBytes + 1));
+            }
+        }
+
+        return buffer.AsSpan(0, length);
+    }
+}

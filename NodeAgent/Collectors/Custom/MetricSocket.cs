@@ -1,0 +1,182 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Custom;
+
+/// <summary>
+/// Receives text-format metrics from local programs over a datagram socket that is open to all users. A value is retained until it is
+/// replaced, for up to one day. Each user is a separate source with its own error and share of the series limit.
+/// </summary>
+internal sealed class MetricSocket : IDisposable
+{
+    public const string SourceName = "socket";
+
+    private const int MaxMessageBytes = 64 * 1024;
+    private const int MaxSenders = 32;
+
+    private static readonly TimeSpan ValueRetention = TimeSpan.FromDays(1);
+    private static readonly TimeSpan ErrorRetention = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
+
+    // Trimming sorts all series, so between ticks it runs only when the size reaches twice the limit.
+    private static readonly SeriesSize TrimThreshold = SeriesBudget.Max + SeriesBudget.Max;
+
+    private readonly TimeProvider _time;
+    private readonly Dictionary<MetricDescriptor, Series> _series = new(SeriesIdentityComparer.Instance);
+    private readonly Dictionary<string, Sender> _senders = new(StringComparer.Ordinal);
+    private SeriesSize _size;
+    private long _sequence;
+    private long _lastSweepTimestamp;
+    private IDisposable? _listener;
+    private bool _hasChanged;
+
+    private MetricSocket(TimeProvider time)
+    {
+        _time = time;
+        _lastSweepTimestamp = time.GetTimestamp();
+    }
+
+    /// <summary>Opens the socket. Returns null if the socket directory does not exist.</summary>
+    /// <exception cref="IOException">The socket is in use by another agent.</exception>
+    /// <exception cref="SocketException">The directory is not writable or the path is too long.</exception>
+    public static MetricSocket? Open(string path, ILocalPrograms programs, TimeProvider time)
+    {
+        var socket = new MetricSocket(time);
+        socket._listener = programs.Listen(path, MaxMessageBytes, socket.HandleMessage);
+        return socket._listener is null ? null : socket;
+    }
+
+    /// <summary>Returns one source per sender, or null if nothing has changed since the last call.</summary>
+    public IReadOnlyList<CustomMetricSource>? GetSourcesIfChanged()
+    {
+        lock (_series)
+        {
+            if (_senders.Count > 0 && _time.GetElapsedTime(_lastSweepTimestamp) >= SweepInterval)
+            {
+                Sweep();
+            }
+
+            if (!_hasChanged)
+            {
+                return null;
+            }
+
+            _hasChanged = false;
+            return Trim();
+        }
+    }
+
+    public void Dispose() => _listener?.Dispose();
+
+    private void HandleMessage(ReadOnlyMemory<byte> message, uint? uid)
+    {
+        var now = _time.GetTimestamp();
+        var readAt = new ReadingTime((long)_time.GetElapsedTime(0, now).TotalMilliseconds, IsPushed: true);
+        var parsed = message.Length > MaxMessageBytes
+            ? new CustomMetricSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"a message has at most {MaxMessageBytes} bytes"))
+            : OpenMetricsParser.Parse(SourceName, message.Span, readAt);
+        lock (_series)
+        {
+            var sender = GetOrAddSender(uid);
+            sender.RecordDropped(parsed.DroppedCount, now);
+            sender.Error = parsed.Error is { } error ? (error, now) : sender.Error;
+            foreach (var value in parsed.Values)
+            {
+                if (_series.TryGetValue(value.Metric, out var existing))
+                {
+                    // Reuse the existing descriptor to avoid retaining duplicate strings.
+                    var metric = existing.Value.Metric == value.Metric ? existing.Value.Metric : value.Metric;
+                    _series[metric] = new Series(value with { Metric = metric }, sender, now, existing.Sequence);
+                }
+                else
+                {
+                    _series.Add(value.Metric, new Series(value, sender, now, _sequence++));
+                    _size += SeriesSize.Measure(value.Metric);
+                }
+            }
+
+            _hasChanged = true;
+            if (!_size.FitsIn(TrimThreshold))
+            {
+                Trim();
+            }
+        }
+    }
+
+    private Sender GetOrAddSender(uint? uid)
+    {
+        var name = uid is null ? SourceName : string.Create(CultureInfo.InvariantCulture, $"{SourceName}, uid {uid}");
+        name = _senders.Count < MaxSenders || _senders.ContainsKey(name) ? name : $"{SourceName}, other users";
+        return _senders.GetValueOrDefault(name) ?? (_senders[name] = new Sender(name));
+    }
+
+    /// <summary>Drops the newest series of senders that exceed their share and returns the remaining series.</summary>
+    private List<CustomMetricSource> Trim()
+    {
+        var values = _series.Values.OrderBy(s => s.Sequence).ToLookup(s => s.Sender, s => s.Value);
+        var senders = _senders.Values.OrderBy(s => s.Name, StringComparer.Ordinal).ToList();
+        var sources = SeriesBudget.Enforce([.. senders.Select(s => new CustomMetricSource(s.Name, [.. values[s]], s.Error?.Text))], SeriesBudget.Max);
+        foreach (var (sender, source) in senders.Zip(sources).Where(pair => pair.Second.DroppedCount > 0))
+        {
+            sender.RecordDropped(source.DroppedCount, _time.GetTimestamp());
+            foreach (var metric in values[sender].Select(v => v.Metric).Except(source.Values.Select(v => v.Metric)))
+            {
+                _series.Remove(metric);
+            }
+        }
+
+        _size = SeriesSize.Sum(sources.Select(SeriesSize.Measure));
+        return [.. senders.Zip(sources, (sender, source) => source with { DroppedCount = sender.ReportedDroppedCount })];
+    }
+
+    private void Sweep()
+    {
+        _lastSweepTimestamp = _time.GetTimestamp();
+        _hasChanged = true;
+        foreach (var (metric, _) in _series.Where(s => _time.GetElapsedTime(s.Value.ReceivedAt) > ValueRetention).ToList())
+        {
+            _series.Remove(metric);
+        }
+
+        var activeSenders = _series.Values.Select(s => s.Sender).ToHashSet();
+        foreach (var sender in _senders.Values.ToList())
+        {
+            sender.Sweep(_time);
+            if (sender is { Error: null, ReportedDroppedCount: 0 } && !activeSenders.Contains(sender))
+            {
+                _senders.Remove(sender.Name);
+            }
+        }
+    }
+
+    private readonly record struct Series(CustomMetricValue Value, Sender Sender, long ReceivedAt, long Sequence);
+
+    private sealed class Sender(string name)
+    {
+        private int _droppedCount;
+        private long _lastDropTimestamp;
+
+        public string Name => name;
+
+        public (string Text, long At)? Error { get; set; }
+
+        /// <summary>
+        /// Gets the dropped series count as of the first drop or the last sweep. Updates are throttled because every change to an error
+        /// message is logged.
+        /// </summary>
+        public int ReportedDroppedCount { get; private set; }
+
+        public void RecordDropped(int count, long now)
+        {
+            if (count > 0)
+            {
+                _droppedCount = Math.Min(_droppedCount + count, int.MaxValue / 2);
+                _lastDropTimestamp = now;
+                ReportedDroppedCount = ReportedDroppedCount == 0 ? _droppedCount : ReportedDroppedCount;
+            }
+        }
+
+        public void Sweep(TimeProvider time)
+        {
+            Error = Error is { } error && time.GetElapsedTime(error.At) <= ErrorRetention ? error : null;
+            ReportedDroppedCount = _droppedCount = time.GetElapsedTime(_lastDropTimestamp) <= ErrorRetention ? _droppedCount : 0;
+        }
+    }
+}

@@ -1,0 +1,336 @@
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Hocon;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Custom;
+
+/// <summary>
+/// Parses the OpenMetrics and Prometheus text formats, for example <c>backup_size_bytes{db="shop"} 1.5e9</c>. The parser accepts missing
+/// type metadata and Windows line endings, and an invalid line does not affect other lines.
+/// </summary>
+internal static partial class OpenMetricsParser
+{
+    /// <summary>The maximum size of a single source, in bytes.</summary>
+    public const int MaxBytes = 1 << 20;
+
+    /// <summary>The error message for a source that exceeds <see cref="MaxBytes"/>.</summary>
+    public const string TooLargeMessage = "it has more than 1 MiB";
+
+    // The seed rejects schemas that exceed these limits.
+    private const int MaxLabels = 16;
+    private const int MaxTextLength = 200;
+
+    private const string Whitespace = " \t";
+
+    // Maps the name suffixes recommended by Prometheus to OpenTelemetry units.
+    private static readonly (string Ending, string Word, string Unit)[] UnitSuffixes =
+    [
+        ("_timestamp_seconds", "", ""), ("_seconds", "seconds", "s"), ("_bytes", "bytes", "By"), ("_ratio", "ratio", "1"),
+        ("_celsius", "celsius", "Cel"), ("_volts", "volts", "V"), ("_amperes", "amperes", "A"), ("_joules", "joules", "J"),
+        ("_watts", "watts", "W"), ("_meters", "meters", "m"), ("_grams", "grams", "g"),
+    ];
+
+    /// <summary>Parses up to <see cref="SeriesBudget.Max"/> series and counts any additional series as dropped.</summary>
+    /// <param name="source">The display name of the source.</param>
+    /// <param name="text">The input, in UTF-8 unless a byte order mark specifies another encoding.</param>
+    /// <param name="includeTextInErrors">Whether error messages can include excerpts of the input.</param>
+    public static CustomMetricSource Parse(string source, ReadOnlySpan<byte> text, ReadingTime readAt = default, bool includeTextInErrors = true)
+    {
+        if (text.Length > MaxBytes)
+        {
+            return new CustomMetricSource(source, [], TooLargeMessage);
+        }
+
+        text = ToUtf8(text);
+        var values = ImmutableArray.CreateBuilder<CustomMetricValue>();
+        var seenSeries = new HashSet<MetricDescriptor>(SeriesIdentityComparer.Instance);
+        var families = new Dictionary<string, MetricFamily>(StringComparer.Ordinal);
+        var lineNumber = 0;
+        var errorCount = 0;
+        var firstError = "";
+        var droppedCount = 0;
+        var size = default(SeriesSize);
+        while (!text.IsEmpty)
+        {
+            lineNumber++;
+            var raw = ReadLine(ref text);
+            var line = Encoding.UTF8.GetString(raw).Trim();
+            if (line is "# EOF")
+            {
+                break;
+            }
+
+            if (line is "" or ['#', ..])
+            {
+                ReadComment(line, families);
+                continue;
+            }
+
+            // Invalid UTF-8 corrupts only the label text, so the sample is still accepted.
+            var parseError = ReadSample(line, families, out var value);
+            var lineError = parseError is null ? AddValue(value) : includeTextInErrors ? parseError : "it is not like name{label=\"value\"} 1";
+            lineError = !Utf8.IsValid(raw) ? "it is not valid UTF-8; change the encoding"
+                : lineError is not null && raw.Contains((byte)0) ? "it contains null bytes; UTF-16 needs a byte-order mark"
+                : lineError;
+            if (lineError is not null)
+            {
+                firstError = errorCount++ == 0 ? string.Create(CultureInfo.InvariantCulture, $"line {lineNumber}: {lineError}") : firstError;
+            }
+        }
+
+        var error = errorCount switch
+        {
+            0 => null,
+            1 => firstError,
+            _ => string.Create(CultureInfo.InvariantCulture, $"{errorCount} bad lines, the first is {firstError}"),
+        };
+        return new CustomMetricSource(source, values.ToImmutable(), error) { DroppedCount = droppedCount };
+
+        string? AddValue(CustomMetricValue value)
+        {
+            var newSize = size + SeriesSize.Measure(value.Metric);
+            if (!newSize.FitsIn(SeriesBudget.Max))
+            {
+                droppedCount++;
+                return null;
+            }
+
+            if (!seenSeries.Add(value.Metric))
+            {
+                return "the same name and labels are above";
+            }
+
+            size = newSize;
+            values.Add(value with { ReadAt = readAt });
+            return null;
+        }
+    }
+
+    private static ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> text)
+    {
+        var encoding = TextFile.EncodingOf(text);
+        text = encoding is UTF8Encoding ? text : Encoding.UTF8.GetBytes(encoding.GetString(text));
+        return text.StartsWith(Encoding.UTF8.Preamble) ? text[Encoding.UTF8.Preamble.Length..] : text;
+    }
+
+    private static ReadOnlySpan<byte> ReadLine(ref ReadOnlySpan<byte> text)
+    {
+        var end = text.IndexOfAny("\r\n"u8);
+        var line = end < 0 ? text : text[..end];
+        text = end < 0 ? [] : text[(text[end..].StartsWith("\r\n"u8) ? end + 2 : end + 1)..];
+        return line;
+    }
+
+    // Only TYPE and UNIT metadata is used. HELP and other comments are ignored.
+    private static void ReadComment(string line, Dictionary<string, MetricFamily> families)
+    {
+        var match = MetadataRegex().Match(line);
+        var remaining = line.AsSpan(match.Length);
+        if (!match.Success || ReadName(ref remaining, isMetric: true) is not { } name || GetFirstToken(remaining) is not { Length: > 0 } token)
+        {
+            return;
+        }
+
+        var family = families.GetValueOrDefault(name) ?? new MetricFamily();
+        families[name] = match.Groups["keyword"].Value == "TYPE"
+            ? family with { Type = token }
+            : family with { Unit = Array.Find(UnitSuffixes, u => u.Word == token).Unit ?? $"{{{Sanitize(token)}}}" };
+    }
+
+    // Accepts name{label="value"} VALUE and {"name",label="value"} VALUE, with optional whitespace between tokens. Timestamps and exemplars
+    // are ignored.
+    private static string? ReadSample(string line, Dictionary<string, MetricFamily> families, out CustomMetricValue value)
+    {
+        value = default;
+        var remaining = line.AsSpan();
+        var name = line[0] == '"' ? null : ReadName(ref remaining, isMetric: true);
+        var labels = new List<(string, string)>();
+        if (TryConsume(ref remaining, '{'))
+        {
+            if (ReadLabels(ref remaining, ref name, labels) is { } labelError)
+            {
+                return labelError;
+            }
+        }
+        else if (!remaining.IsEmpty && !char.IsWhiteSpace(remaining[0]))
+        {
+            name = null;
+        }
+
+        if (name is null or { Length: > MaxTextLength })
+        {
+            return name is null
+                ? $"\"{GetExcerpt(line)}\" doesn't start with a name of letters, digits and _"
+                : $"a name has at most {MaxTextLength} characters";
+        }
+
+        var token = GetFirstToken(remaining);
+        if (ParseNumber(token) is not { } number)
+        {
+            var hint = token.Contains(',', StringComparison.Ordinal) ? "; write a point for the comma" : "";
+            return token.Length == 0 ? $"{name} has no value" : $"\"{GetExcerpt(token)}\" is no number{hint}";
+        }
+
+        value = new CustomMetricValue(CreateDescriptor(name, labels, families), number);
+        return null;
+    }
+
+    private static string? ReadLabels(ref ReadOnlySpan<char> remaining, ref string? name, List<(string Key, string Value)> labels)
+    {
+        while (true)
+        {
+            remaining = remaining.TrimStart(Whitespace + ",");
+            if (TryConsume(ref remaining, '}'))
+            {
+                return null;
+            }
+
+            var start = remaining;
+            var key = ReadName(ref remaining, isMetric: false);
+            if (key is not null && name is null && start[0] == '"' && IsAtEndOfLabel(remaining))
+            {
+                remaining = start;
+                name = ReadName(ref remaining, isMetric: true);
+                continue;
+            }
+
+            if (key is null || !TryConsume(ref remaining, '=') || ReadQuoted(ref remaining) is not { } text || !IsAtEndOfLabel(remaining))
+            {
+                return $"its labels are not like {{name=\"value\"}} from \"{GetExcerpt(start.ToString())}\" on";
+            }
+
+            if (key.Length > MaxTextLength || text.Length > MaxTextLength)
+            {
+                return $"a label has at most {MaxTextLength} characters: {GetExcerpt(key)}";
+            }
+
+            if (labels.Exists(l => l.Key == key))
+            {
+                return $"the label {GetExcerpt(key)} is there twice";
+            }
+
+            // A label with an empty value is equivalent to an absent label.
+            if (text.Length > 0)
+            {
+                labels.Add((key, Sanitize(text)));
+            }
+
+            if (labels.Count > MaxLabels)
+            {
+                return $"a metric has at most {MaxLabels} labels";
+            }
+        }
+    }
+
+    /// <summary>
+    /// Reads a plain or quoted name. Characters that are invalid in a plain name are replaced with underscores, which keeps dotted names
+    /// reserved for built-in metrics.
+    /// </summary>
+    private static string? ReadName(ref ReadOnlySpan<char> remaining, bool isMetric)
+    {
+        if (remaining is ['"', ..])
+        {
+            var quoted = ReadQuoted(ref remaining);
+            return string.IsNullOrEmpty(quoted) ? null : new string([.. quoted.Select((c, i) => IsNameChar(c, i) ? c : '_')]);
+        }
+
+        var length = 0;
+        while (length < remaining.Length && IsNameChar(remaining[length], length))
+        {
+            length++;
+        }
+
+        var name = remaining[..length];
+        remaining = remaining[length..];
+        return name.IsEmpty ? null : name.ToString();
+
+        bool IsNameChar(char c, int index) =>
+            char.IsAsciiLetter(c) || c == '_' || (c == ':' && isMetric) || (index > 0 && char.IsAsciiDigit(c));
+    }
+
+    private static string? ReadQuoted(ref ReadOnlySpan<char> remaining)
+    {
+        if (!TryConsume(ref remaining, '"'))
+        {
+            return null;
+        }
+
+        for (var end = 0; end < remaining.Length; end += remaining[end] == '\\' ? 2 : 1)
+        {
+            if (remaining[end] == '"')
+            {
+                var text = Unescape(remaining[..end].ToString());
+                remaining = remaining[(end + 1)..];
+                return text;
+            }
+        }
+
+        return null;
+    }
+
+    private static bool TryConsume(ref ReadOnlySpan<char> remaining, char expected)
+    {
+        var next = remaining.TrimStart(Whitespace);
+        var found = next.StartsWith(expected);
+        remaining = found ? next[1..] : remaining;
+        return found;
+    }
+
+    private static bool IsAtEndOfLabel(ReadOnlySpan<char> remaining) => remaining.TrimStart(Whitespace) is [',' or '}', ..];
+
+    private static string GetFirstToken(ReadOnlySpan<char> text)
+    {
+        text = text.TrimStart();
+        return (text.IndexOfAny(Whitespace) is >= 0 and var end ? text[..end] : text).ToString();
+    }
+
+    /// <summary>
+    /// Parses a Prometheus sample value such as 1.5e9, +Inf or NaN. Infinite values are converted to NaN. Returns null if the text is
+    /// invalid.
+    /// </summary>
+    private static double? ParseNumber(string text) => text.ToUpperInvariant() switch
+    {
+        "NAN" or "INF" or "+INF" or "-INF" => double.NaN,
+        _ when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) => number,
+        _ => null,
+    };
+
+    private static MetricDescriptor CreateDescriptor(string name, List<(string, string)> labels, Dictionary<string, MetricFamily> families)
+    {
+        // Counter samples use the suffix _total. Histogram samples use _bucket, _count and _sum.
+        var suffix = name.LastIndexOf('_') is > 0 and var last ? name[last..] : "";
+        var baseName = name[..^suffix.Length];
+        var family = families.GetValueOrDefault(name) ?? families.GetValueOrDefault(baseName) ?? new MetricFamily();
+        var isCounter = family.Type switch
+        {
+            "counter" => suffix != "_created",
+            "histogram" or "summary" => suffix is "_bucket" or "_count" or "_sum",
+            null => suffix == "_total",
+            _ => false,
+        };
+        var unitName = suffix is "_total" or "_sum" ? baseName : name;
+        var unit = family.Unit ?? Array.Find(UnitSuffixes, u => unitName.EndsWith(u.Ending, StringComparison.Ordinal)).Unit ?? "";
+        return MetricDescriptor.Of(
+            name, suffix is "_bucket" or "_count" ? "" : unit, isCounter ? MetricKind.Counter : MetricKind.Gauge, 0, [.. labels]);
+    }
+
+    private static string Unescape(string text) => !text.Contains('\\', StringComparison.Ordinal)
+        ? text
+        : EscapeRegex().Replace(text, e => e.Value[1] switch { 'n' => "\n", '\\' or '"' => e.Value[1..], _ => e.Value });
+
+    private static string Sanitize(string text) => SafeName.Sanitize(text);
+
+    private static string GetExcerpt(string text)
+    {
+        text = CredentialRedactor.Redact(text);
+        return Sanitize(text.Length > 40 ? text[..40] + "…" : text);
+    }
+
+    [GeneratedRegex(@"\A#[ \t]*(?<keyword>TYPE|UNIT)[ \t]+", RegexOptions.CultureInvariant)]
+    private static partial Regex MetadataRegex();
+
+    [GeneratedRegex(@"\\.", RegexOptions.CultureInvariant)]
+    private static partial Regex EscapeRegex();
+
+    private sealed record MetricFamily(string? Type = null, string? Unit = null);
+}

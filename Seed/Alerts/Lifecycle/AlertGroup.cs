@@ -1,0 +1,138 @@
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Alerts.Lifecycle;
+
+/// <summary>A group of alerts that share notifications, with the last notification sent to each receiver.</summary>
+internal sealed class AlertGroup
+{
+    private readonly Dictionary<string, LastNotification> _lastNotifications = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _alerts = new(StringComparer.Ordinal);
+
+    public AlertGroup(IncidentInfo info, ClockReading now)
+    {
+        Id = info.Id;
+        GroupKey = info.Group;
+        OpenedMs = info.OpenedMs;
+        OpenedMonoMs = ToMonotonic(info.OpenedMs, now);
+        _alerts.UnionWith(info.Alerts);
+        foreach (var mark in info.Pages)
+        {
+            _lastNotifications[mark.Receiver] = new LastNotification(
+                mark.TimeMs,
+                ToMonotonic(mark.TimeMs, now),
+                (NotificationKind)mark.Kind,
+                mark.Alerts.ToHashSet(StringComparer.Ordinal),
+                mark.Count,
+                mark.Step,
+                mark.FirstMessage,
+                [.. mark.Severities]);
+        }
+    }
+
+    /// <summary>The group ID, such as <c>i12</c>.</summary>
+    public string Id { get; }
+
+    /// <summary>The grouping key shared by all alerts in the group.</summary>
+    public string GroupKey { get; }
+
+    /// <summary>The time at which the group was opened, in Unix milliseconds.</summary>
+    public long OpenedMs { get; }
+
+    public long OpenedMonoMs { get; }
+
+    public IReadOnlyCollection<string> Alerts => _alerts;
+
+    public IReadOnlyDictionary<string, LastNotification> Receivers => _lastNotifications;
+
+    /// <summary>Whether every notified receiver has also been sent the resolved notification.</summary>
+    public bool IsFullyResolved => _lastNotifications.Values.All(t => t.Kind == NotificationKind.Resolved);
+
+    /// <summary>The time of the most recent notification in monotonic milliseconds, or null if none was sent.</summary>
+    public long? LastNotifiedMonoMs => _lastNotifications.Count == 0 ? null : _lastNotifications.Values.Max(t => t.MonoMs);
+
+    /// <summary>
+    /// Returns a unique key for the next notification to a receiver, such as <c>i12-18bcfe56800/ops/3</c>. The key includes a timestamp
+    /// because group IDs restart with a new data directory, while receivers may still deduplicate on old keys.
+    /// </summary>
+    public string GetNextNotificationKey(string receiver) => $"{Id}-{OpenedMs:x}/{receiver}/{(_lastNotifications.GetValueOrDefault(receiver)?.Count ?? 0) + 1}";
+
+    public void AddAlerts(IEnumerable<string> alerts) => _alerts.UnionWith(alerts);
+
+    /// <summary>Records a planned notification. Duplicates are ignored.</summary>
+    public void RecordNotification(PagePlanned notification, ClockReading now)
+    {
+        var previous = _lastNotifications.GetValueOrDefault(notification.Receiver);
+        if (previous is not null && ParseSequence(notification.Key) <= previous.Count)
+        {
+            return;
+        }
+
+        HashSet<string> notifiedAlerts = previous is null ? [] : [.. previous.Alerts];
+        notifiedAlerts.UnionWith(notification.Alerts);
+        var severities = previous?.Severities ?? [];
+        _lastNotifications[notification.Receiver] = new LastNotification(
+            notification.TimeMs,
+            ToMonotonic(notification.TimeMs, now),
+            (NotificationKind)notification.Kind,
+            notifiedAlerts,
+            (previous?.Count ?? 0) + 1,
+            notification.Step,
+            previous?.FirstMessageId ?? "",
+            severities.All(s => s < notification.Severity) ? severities.Add(notification.Severity) : severities);
+    }
+
+    /// <summary>Records the message ID that the receiver's service assigned to the first notification.</summary>
+    public void RecordMessageId(string receiver, string messageId)
+    {
+        if (_lastNotifications.TryGetValue(receiver, out var last) && last.FirstMessageId.Length == 0)
+        {
+            _lastNotifications[receiver] = last with { FirstMessageId = messageId };
+        }
+    }
+
+    /// <summary>Removes a deleted receiver, so that no resolved notification is planned for it.</summary>
+    public void RemoveReceiver(string receiver) => _lastNotifications.Remove(receiver);
+
+    public IncidentInfo ToProto()
+    {
+        var info = new IncidentInfo { Id = Id, Group = GroupKey, OpenedMs = OpenedMs };
+        info.Alerts.Add(_alerts);
+        foreach (var (receiver, last) in _lastNotifications)
+        {
+            var mark = new PageMark
+            {
+                Receiver = receiver,
+                TimeMs = last.TimeMs,
+                Kind = (int)last.Kind,
+                Count = last.Count,
+                Step = last.Step,
+                FirstMessage = last.FirstMessageId,
+            };
+            mark.Alerts.Add(last.Alerts);
+            mark.Severities.Add(last.Severities);
+            info.Pages.Add(mark);
+        }
+
+        return info;
+    }
+
+    private static int ParseSequence(string key) =>
+        int.TryParse(key.AsSpan(key.LastIndexOf('/') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : int.MaxValue;
+
+    private static long ToMonotonic(long wallMs, ClockReading now) => now.MonoMs - Math.Max(0, now.WallMs - wallMs);
+}
+
+/// <param name="Alerts">The IDs of all alerts sent to the receiver so far.</param>
+/// <param name="FirstMessageId">The ID that the receiver's service assigned to the first message, or an empty string.</param>
+/// <param name="Severities">The severity of the first notification and of each later notification that raised it.</param>
+internal sealed record LastNotification(
+    long TimeMs,
+    long MonoMs,
+    NotificationKind Kind,
+    IReadOnlySet<string> Alerts,
+    int Count,
+    int Step,
+    string FirstMessageId,
+    ImmutableArray<Severity> Severities);

@@ -1,0 +1,233 @@
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Lifecycle;
+
+/// <summary>
+/// Converts evaluation results and operator commands into journal events. Each event is applied to the state immediately, so an alert
+/// cannot fire twice or resolve without having fired.
+/// </summary>
+/// <param name="state">The alert state to which events are applied.</param>
+internal sealed class AlertLifecycle(AlertsState state)
+{
+    /// <summary>The attribute that holds the receiver name on a receiver failure alert.</summary>
+    public const string ReceiverAttribute = "receiver";
+
+    private List<IMessage> _events = [];
+
+    /// <summary>Returns the events emitted since the previous call. They are already applied and must be journaled in order.</summary>
+    public IReadOnlyList<IMessage> DrainEvents()
+    {
+        var events = _events;
+        _events = [];
+        return events;
+    }
+
+    public void ApplyResult(ConditionResult result, FlappingConfig flapping, ClockReading now)
+    {
+        var alert = state.Find(result.Condition.Key);
+        switch (result.Step)
+        {
+            case ConditionStep.Fired when alert is null:
+                Fire(result, flapping, now);
+                break;
+            case ConditionStep.Fired or ConditionStep.Confirmed when alert is not null:
+                EmitChange(alert, now, AlertState.Firing, result.Text, result.Condition.Value);
+                break;
+            case ConditionStep.Lost when alert is { State: AlertState.Firing }:
+                EmitChange(alert, now, AlertState.Unknown);
+                break;
+            case ConditionStep.Gone when alert is not null:
+                Resolve(alert, result.Reason, now);
+                break;
+            case ConditionStep.Cleared when alert is not null:
+                var remediationSuffix = state.FindRemediation(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r ? $" (after {r.Verb} of {r.Target})" : "";
+                EmitChange(alert, now, AlertState.Resolved, result.Text + remediationSuffix, result.Condition.Value, result.Reason);
+                break;
+        }
+    }
+
+    /// <summary>Returns the key of the built-in alert for an unreachable receiver, which has no rule in the rules file.</summary>
+    public static AlertKey GetReceiverFailureKey(string receiver) => new(Rule.ReceiverFailureRuleName, AlertKey.SeedNode, $"{ReceiverAttribute}={receiver}");
+
+    public void FireReceiverFailure(string receiver, string error, long sinceMs, ClockReading now)
+    {
+        var key = GetReceiverFailureKey(receiver);
+        var text = $"receiver {receiver} can't be reached: {error}";
+        if (state.Find(key) is not { } open)
+        {
+            var alert = new AlertInfo
+            {
+                Rule = key.Rule,
+                NodeId = key.NodeId,
+                Node = key.NodeId,
+                Instance = key.Instance,
+                Severity = Severity.Critical,
+                State = AlertState.Firing,
+                Text = text,
+                SinceMs = sinceMs,
+                Attributes = { [ReceiverAttribute] = receiver },
+            };
+            Fire(alert, double.NaN, now);
+        }
+        else if (open.Text != text)
+        {
+            EmitChange(open, now, open.State, text, double.NaN);
+        }
+    }
+
+    /// <summary>Resolves an alert for a reason other than its condition clearing.</summary>
+    /// <param name="reason">The reason, displayed after the node or receiver name.</param>
+    public void Resolve(AlertInfo alert, string reason, ClockReading now)
+    {
+        var subject = alert.Attributes.TryGetValue(ReceiverAttribute, out var receiver) ? $"receiver {receiver}" : alert.Node;
+        EmitChange(alert, now, AlertState.Resolved, $"{subject}: {reason}", alert.Value, reason);
+    }
+
+    /// <summary>Appends a suffix to the alert text.</summary>
+    public void Annotate(AlertInfo alert, string suffix, ClockReading now) => EmitChange(alert, now, alert.State, alert.Text + suffix, alert.Value);
+
+    /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired.</summary>
+    public bool Tick(ClockReading now)
+    {
+        state.RemoveResolvedGroups();
+        var expired = state.Silences.Values.Where(s => s.IsExpired(now)).ToList();
+        foreach (var silence in expired)
+        {
+            // Persist the expiry, so that a clock change cannot revive the silence after a restart.
+            Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo("", "its time is over", now) }, now);
+        }
+
+        foreach (var adjusted in state.Silences.Values.Select(s => s.AdjustForClockChange(now)).OfType<SilenceInfo>().ToList())
+        {
+            Emit(new SilenceChanged { Silence = adjusted }, now);
+        }
+
+        return expired.Count > 0;
+    }
+
+    /// <summary>Applies an event to the state and queues it for the journal.</summary>
+    public void Emit(IMessage e, ClockReading now)
+    {
+        state.Apply(e, now);
+        _events.Add(e);
+    }
+
+    public IMessage Acknowledge(AckAlert ack, ClockReading now)
+    {
+        var alertGroup = state.Groups.GetValueOrDefault(ack.Id);
+        List<AlertInfo> alerts = alertGroup is null
+            ? state.Open.TryGetValue(ack.Id, out var openAlert) ? [openAlert] : []
+            : [.. alertGroup.Alerts.Select(id => state.Open.GetValueOrDefault(id)).OfType<AlertInfo>()];
+        if (alerts.Count == 0)
+        {
+            return Reject(alertGroup is not null ? $"all of {ack.Id} is over"
+                : state.Find(ack.Id) is { } resolved ? $"{ack.Id} is over: {resolved.Ended}"
+                : $"there is no alert \"{ack.Id}\": Tui alerts lists them");
+        }
+
+        alerts.RemoveAll(a => ack.Undo && a.Acknowledged is null);
+        if (alerts.Count == 0)
+        {
+            return Reject($"nobody has acknowledged {ack.Id}");
+        }
+
+        foreach (var alert in alerts)
+        {
+            Emit(new AlertAcknowledged { Id = alert.Id, Word = CreateAuditInfo(ack.Who, ack.Why, now), Undone = ack.Undo }, now);
+        }
+
+        var subject = alerts is [var single] ? $"{single.Id} is" : $"{alerts.Count} alerts are";
+        return new OperatorDone { Text = ack.Undo ? $"{subject} no longer acknowledged" : $"{subject} acknowledged: {alerts[0].Text}" };
+    }
+
+    public IMessage CreateSilence(SetSilence request, ClockReading now)
+    {
+        if (request.ForMs is <= 0 or > 366L * 86_400_000)
+        {
+            return Reject("a silence lasts up to 366 days", QueryRefusal.BadRange);
+        }
+
+        if (request.Rule.Length + request.Node.Length + request.AlertId.Length + request.Labels.Count == 0)
+        {
+            return Reject("name what to silence: a rule, a node, labels, or one alert");
+        }
+
+        if (request.AlertId.Length > 0 && !state.Open.ContainsKey(request.AlertId))
+        {
+            return Reject($"there is no open alert \"{request.AlertId}\": Tui alerts lists them");
+        }
+
+        var silence = new SilenceInfo
+        {
+            Id = $"s{state.LastSilenceNumber + 1}",
+            Rule = request.Rule,
+            Node = request.Node,
+            AlertId = request.AlertId,
+            FromMs = now.WallMs,
+            UntilMs = now.WallMs + request.ForMs,
+            Set = CreateAuditInfo(request.Who, request.Why, now),
+        };
+        silence.Labels.Add(request.Labels);
+        Emit(new SilenceChanged { Silence = silence }, now);
+        return new OperatorDone
+        {
+            Text = $"{Life.Silence.Describe(silence)} is silenced until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})",
+        };
+    }
+
+    public IMessage ExpireSilence(EndSilence request, ClockReading now)
+    {
+        if (!state.Silences.TryGetValue(request.Id, out var silence))
+        {
+            return Reject($"there is no silence \"{request.Id}\": Tui alerts lists them");
+        }
+
+        Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);
+        return new OperatorDone { Text = $"{Life.Silence.Describe(silence.Info)} is no longer silenced" };
+    }
+
+    private static QueryRefused Reject(string text, QueryRefusal reason = QueryRefusal.Unspecified) =>
+        new() { Reason = reason, Text = text };
+
+    private static AlertWord CreateAuditInfo(string user, string reason, ClockReading now) => new() { Who = user, Why = reason, TimeMs = now.WallMs };
+
+    private void Fire(ConditionResult result, FlappingConfig flapping, ClockReading now)
+    {
+        var conditionState = result.Condition;
+        var rule = result.Condition.Rule;
+        var since = Math.Min(now.WallMs, now.ToWallMs(result.SinceMonoMs - rule.ForMs));
+        var alert = result.ToAlert(AlertState.Firing, since);
+        var fireCount = state.FlapDetector.CountSince(conditionState.Key, now.WallMs - flapping.WindowMs) + 1;
+        if (fireCount >= flapping.FireCount)
+        {
+            alert.Flapping = true;
+            alert.Text += $" (it flaps: {fireCount} times in {Durations.Say(flapping.WindowMs)})";
+            conditionState.StableForMs = flapping.StableForMs;
+        }
+
+        Fire(alert, conditionState.Value, now);
+    }
+
+    private void Fire(AlertInfo alert, double value, ClockReading now)
+    {
+        alert.Id = $"a{state.LastAlertNumber + 1}";
+        alert.Value = value;
+        alert.FiredMs = now.WallMs;
+        Emit(new AlertFired { Alert = alert }, now);
+    }
+
+    private void EmitChange(
+        AlertInfo alert, ClockReading now, AlertState newState, string text = "", double value = double.NaN, string resolutionReason = "") => Emit(
+        new AlertChanged
+        {
+            Id = alert.Id,
+            TimeMs = now.WallMs,
+            State = newState,
+            Text = text,
+            Value = value,
+            Ended = resolutionReason,
+            Flapping = alert.Flapping,
+        },
+        now);
+}

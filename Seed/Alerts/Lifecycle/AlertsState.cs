@@ -1,0 +1,391 @@
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Storage.Journal;
+
+namespace ClusterMonitor.Seed.Alerts.Lifecycle;
+
+/// <summary>
+/// The event-sourced alert state: open and recently resolved alerts, silences, the audit log, alert groups and undelivered notifications.
+/// The same events are applied during normal operation and recovery.
+/// </summary>
+internal sealed class AlertsState : IEventSourcedState
+{
+    public const int MaxResolvedAlerts = 10_000;
+    private const int MaxAuditEntries = 1_000;
+
+    /// <summary>The prefix that marks the user field of an action as a rule name.</summary>
+    public const string RulePrefix = "rule ";
+
+    private readonly Dictionary<string, AlertInfo> _open = new(StringComparer.Ordinal);
+    private readonly Dictionary<AlertKey, string> _openIdsByKey = [];
+    private readonly Dictionary<string, Silence> _silences = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, PagePlanned> _notifications = new(StringComparer.Ordinal);
+    private readonly Queue<AlertInfo> _resolved = [];
+    private readonly Dictionary<string, AlertInfo> _resolvedById = new(StringComparer.Ordinal);
+    private readonly List<AlertDeed> _auditLog = [];
+    private readonly FlapDetector _flapDetector = new();
+    private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _reportsUntil = new(StringComparer.Ordinal);
+
+    public IReadOnlyDictionary<string, AlertInfo> Open => _open;
+
+    /// <summary>The resolved alerts, oldest first.</summary>
+    public IReadOnlyCollection<AlertInfo> Resolved => _resolved;
+
+    public IReadOnlyDictionary<string, Silence> Silences => _silences;
+
+    /// <summary>The alert groups that are still open or have resolved notifications left to send.</summary>
+    public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
+
+    /// <summary>The notifications that have been neither delivered nor abandoned, by key.</summary>
+    public IReadOnlyDictionary<string, PagePlanned> PendingNotifications => _notifications;
+
+    public IReadOnlyCollection<AlertDeed> AuditLog => _auditLog;
+
+    /// <summary>The IDs of the alerts deferred by quiet hours, keyed by receiver.</summary>
+    public IReadOnlyDictionary<string, HashSet<string>> DeferredAlerts => _deferredAlerts;
+
+    /// <summary>The end of the last reported period for each receiver, in Unix milliseconds.</summary>
+    public IReadOnlyDictionary<string, long> ReportsUntil => _reportsUntil;
+
+    public FlapDetector FlapDetector => _flapDetector;
+
+    public StoppedTargets EvictedStops { get; } = new();
+
+    public long LastAlertNumber { get; private set; }
+    public long LastSilenceNumber { get; private set; }
+    public long LastGroupNumber { get; private set; }
+
+    public static AlertKey GetKey(AlertInfo alert) => new(alert.Rule, alert.NodeId, alert.Instance);
+
+    public AlertInfo? Find(AlertKey key) => _openIdsByKey.TryGetValue(key, out var id) ? _open[id] : null;
+
+    public AlertInfo? Find(string id) => _open.GetValueOrDefault(id) ?? _resolvedById.GetValueOrDefault(id);
+
+    /// <summary>Returns the sorted names of the receivers that were notified of an alert.</summary>
+    public IEnumerable<string> GetNotifiedReceivers(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, [])
+        .SelectMany(i => i.Receivers.Where(r => r.Value.Alerts.Contains(alertId)).Select(r => r.Key))
+        .Distinct(StringComparer.Ordinal)
+        .Order(StringComparer.Ordinal);
+
+    /// <summary>Returns the remediation attempted for an alert, or null if there was none.</summary>
+    public MachineAction? FindRemediation(string alertId) => _auditLog.FindLast(d => IsRemediation(d) && d.AlertId == alertId)?.Action;
+
+    /// <summary>Returns the number of remediations that a rule has run on a node since the given time.</summary>
+    public int CountRemediationsSince(string rule, string nodeId, long sinceMs) =>
+        _auditLog.Count(d => IsRemediation(d) && d.Word.TimeMs >= sinceMs && d.Action.NodeId == nodeId && d.Word.Who == RulePrefix + rule);
+
+    public IReadOnlyList<AlertGroup> GetGroups(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, []);
+
+    public void Apply(IMessage e, ClockReading now)
+    {
+        switch (e)
+        {
+            case AlertFired fired:
+                Add(fired.Alert);
+                break;
+            case AlertChanged changed:
+                ApplyChange(changed);
+                break;
+            case AlertAcknowledged acknowledged:
+                Acknowledge(acknowledged);
+                break;
+            case SilenceChanged silence:
+                ApplyChange(silence, now);
+                break;
+            case IncidentJoined joined:
+                AddToGroup(joined, now);
+                break;
+            case PagePlanned planned:
+                _notifications[planned.Key] = planned;
+                _deferredAlerts.GetValueOrDefault(planned.Receiver)?.ExceptWith(planned.Alerts);
+                if (_groups.TryGetValue(planned.Incident, out var alertGroup))
+                {
+                    alertGroup.RecordNotification(planned, now);
+                }
+
+                break;
+            case PageTaken completed:
+                CompleteNotification(completed);
+                break;
+            case PageHeld deferred:
+                DeferAlerts(deferred);
+                break;
+            case ReportsTold reportsSent:
+                _reportsUntil[reportsSent.Receiver] = reportsSent.UntilMs;
+                break;
+            case MachineAction action:
+                RecordAuditEntry(action);
+                break;
+        }
+    }
+
+    public void Load(IMessage saved, ClockReading now)
+    {
+        var snapshot = (AlertsSnapshot)saved;
+        LastAlertNumber = snapshot.LastAlert;
+        LastSilenceNumber = snapshot.LastSilence;
+        LastGroupNumber = snapshot.LastIncident;
+        foreach (var alert in snapshot.Alerts)
+        {
+            Add(alert);
+            if (alert.State == AlertState.Resolved)
+            {
+                MoveToResolved(alert);
+            }
+        }
+
+        foreach (var silence in snapshot.Silences)
+        {
+            _silences[silence.Id] = new Silence(silence, now);
+        }
+
+        foreach (var alertGroup in snapshot.Incidents)
+        {
+            var restored = new AlertGroup(alertGroup, now);
+            _groups[alertGroup.Id] = restored;
+            IndexGroup(restored, restored.Alerts);
+        }
+
+        foreach (var notification in snapshot.Pages)
+        {
+            _notifications[notification.Key] = notification;
+        }
+
+        _auditLog.AddRange(snapshot.Deeds);
+        snapshot.Stops.ToList().ForEach(EvictedStops.Apply);
+        snapshot.Held.ToList().ForEach(DeferAlerts);
+        foreach (var reportsSent in snapshot.Reports)
+        {
+            _reportsUntil[reportsSent.Receiver] = reportsSent.UntilMs;
+        }
+    }
+
+    public IMessage ToSnapshot(ClockReading now)
+    {
+        var snapshot = new AlertsSnapshot { LastAlert = LastAlertNumber, LastSilence = LastSilenceNumber, LastIncident = LastGroupNumber };
+        snapshot.Alerts.Add(_resolved);
+        snapshot.Alerts.Add(_open.Values);
+        snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
+        snapshot.Incidents.Add(_groups.Values.Select(i => i.ToProto()));
+        snapshot.Pages.Add(_notifications.Values);
+        snapshot.Deeds.Add(_auditLog);
+        snapshot.Stops.Add(EvictedStops.All);
+        snapshot.Held.Add(_deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
+        snapshot.Reports.Add(_reportsUntil.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
+        return snapshot;
+    }
+
+    /// <summary>Removes the alert groups whose resolved notifications have all been planned.</summary>
+    public void RemoveResolvedGroups()
+    {
+        foreach (var alertGroup in _groups.Values.Where(i => i.IsFullyResolved && i.Alerts.All(a => !_open.ContainsKey(a))).ToList())
+        {
+            Remove(alertGroup);
+        }
+    }
+
+    private static long ParseIdNumber(string id) =>
+        id.Length > 1
+            && long.TryParse(
+                id.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : 0;
+
+    private void Add(AlertInfo alert)
+    {
+        LastAlertNumber = Math.Max(LastAlertNumber, ParseIdNumber(alert.Id));
+        _open[alert.Id] = alert;
+        _openIdsByKey[GetKey(alert)] = alert.Id;
+        _flapDetector.Add(GetKey(alert), alert.FiredMs);
+    }
+
+    private void ApplyChange(AlertChanged changed)
+    {
+        if (!_open.TryGetValue(changed.Id, out var alert))
+        {
+            return;
+        }
+
+        // Clone because subscribers still reference the previous instance.
+        alert = alert.Clone();
+        alert.State = changed.State;
+        alert.Flapping = changed.Flapping;
+        if (changed.Text.Length > 0)
+        {
+            alert.Text = changed.Text;
+            alert.Value = changed.Value;
+        }
+
+        _open[alert.Id] = alert;
+        if (changed.State == AlertState.Resolved)
+        {
+            alert.ResolvedMs = changed.TimeMs;
+            alert.Ended = changed.Ended;
+            MoveToResolved(alert);
+        }
+    }
+
+    private void MoveToResolved(AlertInfo alert)
+    {
+        _open.Remove(alert.Id);
+        if (_openIdsByKey.TryGetValue(GetKey(alert), out var id) && id == alert.Id)
+        {
+            _openIdsByKey.Remove(GetKey(alert));
+        }
+
+        _resolved.Enqueue(alert);
+        _resolvedById[alert.Id] = alert;
+        while (_resolved.Count > MaxResolvedAlerts)
+        {
+            _resolvedById.Remove(_resolved.Dequeue().Id);
+        }
+    }
+
+    private void Acknowledge(AlertAcknowledged acknowledged)
+    {
+        if (_open.TryGetValue(acknowledged.Id, out var alert))
+        {
+            alert = alert.Clone();
+            alert.Acknowledged = acknowledged.Undone ? null : acknowledged.Word;
+            _open[alert.Id] = alert;
+            RecordAuditEntry(
+                acknowledged.Word,
+                acknowledged.Undone ? $"took the acknowledgement of {alert.Id} back" : $"acknowledged {alert.Id}",
+                alert.Id);
+        }
+    }
+
+    private void ApplyChange(SilenceChanged changed, ClockReading now)
+    {
+        var info = changed.Silence;
+        LastSilenceNumber = Math.Max(LastSilenceNumber, ParseIdNumber(info.Id));
+        if (changed.Ended is { } auditInfo)
+        {
+            _silences.Remove(info.Id);
+            if (auditInfo.Who.Length > 0)
+            {
+                RecordAuditEntry(auditInfo, $"ended silence {info.Id}", info.AlertId);
+            }
+        }
+        else
+        {
+            if (!_silences.ContainsKey(info.Id))
+            {
+                RecordAuditEntry(info.Set, $"silenced {Silence.Describe(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})", info.AlertId);
+            }
+
+            _silences[info.Id] = new Silence(info, now);
+        }
+    }
+
+    private void AddToGroup(IncidentJoined joined, ClockReading now)
+    {
+        LastGroupNumber = Math.Max(LastGroupNumber, ParseIdNumber(joined.Id));
+        if (!_groups.TryGetValue(joined.Id, out var alertGroup))
+        {
+            _groups.Add(
+                joined.Id,
+                alertGroup = new AlertGroup(new IncidentInfo { Id = joined.Id, Group = joined.Group, OpenedMs = joined.TimeMs }, now));
+        }
+
+        alertGroup.AddAlerts(joined.Alerts);
+        IndexGroup(alertGroup, joined.Alerts);
+    }
+
+    /// <summary>Completes a notification and threads already queued follow-ups under its message ID.</summary>
+    private void CompleteNotification(PageTaken completed)
+    {
+        if (!_notifications.Remove(completed.Key, out var notification) || completed.MessageId.Length == 0)
+        {
+            return;
+        }
+
+        _groups.GetValueOrDefault(notification.Incident)?.RecordMessageId(notification.Receiver, completed.MessageId);
+        foreach (var queued in _notifications.Values
+            .Where(p => p.Incident == notification.Incident && p.Receiver == notification.Receiver && p.FirstMessage.Length == 0)
+            .ToList())
+        {
+            // Clone because the journal may still be serializing the previous instance.
+            var reply = queued.Clone();
+            reply.FirstMessage = completed.MessageId;
+            _notifications[queued.Key] = reply;
+        }
+    }
+
+    private void DeferAlerts(PageHeld deferred)
+    {
+        if (deferred.Alerts.Count == 0)
+        {
+            _deferredAlerts.Remove(deferred.Receiver);
+        }
+        else
+        {
+            _deferredAlerts.TryAdd(deferred.Receiver, new HashSet<string>(StringComparer.Ordinal));
+            _deferredAlerts[deferred.Receiver].UnionWith(deferred.Alerts);
+        }
+    }
+
+    private void IndexGroup(AlertGroup alertGroup, IEnumerable<string> alerts)
+    {
+        foreach (var id in alerts)
+        {
+            if (!_groupsByAlert.TryGetValue(id, out var groups))
+            {
+                _groupsByAlert.Add(id, groups = []);
+            }
+
+            if (!groups.Contains(alertGroup))
+            {
+                groups.Add(alertGroup);
+            }
+        }
+    }
+
+    private void Remove(AlertGroup alertGroup)
+    {
+        _groups.Remove(alertGroup.Id);
+        foreach (var id in alertGroup.Alerts)
+        {
+            if (_groupsByAlert.TryGetValue(id, out var groups) && groups.Remove(alertGroup) && groups.Count == 0)
+            {
+                _groupsByAlert.Remove(id);
+            }
+        }
+    }
+
+    private static bool IsRemediation(AlertDeed entry) =>
+        entry.Action is not null && entry.Word.Who.StartsWith(RulePrefix, StringComparison.Ordinal);
+
+    private void RecordAuditEntry(AlertWord auditInfo, string description, string alertId) => Add(new AlertDeed { Word = auditInfo, What = description, AlertId = alertId });
+
+    /// <summary>Records an action as a single audit entry, which is updated when the action completes.</summary>
+    private void RecordAuditEntry(MachineAction action)
+    {
+        var entry = new AlertDeed { Word = action.Word, What = ActionWords.Say(action), AlertId = action.Alert, Action = action };
+        var existingIndex = _auditLog.FindLastIndex(d => d.Action?.Id == action.Id);
+        if (existingIndex < 0)
+        {
+            Add(entry);
+        }
+        else if (_auditLog[existingIndex].Action.EndedMs == 0) // Keep the first reported outcome.
+        {
+            _auditLog[existingIndex] = entry;
+        }
+    }
+
+    private void Add(AlertDeed entry)
+    {
+        _auditLog.Add(entry);
+        if (_auditLog.Count > MaxAuditEntries)
+        {
+            if (_auditLog[0].Action is { } evicted)
+            {
+                EvictedStops.Apply(evicted);
+            }
+
+            _auditLog.RemoveAt(0);
+        }
+    }
+}

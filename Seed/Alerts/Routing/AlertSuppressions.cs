@@ -1,0 +1,85 @@
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Routing;
+
+/// <summary>The reasons why notifications for an alert are suppressed.</summary>
+/// <param name="InhibitedBy">The inhibiting alert, or an empty string.</param>
+/// <param name="RemediationWaitMs">The remaining time to wait for a remediation, in milliseconds.</param>
+internal readonly record struct Suppression(string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
+{
+    public bool IsEmpty => SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0;
+}
+
+/// <summary>A snapshot of the open and pending alerts and their suppressions. A new snapshot is built after every change.</summary>
+internal sealed class AlertSuppressions
+{
+    private const int MaxActionsPerAlert = 5;
+
+    private readonly Dictionary<string, Suppression> _suppressions = new(StringComparer.Ordinal);
+    private readonly ILookup<string, MachineAction> _actions;
+
+    /// <param name="pending">The pending alerts, which have no IDs yet, and the monotonic times at which they will fire.</param>
+    public AlertSuppressions(
+        AlertsState state,
+        RuleSet rules,
+        IReadOnlyList<(AlertInfo Alert, long DueMs)> pending,
+        Func<string, bool> isInMaintenance,
+        IReadOnlyDictionary<string, long> bootTimes,
+        ClockReading now)
+    {
+        BootTimes = bootTimes;
+        State = state;
+        Rules = rules;
+        Pending = pending;
+        _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
+        var inhibitor = new Inhibitor(rules, state.Open.Values.Concat(pending.Select(p => p.Alert)));
+        List<Silence> silences = [.. state.Silences.Values.Where(s => !s.IsExpired(now))];
+        foreach (var alert in state.Open.Values)
+        {
+            var silence = silences.Find(s => s.Matches(alert));
+            _suppressions.Add(
+                alert.Id,
+                new Suppression(
+                    silence?.Info.Id ?? "",
+                    silence?.Info.UntilMs ?? 0,
+                    isInMaintenance(alert.NodeId) || (alert.MachineId.Length > 0 && isInMaintenance(alert.MachineId)),
+                    inhibitor.FindInhibitingAlert(alert),
+                    AutoRemediation.GetRemainingWaitMs(alert, this, now)));
+        }
+    }
+
+    /// <summary>The milliseconds until the earliest remediation wait expires.</summary>
+    public long NextRemediationWaitMs => _suppressions.Values.Where(h => h.RemediationWaitMs > 0).Select(h => h.RemediationWaitMs).DefaultIfEmpty(long.MaxValue).Min();
+
+    public AlertsState State { get; }
+    public RuleSet Rules { get; }
+
+    /// <summary>The boot time of each node in Unix milliseconds, keyed by node ID.</summary>
+    public IReadOnlyDictionary<string, long> BootTimes { get; }
+
+    public IReadOnlyList<(AlertInfo Alert, long DueMs)> Pending { get; }
+
+    public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, new Suppression("", 0, false, ""));
+
+    /// <summary>Returns true if the alert is firing, unacknowledged and not suppressed.</summary>
+    public bool ShouldNotify(AlertInfo alert) => alert.State == AlertState.Firing && alert.Acknowledged is null && Get(alert.Id).IsEmpty;
+
+    public AlertInfo ToView(AlertInfo alert)
+    {
+        var suppression = Get(alert.Id);
+        var view = alert.Clone();
+        view.SilenceId = suppression.SilenceId;
+        view.SilencedUntilMs = suppression.SilencedUntilMs;
+        view.Held = suppression.IsInMaintenance;
+        view.Cause = suppression.InhibitedBy;
+        view.Told.Add(State.GetNotifiedReceivers(alert.Id));
+        view.Incident = State.GetGroups(alert.Id) is [.., var newest] ? newest.Id : "";
+        view.Actions.Add(_actions[alert.Id].TakeLast(MaxActionsPerAlert));
+        return view;
+    }
+
+    /// <summary>Returns a resolved alert together with the actions that were run for it.</summary>
+    public AlertInfo ToResolvedView(AlertInfo alert) =>
+        _actions.Contains(alert.Id) ? new AlertInfo(alert) { Actions = { _actions[alert.Id].TakeLast(MaxActionsPerAlert) } } : alert;
+}

@@ -1,0 +1,88 @@
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Routing;
+
+/// <summary>
+/// Finds alerts that are inhibited by another alert with matching labels. Pending alerts also inhibit, so that dependent alerts wait until
+/// the source alert fires or clears.
+/// </summary>
+internal sealed class Inhibitor
+{
+    private readonly RuleSet _rules;
+    private readonly Rule[] _inhibitingRules;
+    private readonly Dictionary<(string Rule, int Inhibition, string Common), string> _sources = [];
+
+    public Inhibitor(RuleSet rules, IEnumerable<AlertInfo> alerts)
+    {
+        _rules = rules;
+        _inhibitingRules = [.. rules.Rules.Where(r => !r.Inhibits.IsEmpty)];
+        var byName = _inhibitingRules.ToDictionary(r => r.Name, StringComparer.Ordinal);
+        if (byName.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var alert in alerts)
+        {
+            var inhibitions = byName.GetValueOrDefault(alert.Rule)?.Inhibits ?? [];
+            for (var i = 0; i < inhibitions.Length; i++)
+            {
+                if (GetMatchKey(inhibitions[i], alert) is { } matchKey)
+                {
+                    _sources.TryAdd((alert.Rule, i, matchKey), alert.Id.Length > 0 ? alert.Id : alert.Rule);
+                }
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the ID of the inhibiting alert, its rule name if that alert is still pending, or an empty string if there is none.
+    /// </summary>
+    public string FindInhibitingAlert(AlertInfo alert)
+    {
+        if (_sources.Count == 0)
+        {
+            return "";
+        }
+
+        foreach (var rule in _inhibitingRules)
+        {
+            for (var i = 0; i < rule.Inhibits.Length; i++)
+            {
+                if (rule.Name != alert.Rule
+                    && rule.Inhibits[i].Rules.Matches(alert.Rule)
+                    && GetMatchKey(rule.Inhibits[i], alert) is { } matchKey
+                    && _sources.TryGetValue((rule.Name, i, matchKey), out var source)
+                    && !LosesMutualInhibition(rule, alert))
+                {
+                    return source;
+                }
+            }
+        }
+
+        return "";
+    }
+
+    /// <summary>
+    /// If two rules inhibit each other, the more severe rule wins and ties are broken by name, so that one alert is always sent.
+    /// </summary>
+    private bool LosesMutualInhibition(Rule source, AlertInfo alert) =>
+        _rules.Find(alert.Rule) is { } other
+        && other.Inhibits.Any(reverse => reverse.Rules.Matches(source.Name))
+        && (other.Severity > source.Severity || (other.Severity == source.Severity && string.CompareOrdinal(other.Name, source.Name) < 0));
+
+    /// <summary>Returns the label values that must match the inhibiting alert, or null if any label is missing.</summary>
+    private static string? GetMatchKey(Inhibition inhibition, AlertInfo alert)
+    {
+        // A check is matched by the node that hosts its service.
+        var node = alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
+        if (inhibition.EqualKeys is ["node"])
+        {
+            return node;
+        }
+
+        var values = inhibition.EqualKeys.Select(key => key == "node" ? node : AlertFields.GetValue(alert, key)).ToList();
+        return values.Contains("") ? null : string.Join('\n', values);
+    }
+}

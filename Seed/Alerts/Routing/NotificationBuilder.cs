@@ -1,0 +1,71 @@
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Alerts.Routing;
+
+internal static class NotificationBuilder
+{
+    private const int MaxListedNodes = 3;
+
+    /// <summary>Returns a one-line title: the alert text for a single alert, or a summary of the rules and nodes for a group.</summary>
+    public static string FormatTitle(NotificationKind kind, Severity severity, IReadOnlyList<AlertInfo> alerts)
+    {
+        var prefix = kind switch
+        {
+            NotificationKind.Resolved => "resolved",
+            NotificationKind.Reminder => "still " + severity.Word(),
+            NotificationKind.Escalation => "unanswered, " + severity.Word(),
+            _ => severity.Word(),
+        };
+        if (alerts is [var single])
+        {
+            return $"{prefix}: {single.Text}";
+        }
+
+        var rules = alerts.Select(a => a.Rule).Distinct(StringComparer.Ordinal).ToList();
+        var nodes = alerts.Select(a => a.Node).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
+        var nodeList = string.Join(", ", nodes.Take(MaxListedNodes))
+            + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
+        var summary = rules is [var rule] ? rule : $"{alerts.Count} alerts";
+        if (kind == NotificationKind.Resolved)
+        {
+            summary = rules is [var ruleName] ? $"{ruleName} is over" : $"{alerts.Count} alerts are over";
+        }
+
+        var subjectKind = alerts.All(a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)) ? "services" : "nodes";
+        return nodes.Count == 1
+            ? $"{prefix}: {summary}{(kind == NotificationKind.Resolved ? "" : $": {alerts.Count}")} on {nodeList}"
+            : $"{prefix}: {summary} on {nodes.Count} {subjectKind}: {nodeList}";
+    }
+
+    /// <summary>Builds the complete notification from the current state of its alerts.</summary>
+    /// <param name="externalUrl">The base URL of the web UI with a trailing slash, or an empty string if not configured.</param>
+    public static Notification Build(PagePlanned planned, AlertsState state, string externalUrl = "")
+    {
+        var alerts = planned.Alerts
+            .Select(state.Find)
+            .OfType<AlertInfo>()
+            .OrderByDescending(a => a.Severity)
+            .ThenBy(a => a.Node, StringComparer.Ordinal)
+            .ThenBy(a => a.Instance, StringComparer.Ordinal)
+            .ToList();
+        var notification = new Notification(
+            planned.Key,
+            planned.Receiver,
+            (NotificationKind)planned.Kind,
+            planned.Severity,
+            planned.Title,
+            [.. alerts.Take(Notification.MaxAlerts)],
+            TimestampFormat.ToDateTimeOffset(planned.TimeMs))
+        {
+            TruncatedAlerts = Math.Max(0, alerts.Count - Notification.MaxAlerts),
+            GroupId = planned.Incident,
+            FirstMessageId = planned.FirstMessage,
+            PreviousSeverities = [.. planned.EarlierSeverities],
+        };
+        return externalUrl.Length == 0
+            ? notification
+            : notification with { Link = $"{externalUrl}alerts?id={Uri.EscapeDataString(notification.Id)}" };
+    }
+}

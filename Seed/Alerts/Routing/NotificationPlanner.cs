@@ -1,0 +1,276 @@
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Alerts.Routing;
+
+/// <summary>
+/// Schedules notifications for alert groups. Each receiver gets an initial notification, updates after the group interval, reminders until
+/// acknowledgment, and a resolved notification. All decisions except the group wait depend only on persisted state.
+/// </summary>
+internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle lifecycle)
+{
+    private const long QuietHoursRecheckMs = 15_000;
+
+    private readonly Dictionary<string, long> _groupWaitStartMs = new(StringComparer.Ordinal);
+
+    /// <summary>The deadline for the next planning run, in monotonic milliseconds.</summary>
+    public long NextRunMs { get; private set; } = long.MaxValue;
+
+    public void Plan(AlertSuppressions suppressions, ClockReading now)
+    {
+        NextRunMs = suppressions.NextRemediationWaitMs is var wait and < long.MaxValue ? now.MonoMs + wait : long.MaxValue;
+        GroupAlerts(suppressions, now);
+        foreach (var alertGroup in state.Groups.Values.ToList())
+        {
+            PlanForGroup(alertGroup, suppressions, now);
+        }
+
+        foreach (var receiver in state.DeferredAlerts.Keys.ToList())
+        {
+            PlanQuietHoursSummary(receiver, suppressions, now);
+        }
+    }
+
+    /// <summary>
+    /// After quiet hours, sends one summary of the alerts that fired and resolved in the meantime. On-call services are skipped because
+    /// they have no open alert to attach the summary to.
+    /// </summary>
+    private void PlanQuietHoursSummary(string receiver, AlertSuppressions suppressions, ClockReading now)
+    {
+        if (suppressions.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
+        {
+            ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
+            return;
+        }
+
+        var resolved = state.DeferredAlerts[receiver].Select(state.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
+        if (resolved.Count > 0 && suppressions.Rules.Receivers.ContainsKey(receiver) && !IsOnCallReceiver(receiver, suppressions))
+        {
+            var severity = resolved.Max(a => a.Severity);
+            lifecycle.Emit(
+                new PagePlanned
+                {
+                    Key = $"quiet-{now.WallMs:x}/{receiver}/1",
+                    Receiver = receiver,
+                    Kind = (int)NotificationKind.Resolved,
+                    TimeMs = now.WallMs,
+                    Severity = severity,
+                    Title = $"{NotificationBuilder.FormatTitle(NotificationKind.Resolved, severity, resolved)} (in quiet hours)",
+                    Alerts = { resolved.OrderBy(a => a.FiredMs).Select(a => a.Id) },
+                },
+                now);
+        }
+
+        lifecycle.Emit(new PageHeld { Receiver = receiver }, now);
+    }
+
+    private void GroupAlerts(AlertSuppressions suppressions, ClockReading now)
+    {
+        var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
+        foreach (var alert in state.Open.Values.Where(suppressions.ShouldNotify))
+        {
+            foreach (var destination in AlertRouter.GetDestinations(alert, suppressions.Rules).Where(d => !IsAlreadyGrouped(alert, d)))
+            {
+                if (!groups.TryGetValue(destination.GroupKey, out var alerts))
+                {
+                    groups.Add(destination.GroupKey, alerts = []);
+                }
+
+                alerts.Add(alert.Id);
+            }
+        }
+
+        foreach (var staleKey in _groupWaitStartMs.Keys.Where(g => !groups.ContainsKey(g)).ToList())
+        {
+            _groupWaitStartMs.Remove(staleKey);
+        }
+
+        foreach (var (groupKey, alerts) in groups)
+        {
+            _groupWaitStartMs.TryAdd(groupKey, now.MonoMs);
+            var flushAtMs = GetFlushTimeMs(groupKey, _groupWaitStartMs[groupKey], suppressions);
+            if (now.MonoMs < flushAtMs)
+            {
+                ScheduleRunAt(flushAtMs);
+                continue;
+            }
+
+            _groupWaitStartMs.Remove(groupKey);
+            var joined = new IncidentJoined
+            {
+                Id = FindJoinableGroup(groupKey, suppressions, now) ?? $"i{state.LastGroupNumber + 1}",
+                Group = groupKey,
+                TimeMs = now.WallMs,
+            };
+            joined.Alerts.Add(alerts);
+            lifecycle.Emit(joined, now);
+        }
+    }
+
+    /// <summary>
+    /// Returns the time at which a group is flushed, allowing for pending alerts of the same group that are about to fire.
+    /// </summary>
+    private static long GetFlushTimeMs(string groupKey, long firstMs, AlertSuppressions suppressions)
+    {
+        var grouping = suppressions.Rules.Grouping;
+        var flushAtMs = firstMs + grouping.WaitMs;
+        foreach (var (alert, dueMs) in suppressions.Pending)
+        {
+            // Add a margin because the pending alert only fires on the next tick.
+            var due = Math.Min(dueMs + grouping.WaitMs, firstMs + Math.Max(grouping.WaitMs, grouping.GatherMs));
+            if (due > flushAtMs && dueMs <= firstMs + grouping.GatherMs && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
+            {
+                flushAtMs = due;
+            }
+        }
+
+        return flushAtMs;
+    }
+
+    /// <summary>
+    /// Returns the ID of an alert group that can still accept alerts, because its last notification, if any, was within the group interval.
+    /// </summary>
+    private string? FindJoinableGroup(string groupKey, AlertSuppressions suppressions, ClockReading now) => state.Groups.Values
+        .Where(i => i.GroupKey == groupKey && (i.LastNotifiedMonoMs is not { } last || now.MonoMs - last < suppressions.Rules.Grouping.IntervalMs))
+        .MaxBy(i => i.OpenedMonoMs)?.Id;
+
+    private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
+        .Any(i => i.GroupKey == destination.GroupKey
+            || destination.Steps[0].Receivers.Any(r => i.Receivers.TryGetValue(r, out var lastNotification) && lastNotification.Alerts.Contains(alert.Id)));
+
+    private void PlanForGroup(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
+    {
+        var open = alertGroup.Alerts.Select(id => state.Open.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
+        if (open.Count == 0)
+        {
+            PlanResolved(alertGroup, suppressions, now);
+            return;
+        }
+
+        var notifiable = open.Where(suppressions.ShouldNotify).ToList();
+        if (notifiable.Count == 0)
+        {
+            return;
+        }
+
+        // If receivers were added or renamed, fall back to a route that includes a previously notified receiver.
+        var destinations = AlertRouter.GetDestinations(notifiable[0], suppressions.Rules).ToList();
+        var destination = destinations.Find(d => d.GroupKey == alertGroup.GroupKey)
+            ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.Receivers.ContainsKey));
+        for (var step = 0; step < destination?.Steps.Length; step++)
+        {
+            var due = alertGroup.OpenedMonoMs + destination.Steps[step].AfterMs;
+            if (step > 0 && now.MonoMs < due)
+            {
+                ScheduleRunAt(due);
+                break;
+            }
+
+            // A receiver added to the first step is only notified of new alert groups.
+            foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.GroupKey == alertGroup.GroupKey
+                || alertGroup.Receivers.ContainsKey(r)))
+            {
+                PlanForGroup(alertGroup, receiver, step, notifiable, destination.RepeatMs, suppressions, now);
+            }
+        }
+    }
+
+    private void PlanForGroup(
+        AlertGroup alertGroup, string receiver, int step, List<AlertInfo> notifiable, long repeatMs, AlertSuppressions suppressions, ClockReading now)
+    {
+        var lastNotification = alertGroup.Receivers.GetValueOrDefault(receiver);
+        var newAlerts = lastNotification is null ? notifiable : notifiable.Where(a => !lastNotification.Alerts.Contains(a.Id)).ToList();
+        if (lastNotification is null)
+        {
+            Plan(alertGroup, receiver, step == 0 ? NotificationKind.Firing : NotificationKind.Escalation, step, notifiable, suppressions, now);
+        }
+        else if (newAlerts.Count > 0)
+        {
+            if (now.MonoMs < lastNotification.MonoMs + suppressions.Rules.Grouping.IntervalMs)
+            {
+                ScheduleRunAt(lastNotification.MonoMs + suppressions.Rules.Grouping.IntervalMs);
+            }
+            else
+            {
+                // On-call services replace the alert text on update, so include the earlier alerts.
+                var alerts = IsOnCallReceiver(receiver, suppressions) ? notifiable : newAlerts;
+                Plan(alertGroup, receiver, NotificationKind.Firing, step, alerts, suppressions, now);
+            }
+        }
+        else if (repeatMs > 0)
+        {
+            if (now.MonoMs < lastNotification.MonoMs + repeatMs)
+            {
+                ScheduleRunAt(lastNotification.MonoMs + repeatMs);
+            }
+            else
+            {
+                Plan(alertGroup, receiver, NotificationKind.Reminder, step, notifiable, suppressions, now);
+            }
+        }
+    }
+
+    private void PlanResolved(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
+    {
+        foreach (var (receiver, lastNotification) in alertGroup.Receivers.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
+        {
+            if (suppressions.Rules.Receivers.ContainsKey(receiver))
+            {
+                Plan(
+                    alertGroup,
+                    receiver,
+                    NotificationKind.Resolved,
+                    lastNotification.Step,
+                    [.. lastNotification.Alerts.Select(state.Find).OfType<AlertInfo>()],
+                    suppressions,
+                    now);
+            }
+            else
+            {
+                alertGroup.RemoveReceiver(receiver);
+            }
+        }
+    }
+
+    private void Plan(
+        AlertGroup alertGroup, string receiver, NotificationKind kind, int step, List<AlertInfo> alerts, AlertSuppressions suppressions, ClockReading now)
+    {
+        var severity = alerts.Count == 0 ? Severity.Info : alerts.Max(a => a.Severity);
+
+        // Resolved notifications bypass quiet hours for on-call services, which would otherwise keep escalating.
+        var closesAlert = kind == NotificationKind.Resolved && IsOnCallReceiver(receiver, suppressions);
+        if (!closesAlert && suppressions.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(severity, now.WallMs))
+        {
+            ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
+            var lastNotification = alertGroup.Receivers.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
+            var deferred = alerts.Select(a => a.Id).Except(lastNotification).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? []).ToList();
+            if (deferred.Count > 0)
+            {
+                lifecycle.Emit(new PageHeld { Receiver = receiver, Alerts = { deferred } }, now);
+            }
+
+            return;
+        }
+
+        var notification = new PagePlanned
+        {
+            Key = alertGroup.GetNextNotificationKey(receiver),
+            Receiver = receiver,
+            Kind = (int)kind,
+            Incident = alertGroup.Id,
+            TimeMs = now.WallMs,
+            Step = step,
+            Severity = severity,
+            Title = NotificationBuilder.FormatTitle(kind, severity, alerts),
+            FirstMessage = alertGroup.Receivers.GetValueOrDefault(receiver)?.FirstMessageId ?? "",
+            EarlierSeverities = { alertGroup.Receivers.GetValueOrDefault(receiver)?.Severities ?? [] },
+        };
+        notification.Alerts.Add(alerts.Select(a => a.Id));
+        lifecycle.Emit(notification, now);
+    }
+
+    private static bool IsOnCallReceiver(string receiver, AlertSuppressions suppressions) =>
+        suppressions.Rules.Channels.ByName.GetValueOrDefault(receiver) is { Channel.TracksIncidents: true };
+
+    private void ScheduleRunAt(long monoMs) => NextRunMs = Math.Min(NextRunMs, monoMs);
+}

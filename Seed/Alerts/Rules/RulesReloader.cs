@@ -1,0 +1,61 @@
+namespace ClusterMonitor.Seed.Alerts.Rules;
+
+/// <summary>
+/// Reloads the rules file when it changes and reports errors to the log and to dashboards. The last valid rules remain active while the
+/// file is invalid.
+/// </summary>
+internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
+{
+    private bool _hasRules;
+
+    /// <summary>The parse error, including the file, line, column and key, or an empty string if the file is valid.</summary>
+    public string Error { get; private set; } = "";
+
+    /// <summary>The warning to show on dashboards, or an empty string if there is none.</summary>
+    public string Warning { get; private set; } = "";
+
+    /// <returns>True if the rules or the error state changed.</returns>
+    public bool TryReload(Action<RuleSet> apply)
+    {
+        try
+        {
+            if (file.ReloadIfChanged() is not { } rules)
+            {
+                return false;
+            }
+
+            apply(rules);
+            log.Info(
+                _hasRules ? "The rules' file was read again: {Rules} rules, {Receivers} receivers" : "{Rules} rules, {Receivers} receivers",
+                rules.Rules.Length,
+                rules.Receivers.Count);
+            Error = "";
+            Warning = ReportWarnings(rules);
+        }
+        catch (HoconException e)
+        {
+            Error = e.Message;
+            Warning = "the rules' file is broken: " + e.Message;
+            log.Error("The rules' file is broken, the rules before it go on: {Problem}", e.Message);
+            if (!_hasRules)
+            {
+                apply(file.Default);
+            }
+        }
+
+        _hasRules = true;
+        return true;
+    }
+
+    private string ReportWarnings(RuleSet rules)
+    {
+        foreach (var warning in rules.Warnings)
+        {
+            log.Warning("The rules' file is used, but can't be meant so: {Doubt}", warning);
+        }
+
+        return rules.Warnings is not [var first, ..] ? ""
+            : $"a rule can't be meant so: {first}"
+                + (rules.Warnings.Length == 1 ? "" : $" (and {rules.Warnings.Length - 1} more, see Seed rules check)");
+    }
+}

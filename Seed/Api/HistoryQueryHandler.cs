@@ -1,0 +1,273 @@
+using ClusterMonitor.Seed.Alerts.Backtesting;
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <summary>
+/// Handles the requests defined in past.proto. Reads run incrementally in the background and are canceled when the client disconnects.
+/// </summary>
+internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
+{
+    /// <summary>The estimated size of the summary and one-minute CPU trail that are added to each node.</summary>
+    private const int HistoryBytesPerNode = 200;
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly ICanTell _membership;
+    private readonly ICanTell _checks;
+    private readonly INodeHistory _history;
+    private readonly SeedIdentity _seed;
+    private readonly TimeProvider _clock;
+    private readonly HistoryStreams _streams = new();
+    private readonly Dictionary<Address, RunningQuery> _runningQueries = [];
+
+    public HistoryQueryHandler(ICanTell membership, ICanTell checks, INodeHistory history, SeedIdentity seed, TimeProvider clock)
+    {
+        _membership = membership;
+        _checks = checks;
+        _history = history;
+        _seed = seed;
+        _clock = clock;
+        Receive<FleetAtQuery>(HandleFleetAtQuery);
+        Receive<TopQuery>(query => StartQuery(query.FromMs, query.ToMs, cancellationToken => GetTopAsync(query, cancellationToken)));
+        Receive<ReplayQuery>(query => StartQuery(query.FromMs, query.ToMs, cancellationToken => ReplayAsync(query, cancellationToken)));
+        Receive<HistoryOpen>(OpenStream);
+        Receive<HistoryNext>(next => ReadNextPart(_streams.Find(next.Stream, Sender.Path.Address), next.Stream));
+        Receive<HistoryStop>(stop =>
+        {
+            if (_streams.Find(stop.Stream, Sender.Path.Address) is { } stream)
+            {
+                _streams.Close(stream);
+            }
+        });
+        Receive<PartRead>(HandlePartRead);
+        Receive<QueryCompleted>(HandleQueryCompleted);
+        Receive<DisassociatedEvent>(e =>
+        {
+            _streams.CloseByOwner(e.RemoteAddress);
+            if (_runningQueries.TryGetValue(e.RemoteAddress, out var running))
+            {
+                running.Cancellation.Cancel();
+            }
+        });
+        Receive<Sweep>(_ => _streams.CloseIdle(MonoMs));
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private long MonoMs => ClockReading.From(_clock).MonoMs;
+
+    private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <inheritdoc/>
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
+        Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(10));
+    }
+
+    /// <inheritdoc/>
+    protected override void PostStop()
+    {
+        Context.System.EventStream.Unsubscribe(Self);
+        _streams.CloseAll();
+        foreach (var running in _runningQueries.Values)
+        {
+            running.Cancellation.Cancel();
+        }
+    }
+
+    private void HandleFleetAtQuery(FleetAtQuery query)
+    {
+        if (query.TimeMs > NowMs)
+        {
+            Sender.Tell(CreateRejection(QueryRefusal.BadRange, "that time is in the future"), Self);
+            return;
+        }
+
+        GetFleetAtAsync(query, FleetParts.GetMaxPageBytes(Context.System.Settings.Config)).PipeTo(
+            Sender, Self, failure: e => CreateRejection(QueryRefusal.Unspecified, $"the seed could not read the fleet's past: {e.Message}"));
+    }
+
+    /// <param name="maxPageBytes">The maximum size of the nodes in one page, for clients that support paging.</param>
+    private async Task<IMessage> GetFleetAtAsync(FleetAtQuery query, int maxPageBytes)
+    {
+        var now = NowMs;
+        if (await GetStatusAsync(_membership, query.TimeMs).ConfigureAwait(false) is not FleetStatus fleet)
+        {
+            return CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+        }
+
+        var (nodes, nextCursor) = query.Parts ? FleetParts.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode) : (fleet.Nodes, "");
+        var availableNodes = nodes.Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
+        var snapshots = await _history.ReadAtAsync([.. availableNodes.Select(n => n.NodeId)], query.TimeMs).ConfigureAwait(false);
+        foreach (var node in nodes)
+        {
+            if (snapshots.TryGetValue(node.NodeId, out var snapshot))
+            {
+                node.Vitals = snapshot.Vitals;
+                node.CpuTrail = UnsafeByteOperations.UnsafeWrap(snapshot.CpuHistory);
+            }
+        }
+
+        return new FleetAt
+        {
+            TimeMs = query.TimeMs,
+            NowMs = now,
+            More = nextCursor,
+            Seed = new SeedInfo { Name = _seed.Name, Address = _seed.Address, Version = _seed.Version, StartedMs = _seed.StartedMs },
+            Nodes = { nodes },
+        };
+    }
+
+    /// <param name="statusSource">The membership actor for nodes, or the checks actor for checks.</param>
+    private static Task<object> GetStatusAsync(ICanTell statusSource, long timeMs) => statusSource.Ask<object>(new FleetStatusQuery(timeMs), RequestTimeout);
+
+    /// <summary>Starts a long-running query in the background. Each client can run one query at a time.</summary>
+    private void StartQuery(long fromMs, long toMs, Func<CancellationToken, Task<IMessage>> read)
+    {
+        if (ValidateRange(fromMs, toMs) is { } error)
+        {
+            Sender.Tell(CreateRejection(QueryRefusal.BadRange, error), Self);
+            return;
+        }
+
+        // A new request supersedes the client's previous one.
+        var owner = Sender.Path.Address;
+        if (_runningQueries.Remove(owner, out var previous))
+        {
+            previous.Cancellation.Cancel();
+        }
+
+        var running = new RunningQuery(new CancellationTokenSource(), Sender);
+        _runningQueries[owner] = running;
+        read(running.Cancellation.Token).PipeTo(
+            Self,
+            Self,
+            response => new QueryCompleted(running, response),
+            e => new QueryCompleted(
+                running,
+                e is QueryRefusedException refused
+                    ? refused.Refusal
+                    : CreateRejection(
+                        QueryRefusal.Unspecified,
+                        e is OperationCanceledException ? "another question came" : $"the seed could not find out: {e.Message}")));
+    }
+
+    private string? ValidateRange(long fromMs, long toMs) =>
+        fromMs >= toMs ? "the range ends before it starts"
+        : fromMs > NowMs ? "the range starts in the future"
+        : null;
+
+    private async Task<IMessage> GetTopAsync(TopQuery query, CancellationToken cancellationToken)
+    {
+        var reader = new TopReader(_history);
+        return await GetStatusAsync(_membership, NowMs).ConfigureAwait(false) is FleetStatus fleet
+            ? await reader.ReadAsync(query, fleet.Nodes, cancellationToken).ConfigureAwait(false)
+            : CreateRejection(QueryRefusal.Unspecified, "the list of nodes can't be read: the reason is in the seed's log");
+    }
+
+    private async Task<IMessage> ReplayAsync(ReplayQuery query, CancellationToken cancellationToken)
+    {
+        var rule = RuleReplayReader.ParseRule(query);
+        var statusSource = rule.Condition is StateCondition { AppliesToChecks: true } ? _checks : _membership;
+        if (await GetStatusAsync(statusSource, NowMs).ConfigureAwait(false) is not FleetStatus fleet)
+        {
+            return CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+        }
+
+        if (rule.Condition is not StateCondition)
+        {
+            return await new RuleReplayReader(_history).ReplaySamplesAsync(rule, query, fleet.Nodes, cancellationToken).ConfigureAwait(false);
+        }
+
+        var eventsQuery = new EventsQuery { FromMs = query.FromMs, ToMs = query.ToMs, Limit = int.MaxValue };
+        return await GetStatusAsync(statusSource, query.FromMs).ConfigureAwait(false) is FleetStatus initialFleet
+            && await statusSource.Ask<object>(eventsQuery, RequestTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer events
+            ? RuleReplayReader.ReplayStates(rule, query, fleet.Nodes, initialFleet.Nodes, events)
+            : CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+    }
+
+    private void HandleQueryCompleted(QueryCompleted completed)
+    {
+        foreach (var (owner, running) in _runningQueries)
+        {
+            if (running == completed.Query)
+            {
+                _runningQueries.Remove(owner);
+                break;
+            }
+        }
+
+        completed.Query.Cancellation.Dispose();
+        completed.Query.ReplyTo.Tell(completed.Response, Self);
+    }
+
+    private void OpenStream(HistoryOpen open)
+    {
+        var query = open.Query ?? new HistoryQuery();
+        if (_streams.Open(Sender.Path.Address, _history.ReadAsync(query), MonoMs) is { } stream)
+        {
+            ReadNextPart(stream, stream.Id);
+        }
+        else
+        {
+            Sender.Tell(
+                CreateRejection(QueryRefusal.TooLarge, $"{HistoryStreams.MaxStreams} histories are being read already: try again when one is done"),
+                Self);
+        }
+    }
+
+    private void ReadNextPart(HistoryStream? stream, ulong id)
+    {
+        if (stream is null)
+        {
+            Sender.Tell(
+                CreateRejection(QueryRefusal.BadRange, $"there is no stream {id}: it ended, or nobody asked for its next part for a minute"), Self);
+            return;
+        }
+
+        if (stream.IsReading)
+        {
+            return;
+        }
+
+        stream.IsReading = true;
+        stream.LastRequestMonoMs = MonoMs;
+        var replyTo = Sender;
+        stream.ReadNextAsync().PipeTo(
+            Self,
+            Self,
+            part => new PartRead(stream, replyTo, part),
+            e => new PartRead(stream, replyTo, CreateRejection(QueryRefusal.Unspecified, $"the history can't be read: {e.Message}")));
+    }
+
+    private void HandlePartRead(PartRead result)
+    {
+        var stream = result.Stream;
+        stream.IsReading = false;
+        result.ReplyTo.Tell(result.Part, Self);
+        if (stream.IsClosed)
+        {
+            // The stream was closed while this part was being read.
+            stream.Close();
+        }
+        else if (result.Part is not HistoryPart { Last: false })
+        {
+            _streams.Close(stream);
+        }
+    }
+
+    private static QueryRefused CreateRejection(QueryRefusal reason, string text) => new() { Reason = reason, Text = text };
+
+    private sealed record RunningQuery(CancellationTokenSource Cancellation, IActorRef ReplyTo);
+
+    private sealed record QueryCompleted(RunningQuery Query, object Response);
+
+    private sealed record PartRead(HistoryStream Stream, IActorRef ReplyTo, object Part);
+
+    private sealed record Sweep;
+}

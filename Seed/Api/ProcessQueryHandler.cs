@@ -1,0 +1,40 @@
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <summary>Returns the current processes of a node, or its busiest processes at a past point in time.</summary>
+internal sealed class ProcessQueryHandler : ReceiveActor
+{
+    /// <summary>On the first request, the agent takes two samples 500 ms apart.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
+
+    public ProcessQueryHandler(IActorRef nodes, INodeHistory? history) => Receive<ProcessesQuery>(query =>
+    {
+        var response = query.TimeMs == 0 ? QueryAgentAsync(nodes, query.Node) : QueryHistoryAsync(history, query);
+        response.PipeTo(Sender, Self, failure: e => new QueryRefused { Text = $"the processes can't be read: {e.Message}" });
+    });
+
+    private static async Task<IMessage> QueryAgentAsync(IActorRef nodes, string nodeId)
+    {
+        try
+        {
+            var request = new AgentRequest(nodeId, ask => new ProcessesWanted { Ask = ask });
+            return await nodes.Ask<IMessage>(request, RequestTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return new QueryRefused { Text = "its agent did not answer; agents of older versions can't" };
+        }
+    }
+
+    private static async Task<IMessage> QueryHistoryAsync(INodeHistory? history, ProcessesQuery query)
+    {
+        var results = history is null
+            ? null
+            : await history.ReadManyAsync(
+                [query.Node], query.TimeMs - InstantReader.MaxSampleAgeMs, query.TimeMs + 1,
+                reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
+        return results?.Values.FirstOrDefault() as IMessage ?? new QueryRefused { Text = "of that second no processes are kept" };
+    }
+}

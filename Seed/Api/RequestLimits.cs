@@ -1,0 +1,37 @@
+namespace ClusterMonitor.Seed.Api;
+
+/// <summary>Enforces size limits on dashboard and API requests and their responses.</summary>
+internal static class RequestLimits
+{
+    /// <summary>The space reserved for the Akka.Remote envelope, which contains two actor paths.</summary>
+    private const int EnvelopeBytes = 4096;
+
+    /// <summary>Truncates the text stored with a command, so that a long reason does not cause the command to fail.</summary>
+    public static object Truncate(object request) => request switch
+    {
+        AckAlert r => new AckAlert(r) { Who = OperatorText.Truncate(r.Who), Why = OperatorText.Truncate(r.Why) },
+        SetSilence r => new SetSilence(r) { Who = OperatorText.Truncate(r.Who), Why = OperatorText.Truncate(r.Why) },
+        EndSilence r => new EndSilence(r) { Who = OperatorText.Truncate(r.Who) },
+        SetMaintenance r => new SetMaintenance(r) { Who = OperatorText.Truncate(r.Who), Why = OperatorText.Truncate(r.Why) },
+        DoAction r => new DoAction(r)
+        {
+            Who = OperatorText.Truncate(r.Who),
+            Why = OperatorText.Truncate(r.Why),
+            Verb = OperatorText.Truncate(r.Verb),
+            Target = OperatorText.Truncate(r.Target),
+            Alert = OperatorText.Truncate(r.Alert),
+        },
+        _ => request,
+    };
+
+    /// <summary>
+    /// Replaces an oversized response with an error. Otherwise Akka.Remote would drop the response and the client would time out.
+    /// </summary>
+    public static IMessage EnforceFrameSize(IMessage response, int maxFrameBytes) => response.CalculateSize() <= maxFrameBytes - EnvelopeBytes
+        ? response
+        : new QueryRefused
+        {
+            Reason = QueryRefusal.TooLarge,
+            Text = "the response is larger than monitor.cluster.maximum-frame-size; request a shorter time range",
+        };
+}

@@ -1,0 +1,254 @@
+using ClusterMonitor.Seed.Actions;
+using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <param name="LocalNodeName">The name of the seed's own node, which is excluded from the connected peers listed at shutdown.</param>
+internal sealed record RequestRouterDependencies(
+    IActorRef Nodes,
+    IActorRef Membership,
+    IActorRef Fleet,
+    SeedIdentity Seed,
+    string LocalNodeName,
+    TimeProvider Clock)
+{
+    /// <summary>The history of all nodes, used for streaming and multi-node queries. Null in tests that do not need history.</summary>
+    public INodeHistory? History { get; init; }
+
+    public IActorRef Alerts { get; init; } = ActorRefs.Nobody;
+
+    /// <summary>The actor that applies configuration changes from operators. Not set in simulations.</summary>
+    public ICanTell Setup { get; init; } = ActorRefs.Nobody;
+
+    public ICanTell Reports { get; init; } = ActorRefs.Nobody;
+
+    /// <summary>The checks actor. Null in tests that do not need checks.</summary>
+    public ICanTell? Checks { get; init; }
+}
+
+/// <summary>Receives all requests defined in dashboard.proto, resolves the target node, and forwards each request to its handler.</summary>
+internal sealed class RequestRouter : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly RequestRouterDependencies _dependencies;
+    private readonly ViewerList _viewers = new();
+    private SeedsKnown _seeds = new();
+
+    public RequestRouter(RequestRouterDependencies dependencies)
+    {
+        _dependencies = dependencies;
+        var nodes = dependencies.Nodes;
+        var membership = dependencies.Membership;
+        var history = dependencies.History;
+        var processes = Context.ActorOf(Props.Create(() => new ProcessQueryHandler(nodes, history)), "processes");
+        var localNodeName = dependencies.LocalNodeName;
+        var workloads = Context.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, localNodeName, dependencies.Clock)), "workloads");
+        Receive<DashboardHello>(HandleHello);
+        Receive<SeedsKnown>(known => _seeds = known);
+        Receive<NodeQuery>(HandleNodeQuery);
+        Receive<EventsQuery>(q => q.Node.Length == 0, HandleAllEventsQuery);
+        RouteByNode<EventsQuery>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
+        RouteByNode<HistoryQuery>(q => q.Node, (q, id) => q.Node = id, nodes);
+        RouteByNode<SetMaintenance>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
+        RouteByNode<ForgetNode>(q => q.Node, (q, id) => q.Node = id, membership);
+        RouteByNode<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);
+        Route<WorkloadsQuery>(workloads);
+        Route<ReportJob>(workloads);
+        var actionDependencies = new ActionDependencies(nodes, dependencies.Fleet, dependencies.Alerts, dependencies.Clock);
+        var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
+        Route<ActionsQuery>(actions);
+        Route<DoAction>(actions);
+        Receive<MachineAction>(actions.Forward);
+        Receive<RemediationStarted>(actions.Forward);
+        Receive<WarningRaised>(warning => dependencies.Fleet.Tell(warning, Self));
+        Receive<RefusedPeer>(refused => membership.Tell(new PeerRefused(refused.Name, refused.Who, refused.Reason)));
+        Route<ActionNext>(actions);
+        Route<ActionStop>(actions);
+        Route<FleetPull>(dependencies.Fleet);
+        Route<AlertsPull>(dependencies.Alerts);
+        Receive<AlertsQuery>(_ => Sender.Path.Address.HasGlobalScope, QueryAlertsForRemote);
+        Route<AlertsQuery>(dependencies.Alerts);
+        Route<AckAlert>(dependencies.Alerts);
+        Route<SetSilence>(dependencies.Alerts);
+        Route<EndSilence>(dependencies.Alerts);
+        Route<ChecksPull>(dependencies.Checks);
+        Route<TryCheck>(dependencies.Checks);
+        Route<MeshPull>(dependencies.Checks);
+        Route<ReportQuery>(dependencies.Reports);
+        Route<ServicesQuery>(dependencies.Reports);
+        Route<KeepRule>(dependencies.Setup);
+        Route<KeepReceiver>(dependencies.Setup);
+        Route<KeepMaintenance>(dependencies.Setup);
+        Route<MaintenanceQuery>(dependencies.Alerts);
+        Route<TestReceiver>(dependencies.Setup);
+        Route<MakeToken>(dependencies.Setup);
+        if (history is not null)
+        {
+            var checks = dependencies.Checks ?? ActorRefs.Nobody;
+            var seed = dependencies.Seed;
+            var clock = dependencies.Clock;
+            var historyQueries = Context.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
+            RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
+            Route<FleetAtQuery>(historyQueries);
+            Route<TopQuery>(historyQueries);
+            Route<ReplayQuery>(historyQueries);
+            Route<HistoryNext>(historyQueries);
+            Route<HistoryStop>(historyQueries);
+        }
+
+        Receive<GetConnectedPeers>(_ => HandleGetConnectedPeers());
+        Receive<ReadyQuery>(dependencies.Nodes.Forward);
+        Receive<DisassociatedEvent>(e =>
+        {
+            _viewers.Remove(e.RemoteAddress);
+            PublishViewerCount();
+        });
+        Receive<Sweep>(_ =>
+        {
+            _viewers.RemoveIdle(MonoMs);
+            PublishViewerCount();
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private long MonoMs => ClockReading.From(_dependencies.Clock).MonoMs;
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
+        Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(5));
+    }
+
+    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
+    private void Route<T>(ICanTell? target) => Receive<T>(request =>
+    {
+        RecordViewerActivity();
+        if (target is null)
+        {
+            Sender.Tell(new QueryRefused { Text = "this seed checks no services" });
+        }
+        else
+        {
+            target.Tell(RequestLimits.Truncate(request!), Sender);
+        }
+    });
+
+    /// <summary>Routes node-specific requests through the fleet actor, which resolves node names to IDs.</summary>
+    /// <param name="fallback">Receives the request if the node is not found. If null, the sender receives a not-found error.</param>
+    private void RouteByNode<T>(Func<T, string> getNode, Action<T, string> setId, IActorRef target, ICanTell? fallback = null)
+        where T : class, IDeepCloneable<T> => Receive<T>(original =>
+    {
+        RecordViewerActivity();
+        var request = (T)RequestLimits.Truncate(original);
+        _dependencies.Fleet.Tell(new NodeRequest(getNode(request), WithId, target, request, fallback), Sender);
+
+        // Clone the request because an in-process sender still owns the original.
+        T WithId(string id)
+        {
+            var copy = request.Clone();
+            setId(copy, id);
+            return copy;
+        }
+    });
+
+    private void QueryAlertsForRemote(AlertsQuery query)
+    {
+        RecordViewerActivity();
+        var maxFrameBytes = Context.System.Settings.Config.GetInt($"{Hosting.Links.LinkSettings.Section}.maximum-frame-size", int.MaxValue);
+        _dependencies.Alerts.Ask<IMessage>(query, RequestTimeout).PipeTo(
+            Sender,
+            Self,
+            response => RequestLimits.EnforceFrameSize(response, maxFrameBytes),
+            e => new QueryRefused { Text = $"the seed could not read the alerts: {e.Message}" });
+    }
+
+    private void HandleHello(DashboardHello hello)
+    {
+        _viewers.Register(Sender.Path.Address, hello.Who, MonoMs);
+        PublishViewerCount();
+        var welcome = new DashboardWelcome { SeedIncarnation = _dependencies.Seed.Incarnation, Seed = _dependencies.Seed.ToInfo(_viewers.Count) };
+        welcome.Others.Add(_seeds.Others);
+        welcome.Gone.Add(_seeds.Gone);
+        Sender.Tell(welcome);
+    }
+
+    private void HandleAllEventsQuery(EventsQuery query)
+    {
+        RecordViewerActivity();
+        if (_dependencies.Checks is not { } services)
+        {
+            _dependencies.Membership.Forward(query);
+            return;
+        }
+
+        QueryAllEventsAsync(query, _dependencies.Membership, services).PipeTo(
+            Sender, Self, failure: e => new QueryRefused { Text = $"the seed could not read the events: {e.Message}" });
+
+        static async Task<object> QueryAllEventsAsync(EventsQuery query, ICanTell membership, ICanTell checks)
+        {
+            var checkEventsTask = checks.Ask<object>(query, RequestTimeout);
+            var response = await membership.Ask<object>(query, RequestTimeout).ConfigureAwait(false);
+            if (response is EventsAnswer events && await checkEventsTask.ConfigureAwait(false) is EventsAnswer services)
+            {
+                events.Services.Add(services.Services);
+            }
+
+            return response;
+        }
+    }
+
+    private void RecordViewerActivity() => _viewers.RecordActivity(Sender.Path.Address, MonoMs);
+
+    private void PublishViewerCount() => _dependencies.Fleet.Tell(new ViewersCounted(_viewers.Count));
+
+    private void HandleGetConnectedPeers()
+    {
+        var viewers = _viewers.RemoteUsers;
+        var localNodeName = _dependencies.LocalNodeName;
+        _dependencies.Fleet.Ask<ConnectedPeers>(new GetConnectedPeers(), RequestTimeout).PipeTo(
+            Sender,
+            Self,
+            peers => new ConnectedPeers([.. peers.Agents.Where(n => n != localNodeName)], viewers),
+            e => new Status.Failure(e));
+    }
+
+    private void HandleNodeQuery(NodeQuery query)
+    {
+        RecordViewerActivity();
+        GetNodeDetailAsync(query.Node, _dependencies).PipeTo(
+            Sender, Self, failure: e => new QueryRefused { Text = $"the seed could not read the data of {query.Node}: {e.Message}" });
+    }
+
+    private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies)
+    {
+        var lookupResult = await dependencies.Fleet.Ask<object>(new FleetNodeQuery(node), RequestTimeout).ConfigureAwait(false);
+        if (lookupResult is not FleetNode row)
+        {
+            return lookupResult;
+        }
+
+        var availabilityTask = dependencies.Membership.Ask<object>(new AvailabilityQuery(row.NodeId), RequestTimeout);
+        var aggregateTask = dependencies.Nodes.Ask<object>(new AggregateQuery(row.NodeId), RequestTimeout);
+        if (await availabilityTask.ConfigureAwait(false) is not AvailabilityResponse availability)
+        {
+            return await availabilityTask.ConfigureAwait(false);
+        }
+
+        // A node that has never sent a sample has a status and availability history but no metric values.
+        var detail = await aggregateTask.ConfigureAwait(false) is NodeDetail values ? values.Clone() : new NodeDetail();
+        detail.Node = row;
+        detail.Evidence = availability.Evidence;
+        detail.FirstSeenMs = availability.FirstSeenMs;
+        detail.TimeMs = dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        detail.Transitions.Add(availability.Transitions);
+        detail.Maintenance.Add(availability.Maintenance);
+        detail.Outages.Add(availability.Outages.Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }));
+        return detail;
+    }
+
+    private sealed record Sweep;
+}

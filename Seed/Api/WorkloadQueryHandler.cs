@@ -1,0 +1,121 @@
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <summary>Lists the workloads of one node or all nodes by querying their agents.</summary>
+internal sealed class WorkloadQueryHandler : ReceiveActor
+{
+    /// <summary>Limits the response to about 1 MB. Failed and unhealthy workloads are kept first, followed by the busiest.</summary>
+    private const int MaxWorkloads = 5000;
+
+    /// <summary>On the first request, the agent takes two samples 500 ms apart.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
+
+    private readonly IActorRef _nodes;
+    private readonly IActorRef _membership;
+    private readonly TimeProvider _clock;
+
+    /// <param name="localNodeName">The name of the seed's own node, used for job reports that do not specify a node.</param>
+    public WorkloadQueryHandler(IActorRef nodes, IActorRef membership, string localNodeName, TimeProvider clock)
+    {
+        _nodes = nodes;
+        _membership = membership;
+        _clock = clock;
+        Receive<ReportJob>(report => ReportJobAsync(report, localNodeName).PipeTo(
+            Sender, Self, failure: e => new QueryRefused { Text = $"the job can't be reported: {e.Message}" }));
+        Receive<WorkloadsQuery>(query => HandleQueryAsync(query).PipeTo(
+            Sender, Self, failure: e => new QueryRefused { Text = $"this can't be listed: {e.Message}" }));
+    }
+
+    private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private static FleetNode? FindNode(IEnumerable<FleetNode> nodes, string nameOrId) =>
+        nodes.FirstOrDefault(n => n.NodeId == nameOrId)
+            ?? nodes.FirstOrDefault(n => GetNodeName(n).Equals(nameOrId, StringComparison.OrdinalIgnoreCase));
+
+    private static QueryRefused CreateNodeNotFound(string node) =>
+        new() { Reason = QueryRefusal.UnknownNode, Text = $"no node is called \"{node}\": `Tui status` lists them" };
+
+    private async Task<IReadOnlyList<FleetNode>> GetNodesAsync() =>
+        await _membership.Ask<object>(new FleetStatusQuery(NowMs), RequestTimeout).ConfigureAwait(false) is FleetStatus fleet
+            ? fleet.Nodes
+            : throw new IOException("the list of nodes can't be read: the reason is in the seed's log");
+
+    private async Task<IMessage> ReportJobAsync(ReportJob report, string localNodeName)
+    {
+        var name = report.Node.Length > 0 ? report.Node : localNodeName;
+        return FindNode(await GetNodesAsync().ConfigureAwait(false), name) is { } node
+            ? await SendToAgentAsync(node, ask => new JobReported { Ask = ask, Run = report }).ConfigureAwait(false)
+            : CreateNodeNotFound(name);
+    }
+
+    private async Task<IMessage> HandleQueryAsync(WorkloadsQuery query)
+    {
+        var allNodes = await GetNodesAsync().ConfigureAwait(false);
+        if (query.Node.Length == 0)
+        {
+            var availableNodes = allNodes
+                .Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
+            return MergeResponses(await Task.WhenAll(availableNodes.Select(n => QueryNodeAsync(n, query.Kind))).ConfigureAwait(false), query.Kind);
+        }
+
+        return FindNode(allNodes, query.Node) is { } node ? await QueryNodeAsync(node, query.Kind).ConfigureAwait(false) : CreateNodeNotFound(query.Node);
+    }
+
+    private static string GetNodeName(FleetNode node) => node.Identity?.Name ?? node.NodeId;
+
+    private WorkloadList MergeResponses(IMessage[] responses, WorkloadKind kind)
+    {
+        var lists = responses.OfType<WorkloadList>().ToList();
+        // Jobs are sorted with failures first. Other workloads are sorted by resource usage.
+        var isJobQuery = kind == WorkloadKind.WorkloadJobs;
+        var workloads = lists.SelectMany(l => l.Workloads).ToList();
+        return new WorkloadList
+        {
+            TimeMs = NowMs,
+            Silent = responses.Length - lists.Count,
+            Total = lists.Sum(l => l.Total),
+            Workloads = { Sort(Sort(workloads, failedFirst: true).Take(MaxWorkloads), failedFirst: isJobQuery) },
+        };
+
+        static IEnumerable<WorkloadLine> Sort(IEnumerable<WorkloadLine> lines, bool failedFirst) => lines
+            .OrderByDescending(w => failedFirst && w.InTrouble)
+            .ThenByDescending(w => w.CpuPermyriad)
+            .ThenByDescending(w => w.MemoryBytes);
+    }
+
+    private async Task<IMessage> QueryNodeAsync(FleetNode node, WorkloadKind kind)
+    {
+        var response = await SendToAgentAsync(node, ask => new WorkloadsWanted { Ask = ask, Kind = kind }).ConfigureAwait(false);
+        if (response is not WorkloadList received)
+        {
+            return response;
+        }
+
+        // Clone the response because an in-process sender still owns the original.
+        var list = received.Clone();
+        list.Total = Math.Max(list.Total, list.Workloads.Count); // Older agents omit the total.
+        foreach (var workload in list.Workloads)
+        {
+            workload.Node = GetNodeName(node);
+
+            // Older agents do not redact credentials in job output.
+            workload.Output = Hocon.HiddenLogin.In(workload.Output);
+        }
+
+        return list;
+    }
+
+    private async Task<IMessage> SendToAgentAsync(FleetNode node, Func<ulong, IMessage> createRequest)
+    {
+        try
+        {
+            return await _nodes.Ask<IMessage>(
+                new AgentRequest(node.NodeId, createRequest) { IsSupported = AgentRequest.SupportsWorkloads }, RequestTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return new QueryRefused { Text = "its agent did not answer" };
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Enrollment;
+
+namespace ClusterMonitor.Seed.Certificates;
+
+/// <summary>
+/// The private CA of the cluster. Only peers with a certificate from this CA can connect, in the role specified by the certificate. All
+/// keys use ECDSA P-256, and subjects have the form <c>CN=name, OU=role, O=ClusterMonitor</c>.
+/// </summary>
+/// <param name="certificate">The CA certificate, including its private key.</param>
+internal sealed class CertificateAuthority(X509Certificate2 certificate, TimeProvider time) : IDisposable
+{
+    public static readonly TimeSpan Lifetime = TimeSpan.FromDays(3652);
+
+    public static readonly TimeSpan LeafLifetime = TimeSpan.FromDays(365);
+
+    /// <summary>Certificates are backdated by one day to tolerate joining hosts whose clocks are behind.</summary>
+    public static readonly TimeSpan ClockSkewAllowance = TimeSpan.FromDays(1);
+
+    private const string Organization = "ClusterMonitor";
+
+    public X509Certificate2 Certificate => certificate;
+
+    /// <summary>
+    /// Gets the SHA-256 hash of the CA certificate. Join tokens include this hash so that a client can verify the seed on first contact.
+    /// </summary>
+    public byte[] Fingerprint => Certificate.GetCertHash(HashAlgorithmName.SHA256);
+
+    public static CertificateAuthority Create(ECDsa key, TimeProvider time)
+    {
+        var keyId = Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()).AsSpan(0, 4));
+        var request = new CertificateRequest(BuildSubjectName($"ClusterMonitor CA {keyId}", organizationalUnit: null), key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(
+            certificateAuthority: true, hasPathLengthConstraint: true, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(
+            X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        var now = time.GetUtcNow();
+        return new CertificateAuthority(request.CreateSelfSigned(now - ClockSkewAllowance, now + Lifetime), time);
+    }
+
+    /// <exception cref="CryptographicException">
+    /// The key does not match the certificate, or the certificate is not a CA certificate.
+    /// </exception>
+    public static CertificateAuthority From(X509Certificate2 certificate, ECDsa key, TimeProvider time)
+    {
+        if (!certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(b => b.CertificateAuthority))
+        {
+            throw new CryptographicException("it is not the certificate of an authority");
+        }
+
+        using var publicKey = certificate.GetECDsaPublicKey() ?? throw new CryptographicException("it has no ECDSA key");
+        if (!publicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.ExportSubjectPublicKeyInfo()))
+        {
+            throw new CryptographicException("the key belongs to another certificate");
+        }
+
+        return new CertificateAuthority(certificate.CopyWithPrivateKey(key), time);
+    }
+
+    /// <param name="key">The public key of the peer.</param>
+    /// <param name="lifetime">The requested lifetime, capped at the expiration of the CA certificate.</param>
+    /// <param name="nodeId">The node to bind the certificate to, or an empty string for no binding.</param>
+    /// <returns>The issued certificate, without a private key.</returns>
+    public X509Certificate2 Issue(PublicKey key, string name, string role, TimeSpan lifetime, string nodeId = "")
+    {
+        PeerRoles.Validate(role);
+        if (!NodeName.IsValid(name))
+        {
+            throw new UserError($"\"{name}\" can't be used in a certificate: a name is {NodeName.Hint}");
+        }
+
+        var request = new CertificateRequest(BuildSubjectName(name, role), key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(
+            certificateAuthority: false, hasPathLengthConstraint: false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(
+            [new Oid("1.3.6.1.5.5.7.3.1", "serverAuth"), new Oid("1.3.6.1.5.5.7.3.2", "clientAuth")], critical: false));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(key, critical: false));
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+            Certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+
+        var sanBuilder = new SubjectAlternativeNameBuilder();
+
+        // A valid node name such as "a..b" may not be a valid host name. Peers are identified by the subject name, not by the SAN.
+        sanBuilder.AddDnsName(HostPort.IsValidHost(name) ? name : "node");
+        if (nodeId.Length > 0)
+        {
+            sanBuilder.AddUri(new Uri(CertificateNames.NodeUriPrefix + nodeId));
+        }
+
+        request.CertificateExtensions.Add(sanBuilder.Build());
+
+        var now = time.GetUtcNow();
+        var notBefore = Max(now - ClockSkewAllowance, Certificate.NotBefore);
+        var notAfter = now + lifetime < Certificate.NotAfter ? now + lifetime : Certificate.NotAfter;
+        return request.Create(Certificate, notBefore, notAfter, NewSerialNumber());
+    }
+
+    /// <summary>
+    /// Issues a certificate for a DER-encoded PKCS #10 request. Only the public key and its proof of possession are taken from the request.
+    /// The seed determines the name and role.
+    /// </summary>
+    /// <exception cref="CryptographicException">
+    /// The request is malformed, has an invalid signature, or uses an unsupported key type.
+    /// </exception>
+    public X509Certificate2 Issue(byte[] certificateRequest, string name, string role, TimeSpan lifetime, string nodeId = "")
+    {
+        var signingRequest = CertificateRequest.LoadSigningRequest(certificateRequest, HashAlgorithmName.SHA256);
+        using var key = signingRequest.PublicKey.GetECDsaPublicKey();
+        if (key is null || key.KeySize != 256)
+        {
+            throw new CryptographicException("only ECDSA keys on P-256 are taken");
+        }
+
+        return Issue(signingRequest.PublicKey, name, role, lifetime, nodeId);
+    }
+
+    /// <summary>Returns true if this CA issued the certificate. The validity period is not checked.</summary>
+    public bool IsIssuerOf(X509Certificate2 certificate) => CertificateNames.IsIssuedBy(certificate, Certificate);
+
+    public void Dispose() => Certificate.Dispose();
+
+    private static X500DistinguishedName BuildSubjectName(string name, string? organizationalUnit)
+    {
+        var subject = new X500DistinguishedNameBuilder();
+        subject.AddCommonName(name);
+        if (organizationalUnit is not null)
+        {
+            subject.AddOrganizationalUnitName(organizationalUnit);
+        }
+
+        subject.AddOrganizationName(Organization);
+        return subject.Build();
+    }
+
+    private static DateTimeOffset Max(DateTimeOffset a, DateTimeOffset b) => a > b ? a : b;
+
+    private static byte[] NewSerialNumber()
+    {
+        // Clear the top bit to keep the serial number positive, and set the next bit to keep its length fixed (RFC 5280, section 4.1.2.2).
+        var serial = RandomNumberGenerator.GetBytes(16);
+        serial[0] = (byte)((serial[0] & 0x7F) | 0x40);
+        return serial;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ClusterMonitor.Seed.Certificates;
+
+/// <summary>
+/// Stores the CA in <c>DATA/ca</c> as <c>ca.key</c> (PKCS #8 PEM, mode 0600) and <c>ca.crt</c> (PEM). The key is written first and a
+/// missing certificate is created on the next start, so a crash between the two writes is recoverable.
+/// </summary>
+internal static class CertificateAuthorityStore
+{
+    /// <exception cref="UserError">The files are corrupt or incomplete, or the certificate is outside its validity period.</exception>
+    public static CertificateAuthority LoadOrCreate(DataFolder folder, TimeProvider time, Action<string> log)
+    {
+        folder.Create(folder.CaDirectory);
+        var keyFile = Path.Combine(folder.CaDirectory, "ca.key");
+        var certificateFile = Path.Combine(folder.CaDirectory, "ca.crt");
+        if (!File.Exists(keyFile) && File.Exists(certificateFile))
+        {
+            throw new UserError(
+                $"{keyFile} is missing; restore it from a backup, or remove {folder.CaDirectory} to start a new cluster that every machine must "
+                    + "join again");
+        }
+
+        if (!File.Exists(keyFile))
+        {
+            using var newKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            FileModes.WriteAtomically(keyFile, Encoding.ASCII.GetBytes(newKey.ExportPkcs8PrivateKeyPem() + "\n"), FileModes.OwnerFile);
+        }
+
+        KeyFiles.RestrictPermissions(keyFile, FileModes.OwnerFile, log);
+        using var key = KeyFiles.Read(keyFile, "restore it from a backup", path =>
+        {
+            var importedKey = ECDsa.Create();
+            importedKey.ImportFromPem(File.ReadAllText(path));
+            return importedKey;
+        });
+        if (!File.Exists(certificateFile))
+        {
+            using var newAuthority = CertificateAuthority.Create(key, time);
+            FileModes.WriteAtomically(
+                certificateFile, Encoding.ASCII.GetBytes(newAuthority.Certificate.ExportCertificatePem() + "\n"), FileModes.GroupFile);
+            log($"made the cluster's certificate authority, fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
+        }
+
+        var authority = KeyFiles.Read(certificateFile, "restore it from a backup", path =>
+            CertificateAuthority.From(X509Certificate2.CreateFromPem(File.ReadAllText(path)), key, time));
+        EnsureValidAt(authority, certificateFile, time.GetUtcNow());
+        return authority;
+    }
+
+    private static void EnsureValidAt(CertificateAuthority authority, string file, DateTimeOffset now)
+    {
+        if (now < authority.Certificate.NotBefore)
+        {
+            throw new UserError(
+                $"{file} is valid from {authority.Certificate.NotBefore.ToUniversalTime():u} on, but this machine's clock shows {now:u}; "
+                    + "set the clock");
+        }
+
+        if (now > authority.Certificate.NotAfter)
+        {
+            throw new UserError(
+                $"{file} expired at {authority.Certificate.NotAfter.ToUniversalTime():u}; set the clock if it is wrong, or remove "
+                    + $"{Path.GetDirectoryName(file)} to start a new cluster that every machine must join again");
+        }
+    }
+}

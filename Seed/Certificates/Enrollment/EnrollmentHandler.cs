@@ -1,0 +1,217 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Certificates.Enrollment;
+
+/// <summary>
+/// Issues certificates to joining peers in exchange for a token, and renews the certificates of existing peers. This type is independent of
+/// the transport. Every request, including a malformed one, results in a certificate or a single-line rejection reason.
+/// </summary>
+/// <param name="onRejected">Called with the name, address and reason for each rejected request.</param>
+internal sealed class EnrollmentHandler(
+    CertificateAuthority authority,
+    EnrollmentStore store,
+    TimeProvider time,
+    Action<string> log,
+    Action<string, string, string> onRejected) : ICertificateIssuer
+{
+    private readonly AttemptLimiter _attemptLimiter = new(time);
+
+    public byte[] Greeting => CreateGreeting(authority.Certificate, time);
+
+    public static byte[] CreateGreeting(X509Certificate2 authority, TimeProvider time) => new EnrolmentGreeting
+    {
+        Version = 1,
+        Authority = ByteString.CopyFrom(authority.RawData),
+        ClockMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
+    }.ToByteArray();
+
+    public async Task<byte[]> HandleRequestAsync(ReadOnlyMemory<byte> request, IPAddress remoteAddress)
+    {
+        var response = await ProcessRequestAsync(request, remoteAddress).ConfigureAwait(false);
+        return response.ToByteArray();
+    }
+
+    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)
+    {
+        bool IsRevoked(EnrollmentRegistry registry) => registry.IsRevoked(peer.Serial) || (request.Serial.Length > 0 && registry.IsRevoked(request.Serial));
+
+        var revokedResponse = new CertificateIssued { Refusal = "the certificate was revoked" };
+        if (IsRevoked(store.Read()))
+        {
+            return revokedResponse;
+        }
+
+        try
+        {
+            // A seed can request certificates on behalf of its local programs and of the peers connected to it.
+            var (name, role, nodeId) = peer.Role == PeerRoles.Seed && request.Role.Length > 0
+                ? (request.Name, request.Role, request.NodeId)
+                : (peer.Name, peer.Role, peer.NodeId);
+            using var certificate = authority.Issue(
+                request.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId);
+            var entry = CreateEntry(certificate, role, nodeId, peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal");
+            if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.AddCertificate(entry), true)).ConfigureAwait(false))
+            {
+                // The certificate was revoked concurrently. Discard the new certificate, which has not been recorded.
+                return revokedResponse;
+            }
+
+            log(
+                $"gave {name} ({role}) a new certificate, asked by {peer.Name} ({peer.Description}), valid until "
+                    + $"{certificate.NotAfter.ToUniversalTime():u}");
+            return new CertificateIssued
+            {
+                Certificate = ByteString.CopyFrom(certificate.RawData),
+                Authority = ByteString.CopyFrom(authority.Certificate.RawData),
+            };
+        }
+        catch (Exception e) when (e is CryptographicException or UserError)
+        {
+            return new CertificateIssued { Refusal = e.Message };
+        }
+    }
+
+    private async Task<EnrolmentAnswer> ProcessRequestAsync(ReadOnlyMemory<byte> bytes, IPAddress remoteAddress)
+    {
+        if (!_attemptLimiter.IsAllowed(remoteAddress))
+        {
+            return Reject("", remoteAddress, "too many refused attempts from this address; wait a minute");
+        }
+
+        EnrolmentRequest request;
+        try
+        {
+            request = EnrolmentRequest.Parser.ParseFrom(bytes.Span);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return Reject("", remoteAddress, "the request can't be read: is the program of another version?");
+        }
+
+        // The name is untrusted input, so it is written to logs and events only if it is valid.
+        var name = NodeName.IsValid(request.Name) ? request.Name : "";
+        if (ValidateRequest(request) is { } error)
+        {
+            return Reject(name, remoteAddress, error);
+        }
+
+        try
+        {
+            var (redemption, issued) = await RedeemAsync(request).ConfigureAwait(false);
+            if (issued is null)
+            {
+                return Reject(name, remoteAddress, redemption.ErrorMessage!);
+            }
+
+            using var certificate = issued;
+            var token = redemption.Token!;
+            log(
+                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}, certificate {certificate.SerialNumber} until "
+                    + $"{certificate.NotAfter.ToUniversalTime():u}");
+            return new EnrolmentAnswer { Certificate = ByteString.CopyFrom(certificate.RawData), Role = token.Role };
+        }
+        catch (UserError e)
+        {
+            // This is a server-side failure. Log the details instead of returning them to the client.
+            log($"{name} at {remoteAddress} could not join: {e.Message}");
+            return new EnrolmentAnswer { Refusal = "the seed can't record who joins; the reason is in its log" };
+        }
+    }
+
+    /// <summary>Validates the request without checking the token. Returns an error message, or null if the request is valid.</summary>
+    private string? ValidateRequest(EnrolmentRequest request)
+    {
+        var now = time.GetUtcNow();
+        var clientTime = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(request.ClockMs, 0, 4_000_000_000_000));
+        if ((now - clientTime).Duration() > EnrollmentClient.MaxClockSkew)
+        {
+            return $"the newcomer's clock shows {clientTime.UtcDateTime:yyyy-MM-dd HH:mm} UTC "
+                + $"and the seed's {now.UtcDateTime:yyyy-MM-dd HH:mm} UTC; "
+                + "set the one that is wrong and join again, the token is not spent";
+        }
+
+        if (request.Role == PeerRoles.Agent && !HelloValidator.IsValidNodeId(request.NodeId))
+        {
+            return "the request names no valid node id: remove the file node-id from the agent's folder";
+        }
+
+        return IsValidSigningRequest(request.CertificateRequest.ToByteArray())
+            ? null
+            : "the certificate request is malformed or not signed by its own key (ECDSA, P-256)";
+    }
+
+    private static bool IsValidSigningRequest(byte[] certificateRequest)
+    {
+        try
+        {
+            using var key = CertificateRequest.LoadSigningRequest(certificateRequest, HashAlgorithmName.SHA256).PublicKey
+                .GetECDsaPublicKey();
+            return key is { KeySize: 256 };
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<(Redemption Result, X509Certificate2? Issued)> RedeemAsync(EnrolmentRequest request)
+    {
+        var hash = SHA256.HashData(request.Secret.Span);
+        var now = time.GetUtcNow();
+        var nodeId = GetNodeId(request);
+
+        // Validate against a read-only snapshot first so that invalid tokens cannot cause a write or acquire the lock.
+        var (_, preview) = store.Read().Redeem(hash, request.Name, now, nodeId);
+        if (preview.ErrorMessage is not null)
+        {
+            return (preview, null);
+        }
+
+        if (!IsRoleAllowed(preview.Token!.Role, request.Role))
+        {
+            var text =
+                $"token {preview.Token.Id} is for the role {preview.Token.Role}; paste the line that Seed token create printed for it";
+            return (preview with { Refusal = Refusal.InvalidName, ErrorMessage = text }, null);
+        }
+
+        // Redeem the token and record the certificate in one write. This serializes concurrent requests for the same name and prevents a
+        // crash from consuming a token use.
+        return await store.UpdateAsync(registry =>
+        {
+            var (updated, result) = registry.Redeem(hash, request.Name, now, nodeId);
+            if (result.ErrorMessage is not null)
+            {
+                return (registry, (result, (X509Certificate2?)null));
+            }
+
+            var certificate = authority.Issue(
+                request.CertificateRequest.ToByteArray(), request.Name, result.Token!.Role, CertificateAuthority.LeafLifetime, nodeId);
+            return (updated.AddCertificate(CreateEntry(certificate, result.Token.Role, nodeId, result.Token.Id)), (result, certificate));
+        }).ConfigureAwait(false);
+    }
+
+    private static bool IsRoleAllowed(string tokenRole, string requestedRole) =>
+        tokenRole == requestedRole || (tokenRole == PeerRoles.Operator && requestedRole == PeerRoles.Dashboard);
+
+    private static string GetNodeId(EnrolmentRequest request) => request.Role == PeerRoles.Agent ? request.NodeId : "";
+
+    private CertificateEntry CreateEntry(X509Certificate2 certificate, string role, string nodeId, string source) => new(
+        certificate.SerialNumber,
+        CertificateNames.GetName(certificate)!,
+        role,
+        source,
+        time.GetUtcNow(),
+        certificate.NotAfter.ToUniversalTime(),
+        null,
+        nodeId);
+
+    private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
+    {
+        _attemptLimiter.RecordFailure(remoteAddress);
+        onRejected(name, $"newcomer at {remoteAddress}", reason);
+        return new EnrolmentAnswer { Refusal = reason };
+    }
+}

@@ -1,0 +1,41 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace ClusterMonitor.Seed.Certificates.Enrollment;
+
+/// <summary>
+/// Handles enrollment on a seed that does not hold the CA. Redirects joining peers to the first seed, which created their tokens, and
+/// forwards renewal requests to that seed.
+/// </summary>
+/// <param name="onRejected">Called with the name, address and reason for each redirected request.</param>
+internal sealed class EnrollmentRedirector(
+    X509Certificate2 authority, IssuingSeedClient issuingSeed, TimeProvider time, Action<string, string, string> onRejected) : ICertificateIssuer
+{
+    public byte[] Greeting => EnrollmentHandler.CreateGreeting(authority, time);
+
+    public Task<byte[]> HandleRequestAsync(ReadOnlyMemory<byte> request, IPAddress remoteAddress)
+    {
+        var reason = $"this seed gives no certificates, {issuingSeed.Name} does: join by {issuingSeed.Address}, with the same token";
+        onRejected("", $"newcomer at {remoteAddress}", reason);
+        return Task.FromResult(new EnrolmentAnswer { Refusal = reason }.ToByteArray());
+    }
+
+    public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)
+    {
+        if (request.Role.Length > 0)
+        {
+            // The request was already forwarded by another seed. Reject it so that the sender tries the next seed.
+            return new CertificateIssued { Refusal = "this seed gives no certificates" };
+        }
+
+        return await issuingSeed
+            .RequestCertificateAsync(new CertificateWanted
+            {
+                CertificateRequest = request.CertificateRequest,
+                Role = peer.Role,
+                Name = peer.Name,
+                NodeId = peer.NodeId,
+                Serial = peer.Serial,
+            })
+            .ConfigureAwait(false);
+    }
+}

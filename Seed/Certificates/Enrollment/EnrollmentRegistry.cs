@@ -1,0 +1,189 @@
+using ClusterMonitor.Hosting.Enrollment;
+
+namespace ClusterMonitor.Seed.Certificates.Enrollment;
+
+/// <summary>
+/// An immutable registry of join tokens and the certificates issued for them. Only hashes of the token secrets are stored.
+/// </summary>
+internal sealed record EnrollmentRegistry(
+    ImmutableSortedDictionary<string, TokenEntry> Tokens,
+    ImmutableSortedDictionary<string, CertificateEntry> Certificates)
+{
+    public static EnrollmentRegistry Empty { get; } = new(
+        ImmutableSortedDictionary.Create<string, TokenEntry>(StringComparer.Ordinal),
+        ImmutableSortedDictionary.Create<string, CertificateEntry>(StringComparer.Ordinal));
+
+    /// <param name="pattern">The allowed names, where <c>*</c> matches any characters and <c>?</c> matches one character.</param>
+    public EnrollmentRegistry AddToken(JoinToken token, string role, string pattern, int uses, TimeSpan ttl, DateTimeOffset now)
+    {
+        PeerRoles.Validate(role);
+        ArgumentOutOfRangeException.ThrowIfLessThan(uses, 1);
+        var entry = new TokenEntry(token.Id, Convert.ToHexStringLower(token.SecretHash), role, pattern, now, now + ttl, uses, 0, null);
+        return this with { Tokens = Tokens.Add(entry.Id, entry) };
+    }
+
+    /// <summary>Validates a token for the specified name and consumes one use.</summary>
+    public (EnrollmentRegistry Book, Redemption Result) Redeem(
+        ReadOnlySpan<byte> secretHash, string name, DateTimeOffset now, string nodeId = "")
+    {
+        var hash = Convert.ToHexStringLower(secretHash);
+        if (!Tokens.TryGetValue(JoinToken.GetId(secretHash), out var entry) || entry.SecretHash != hash)
+        {
+            return Reject(null, Refusal.UnknownToken, "this seed does not know the token; make one here with Seed token create");
+        }
+
+        if (entry.Revoked is not null)
+        {
+            return Reject(entry, Refusal.RevokedToken, $"token {entry.Id} was revoked; make a new one with Seed token create");
+        }
+
+        if (now >= entry.Expires)
+        {
+            return Reject(
+                entry,
+                Refusal.ExpiredToken,
+                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; make a new one with Seed token create");
+        }
+
+        if (entry.Used >= entry.Uses)
+        {
+            return Reject(
+                entry,
+                Refusal.ExhaustedToken,
+                $"token {entry.Id} has been used as often as it may be ({entry.Uses}); make a new one with Seed token create");
+        }
+
+        if (!NodeName.IsValid(name))
+        {
+            return Reject(entry, Refusal.InvalidName, $"the name must be {NodeName.Hint}; choose one with --name");
+        }
+
+        if (!NamePattern.MatchesHost(entry.Pattern, name))
+        {
+            return Reject(
+                entry, Refusal.InvalidName, $"token {entry.Id} lets in names like {entry.Pattern}, not {name}; choose one with --name");
+        }
+
+        if (FindActiveCertificate(entry.Role, name, nodeId, now) is { } holder)
+        {
+            var subject = holder.HasName(name) ? $"the name {name} has" : $"this node id has, as {holder.Name},";
+            return Reject(
+                entry,
+                Refusal.NameInUse,
+                $"{subject} a certificate already: choose another name with --name, or, if that machine has to join again, first Seed cert "
+                    + $"revoke {holder.Name}");
+        }
+
+        var updatedEntry = entry with { Used = entry.Used + 1 };
+        return (this with { Tokens = Tokens.SetItem(updatedEntry.Id, updatedEntry) }, new Redemption(updatedEntry, null, null));
+
+        (EnrollmentRegistry, Redemption) Reject(TokenEntry? tokenEntry, Refusal reason, string text) => (this, new Redemption(tokenEntry, reason, text));
+    }
+
+    /// <summary>Returns the active agent or seed certificate that conflicts with the name or node ID, or null if there is none.</summary>
+    private CertificateEntry? FindActiveCertificate(
+        string role, string name, string nodeId, DateTimeOffset now) => Certificates.Values.FirstOrDefault(c =>
+        c.Role == role && c.Revoked is null && c.Expires > now && role switch
+        {
+            PeerRoles.Agent => c.NodeId.Length > 0 && (c.HasName(name) || c.NodeId == nodeId),
+            PeerRoles.Seed => c.HasName(name),
+            _ => false,
+        });
+
+    public EnrollmentRegistry AddCertificate(CertificateEntry certificate) =>
+        this with { Certificates = Certificates.SetItem(certificate.Serial, certificate) };
+
+    /// <summary>Revokes a token. <c>Found</c> is false if the token does not exist.</summary>
+    public (EnrollmentRegistry Book, bool Found) RevokeToken(string id, DateTimeOffset now) => Tokens.TryGetValue(id, out var entry)
+        ? (this with { Tokens = Tokens.SetItem(id, entry with { Revoked = entry.Revoked ?? now }) }, true)
+        : (this, false);
+
+    /// <summary>Revokes the certificate with the specified serial number, or all certificates with the specified name.</summary>
+    /// <returns>The updated registry and the newly revoked certificates.</returns>
+    public (EnrollmentRegistry Book, IReadOnlyList<CertificateEntry> Revoked) RevokeCertificates(string serialOrName, DateTimeOffset now)
+    {
+        var revoked = Certificates.Values
+            .Where(c => c.Revoked is null && (c.Serial == serialOrName || c.HasName(serialOrName)))
+            .Select(c => c with { Revoked = now })
+            .ToList();
+        return (this with { Certificates = Certificates.SetItems(revoked.Select(c => KeyValuePair.Create(c.Serial, c))) }, revoked);
+    }
+
+    /// <summary>
+    /// Merges certificates from other seeds. A revocation on any seed takes precedence. Returns the same instance if nothing changed.
+    /// </summary>
+    public EnrollmentRegistry Merge(IEnumerable<CertificateEntry> entries)
+    {
+        var changes = entries
+            .Select(c => Certificates.TryGetValue(c.Serial, out var existing) ? existing with { Revoked = existing.Revoked ?? c.Revoked } : c)
+            .Where(c => Certificates.GetValueOrDefault(c.Serial) != c)
+            .Select(c => KeyValuePair.Create(c.Serial, c))
+            .ToList();
+        return changes.Count == 0 ? this : this with { Certificates = Certificates.SetItems(changes) };
+    }
+
+    public IEnumerable<string> RevokedSeedNames => Certificates.Values
+        .Where(c => c.Role == PeerRoles.Seed)
+        .GroupBy(c => c.Name)
+        .Where(seed => seed.All(c => c.Revoked is not null))
+        .Select(seed => seed.Key);
+
+    /// <summary>
+    /// Returns true if the certificate has been revoked. Unknown certificates are not considered revoked and are validated by the CA
+    /// signature alone.
+    /// </summary>
+    public bool IsRevoked(string serial) => Certificates.TryGetValue(serial, out var entry) && entry.Revoked is not null;
+
+    public EnrollmentRegistry Prune(DateTimeOffset now, TimeSpan retention) => new(
+        Tokens.RemoveRange(Tokens.Values.Where(t => t.Expires < now - retention).Select(t => t.Id)),
+        Certificates.RemoveRange(Certificates.Values.Where(c => c.Expires < now - retention).Select(c => c.Serial)));
+}
+
+/// <param name="SecretHash">The hex-encoded SHA-256 hash of the token secret.</param>
+internal sealed record TokenEntry(
+    string Id,
+    string SecretHash,
+    string Role,
+    string Pattern,
+    DateTimeOffset Created,
+    DateTimeOffset Expires,
+    int Uses,
+    int Used,
+    DateTimeOffset? Revoked);
+
+/// <param name="Token">The ID of the token used to obtain the certificate, or an empty string for a local certificate.</param>
+/// <param name="NodeId">The node that the certificate is bound to, or an empty string if it is not bound.</param>
+internal sealed record CertificateEntry(
+    string Serial,
+    string Name,
+    string Role,
+    string Token,
+    DateTimeOffset Issued,
+    DateTimeOffset Expires,
+    DateTimeOffset? Revoked,
+    string NodeId = "")
+{
+    /// <summary>Compares the certificate name case-insensitively, like a host name.</summary>
+    public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+}
+
+internal enum Refusal
+{
+    /// <summary>The token does not exist on this seed. It may be mistyped or belong to another cluster.</summary>
+    UnknownToken,
+
+    ExpiredToken,
+    ExhaustedToken,
+    RevokedToken,
+
+    /// <summary>The name is invalid or does not match the token's name pattern.</summary>
+    InvalidName,
+
+    /// <summary>An active certificate already exists for the name or node ID.</summary>
+    NameInUse,
+}
+
+/// <param name="Token">The token state after redemption, or null if the token is unknown.</param>
+/// <param name="Refusal">The rejection reason, or null on success.</param>
+/// <param name="ErrorMessage">A single-line error message for the client, or null on success.</param>
+internal sealed record Redemption(TokenEntry? Token, Refusal? Refusal, string? ErrorMessage);

@@ -1,0 +1,69 @@
+using System.Text.Json.Serialization;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Certificates.Enrollment;
+
+/// <summary>Persists the enrollment registry in <c>DATA/seed/enrolment.json</c>.</summary>
+internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
+{
+    private static readonly TimeSpan ExpiredEntryRetention = TimeSpan.FromDays(30);
+
+    private readonly JsonFileStore<EnrollmentDocument> _file = new(
+        Path.Combine(folder.SeedDirectory, "enrolment.json"),
+        EnrollmentJson.Default.EnrollmentDocument,
+        EnrollmentDocument.FromRegistry(EnrollmentRegistry.Empty),
+        "restore it from a backup; without it nobody would be shut out who was revoked")
+    {
+        LockFile = Path.Combine(folder.SeedDirectory, "enrolment.lock"),
+    };
+
+    /// <summary>Queues concurrent updates asynchronously, so that a burst of joining nodes does not block thread pool threads.</summary>
+    private readonly SemaphoreSlim _updateLock = new(1);
+
+    public FileStamp Stamp => _file.Stamp;
+
+    /// <exception cref="UserError">The file is corrupt or cannot be read.</exception>
+    public EnrollmentRegistry Read() => _file.Read().Registry;
+
+    /// <summary>Updates the registry. <paramref name="update"/> returns the new registry and a result for the caller.</summary>
+    /// <exception cref="UserError">The file cannot be written, or acquiring the file lock timed out.</exception>
+    public async Task<T> UpdateAsync<T>(Func<EnrollmentRegistry, (EnrollmentRegistry Book, T Result)> update)
+    {
+        if (!Directory.Exists(folder.SeedDirectory))
+        {
+            folder.Create(folder.SeedDirectory);
+        }
+
+        await _updateLock.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            return _file.Update(content =>
+            {
+                var (updated, result) = update(content.Registry);
+                return (ReferenceEquals(updated, content.Registry) ? content : EnrollmentDocument.FromRegistry(updated.Prune(time.GetUtcNow(), ExpiredEntryRetention)), result);
+            });
+        }
+        finally
+        {
+            _updateLock.Release();
+        }
+    }
+}
+
+internal sealed record EnrollmentDocument(int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates) : IVersionedDocument
+{
+    [JsonIgnore]
+    public EnrollmentRegistry Registry => field ??= new EnrollmentRegistry(
+        EnrollmentRegistry.Empty.Tokens.SetItems(Tokens.Select(t => KeyValuePair.Create(t.Id, t))),
+        EnrollmentRegistry.Empty.Certificates.SetItems(Certificates.Select(c => KeyValuePair.Create(c.Serial, c))));
+
+    public static EnrollmentDocument FromRegistry(EnrollmentRegistry registry) => new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values]);
+}
+
+[JsonSourceGenerationOptions(
+    WriteIndented = true,
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(EnrollmentDocument))]
+internal sealed partial class EnrollmentJson : JsonSerializerContext;

@@ -1,0 +1,49 @@
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Certificates.Enrollment;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Certificates;
+
+internal sealed record TokenRequest(string Role, string NamePattern, int MaxUses, TimeSpan Lifetime);
+
+/// <summary>Creates a join token and the command to run on the joining host.</summary>
+internal static class JoinCommandFactory
+{
+    /// <param name="warn">Receives warnings, for example when the seed address is not reachable from other hosts.</param>
+    /// <exception cref="UserError">This seed does not hold the CA and cannot create tokens.</exception>
+    public static async Task<string> CreateAsync(
+        DataFolder folder, MonitorSettings settings, TimeProvider time, TokenRequest request, Action<string> warn)
+    {
+        if (SeedTrust.IsJoinedSeed(folder))
+        {
+            var firstSeed = IssuingSeedClient.GetFirstSeed(folder);
+            throw new UserError(
+                $"tokens are made on the first seed, {firstSeed.Name} at {firstSeed.Addresses[^1]}: it has the cluster's authority");
+        }
+
+        if (!folder.HasCaKey)
+        {
+            throw new UserError(
+                $"{folder.Path} is no seed's data folder: give --data (a service's is /var/lib/clustermonitor), or start the seed first");
+        }
+
+        using var authority = CertificateAuthorityStore.LoadOrCreate(folder, time, warn);
+        var token = JoinToken.Create(authority.Fingerprint);
+        await new EnrollmentStore(folder, time)
+            .UpdateAsync(registry => (registry.AddToken(token, request.Role, request.NamePattern, request.MaxUses, request.Lifetime, time.GetUtcNow()), true))
+            .ConfigureAwait(false);
+        var (address, warning) = SeedAddress.GetJoinAddress(settings, SeedLock.ReadAddress(folder));
+        if (warning is not null)
+        {
+            warn(warning);
+        }
+
+        var program = request.Role switch
+        {
+            PeerRoles.Agent => "NodeAgent",
+            PeerRoles.Seed => "Seed",
+            _ => "Tui",
+        };
+        return $"{program} join {address} --token {token.ToSecretString()}";
+    }
+}

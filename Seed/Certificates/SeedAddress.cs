@@ -1,0 +1,29 @@
+namespace ClusterMonitor.Seed.Certificates;
+
+/// <summary>Determines the address at which other hosts can reach this seed.</summary>
+internal static class SeedAddress
+{
+    /// <summary>Returns the address to use in a join command, and a warning if other hosts cannot reach it.</summary>
+    public static (HostPort Address, string? Remark) GetJoinAddress(MonitorSettings settings, HostPort? lastBoundAddress)
+    {
+        var hostKey = settings.GetOptionalString("monitor.seed.public-host") is null ? "monitor.seed.host" : "monitor.seed.public-host";
+        var configuredAddress = new HostPort(settings.GetHost(hostKey), settings.GetPort("monitor.seed.port"));
+
+        // Prefer the address recorded by the seed, because the settings of the current shell may differ from those of the seed.
+        var address = lastBoundAddress ?? configuredAddress;
+        if (!IsLoopback(address.Host) && !MonitorAddresses.IsWildcard(address.Host))
+        {
+            return (address, null);
+        }
+
+        var localAddress = MonitorAddresses.GetPrimaryAddress();
+        var warning = IsLoopback(address.Host)
+            ? $"this seed listens on {address.Host} only, so other machines can't reach it: start it with --host 0.0.0.0 (or "
+                + $"monitor.seed.host in its configuration), and let TCP port {address.Port} through the firewall"
+            : null;
+        return (new HostPort(localAddress ?? Environment.MachineName, address.Port), warning);
+    }
+
+    private static bool IsLoopback(string hostKey) =>
+        hostKey == "localhost" || (IPAddress.TryParse(hostKey, out var ip) && IPAddress.IsLoopback(ip));
+}

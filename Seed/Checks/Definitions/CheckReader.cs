@@ -1,0 +1,136 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Checks.Placement;
+
+namespace ClusterMonitor.Seed.Checks.Definitions;
+
+/// <summary>Parses checks from <c>checks.conf</c>. Each entry is either an address or a block.</summary>
+internal static class CheckReader
+{
+    /// <summary>The maximum number of checks. All assignments for one agent must fit in a single message.</summary>
+    public const int MaxChecks = 2_000;
+
+    private const int MaxNameLength = 64;
+    private const int DefaultExpiryDays = 14;
+    private const int DefaultLocationCount = 3;
+
+    /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
+    public static IReadOnlyList<Check> Read(HoconObject file)
+    {
+        var checks = file.Fields
+            .Where(f => f.Value is not HoconScalar { IsNull: true })
+            .Select(f => Read(f.Key, f.Value))
+            .OfType<Check>()
+            .OrderBy(c => c.Name, StringComparer.Ordinal)
+            .ToList();
+        return checks.Count <= MaxChecks
+            ? checks
+            : throw new HoconException(file.Origin, $"there are {checks.Count} checks; a seed takes up to {MaxChecks}");
+    }
+
+    public static bool IsValidName(string name) =>
+        name.Length is > 0 and <= MaxNameLength && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
+
+    private static Check? Read(string name, HoconValue value)
+    {
+        if (!IsValidName(name))
+        {
+            throw new HoconException(
+                value.Origin, $"\"{name}\" can't name a check: a name has up to {MaxNameLength} letters, digits, '-', '_' and '.'");
+        }
+
+        if (value is HoconScalar address)
+        {
+            var (parsedTarget, error) = CheckTarget.ParseAddress(address.Text);
+            return parsedTarget is { } addressTarget
+                ? ApplyRevisionAndDefaults(new Check(name, CreateTask(name, addressTarget)) { Host = addressTarget.Host }, hasMinDaysValid: false)
+                : throw new HoconException(value.Origin, $"{name} is \"{address.Text}\"; it {error}");
+        }
+
+        var block = value as HoconObject
+            ?? throw new HoconException(value.Origin, $"{name} is {value.Kind}; it must be an address, or a block: {{ … }}");
+        var fields = new ConfigBlock(block, HoconPath.Render([name]));
+        if (!fields.GetBoolean("enabled", defaultValue: true))
+        {
+            return null;
+        }
+
+        var target = CheckTarget.Read(fields);
+        var task = CreateTask(name, target);
+        task.IntervalMs = ReadDurationMs(fields, "every", task.IntervalMs, 1_000, 24 * 3_600_000);
+        task.TimeoutMs = ReadDurationMs(fields, "timeout", Math.Min(task.TimeoutMs, task.IntervalMs), 100, Math.Min(task.IntervalMs, 120_000));
+        ExpectationReader.Read(fields, task);
+
+        var (from, locationCount) = ReadLocations(fields, target.Kind);
+        var check = new Check(name, task)
+        {
+            From = from,
+            LocationCount = locationCount,
+            Quorum = fields.GetInt32("agree", IsPerNodeCheck(target.Kind) ? 1 : 2, min: 1),
+            SlowerThanMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
+            RunsOn = fields.GetOptionalString("runs-on") ?? "",
+            Labels = fields.GetDictionary("labels"),
+            Host = target.Host,
+        };
+        fields.RejectUnknownKeys();
+        return check.Quorum <= locationCount
+            ? ApplyRevisionAndDefaults(check, fields.Contains("days"))
+            : throw fields.CreateError("agree", $"is {check.Quorum}, but only {locationCount} places look: set places to at least as many");
+    }
+
+    private static CheckTask CreateTask(string name, CheckTarget target) =>
+        new() { Check = name, Kind = target.Kind, Target = target.Text, IntervalMs = 10_000, TimeoutMs = 5_000 };
+
+    private static Check ApplyRevisionAndDefaults(Check check, bool hasMinDaysValid)
+    {
+        check.Task.Revision = StableHash.Compute(check.Task.ToByteArray());
+
+        // These fields are excluded from the revision because seeds of different releases compare revisions.
+        var usesDefault = !hasMinDaysValid && check.Task.Kind is CheckKind.Http or CheckKind.Tls;
+        check.Task.DefaultExpiryDays = usesDefault ? DefaultExpiryDays : 0;
+        check.Task.AllowWarnings = usesDefault || check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };
+        return check;
+    }
+
+    /// <summary>Returns true for check kinds that inspect each node individually instead of a shared target.</summary>
+    private static bool IsPerNodeCheck(CheckKind kind) => kind is CheckKind.Process or CheckKind.Command;
+
+    private static int ReadDurationMs(ConfigBlock fields, string key, int defaultMs, int minMs, int maxMs) =>
+        fields.ReadDurationMs(key, defaultMs) is var durationMs && durationMs >= minMs && durationMs <= maxMs ? (int)durationMs
+            : throw fields.CreateError(
+                key,
+                $"is \"{fields.GetOptionalString(key)}\"; it must be {Quantity.Say(minMs / 1000.0, "s")} to "
+                    + $"{Quantity.Say(maxMs / 1000.0, "s")}{(key == "every" ? "" : ", to fit into the check's other times")}");
+
+    /// <summary>Reads the <c>from</c> selector (<c>all</c>, names or labels) and the number of <c>locations</c>.</summary>
+    private static (NodeSelector From, int Places) ReadLocations(ConfigBlock fields, CheckKind kind)
+    {
+        if (IsPerNodeCheck(kind) && !fields.Contains("from"))
+        {
+            throw fields.CreateError("on which machines? Set from = all, from = \"web-*\" or from { LABEL = VALUE }");
+        }
+
+        var from = NodeSelector.All;
+        var locationCount = DefaultLocationCount;
+        if (fields.IsBlock("from"))
+        {
+            from = new NodeSelector(Patterns.Any, fields.ReadKeyedPatterns("from"));
+        }
+        else if (fields.GetStrings("from") is { IsEmpty: false } names)
+        {
+            // Use at least as many locations as there are listed names.
+            (from, locationCount) = names is ["all"]
+                ? (from, int.MaxValue)
+                : (new NodeSelector(fields.ReadHostPatterns("from"), KeyedPatterns.Any), Math.Max(locationCount, names.Length));
+        }
+
+        locationCount = IsPerNodeCheck(kind) ? int.MaxValue : locationCount;
+        return fields.GetOptionalString("places") switch
+        {
+            null => (from, locationCount),
+            "all" => (from, int.MaxValue),
+            var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                && number > 0 => (from, number),
+            var text => throw fields.CreateError("places", $"is \"{text}\"; it must be a number of agents, or all"),
+        };
+    }
+}

@@ -1,0 +1,74 @@
+namespace ClusterMonitor.Seed.Checks.Definitions;
+
+/// <param name="Host">The host in the target, or empty if the target has no host.</param>
+internal readonly record struct CheckTarget(CheckKind Kind, string Text, string Host)
+{
+    private const int MaxLength = 2_000;
+
+    /// <summary>Maps each target configuration key to its check kind.</summary>
+    private static readonly (string Key, CheckKind Kind)[] Kinds =
+        [.. Enum.GetValues<CheckKind>().Where(k => k != CheckKind.Unspecified).Select(k => (k.Word(), k))];
+
+    /// <summary>Parses an address and infers the check kind from its format.</summary>
+    /// <returns>The target, or null and an error message that starts with "must".</returns>
+    public static (CheckTarget? Target, string Problem) ParseAddress(string text)
+    {
+        // IPAddress also accepts [ADDRESS]:PORT, which must be treated as a TCP target.
+        var kind = text.Contains("://", StringComparison.Ordinal) ? CheckKind.Http
+            : HostNames.ToAscii(text) is not null && !text.Contains("]:", StringComparison.Ordinal) ? CheckKind.Ping
+            : CheckKind.Tcp;
+        var (target, error) = Parse(kind, text);
+        if (target is not null || kind == CheckKind.Http)
+        {
+            return (target, error);
+        }
+
+        // Browsers display URLs without the scheme, so detect this common mistake.
+        var isUrlWithoutScheme = text.Contains('/', StringComparison.Ordinal) && Parse(CheckKind.Http, "https://" + text).Target is not null;
+        return (null, isUrlWithoutScheme
+            ? "must start with https:// or http://, as the address of a page"
+            : "must be a URL (https://shop.example/), HOST:PORT (a TCP port) or HOST (ping)");
+    }
+
+    public static CheckTarget Read(ConfigBlock fields)
+    {
+        string[] keys = [.. Kinds.Select(k => k.Key)];
+        return Kinds.Where(k => fields.Contains(k.Key)).ToList() switch
+        {
+            [var (key, kind)] => Parse(kind, fields.GetString(key)) is var (target, error) && target is { } parsedTarget
+                ? parsedTarget
+                : throw fields.CreateError(key, $"is \"{fields.GetString(key)}\"; it {error}"),
+            [] => throw fields.MissingKeyError(keys, $"what should be checked? Set one of {string.Join(", ", keys)}"),
+            var conflicting => throw fields.CreateError($"it looks at one of {string.Join(" and ", conflicting.Select(k => k.Key))}, not several"),
+        };
+    }
+
+    private static (CheckTarget? Target, string Problem) Parse(CheckKind kind, string text)
+    {
+        if (text.Length is 0 or > MaxLength || text.Any(char.IsControl))
+        {
+            return (null, $"must have 1 to {MaxLength} printable characters");
+        }
+
+        switch (kind)
+        {
+            case CheckKind.Http or CheckKind.Version:
+                return !HostNames.TryParseUrl(text, out var url)
+                    ? (null, "must be a URL such as https://shop.example/ or http://10.0.0.5:8080/health")
+                    : url.UserInfo.Length > 0
+                    ? (null, "must not have a name and password in it, as everybody sees the address: write them as headers "
+                        + "{ Authorization = … }")
+                    : (new CheckTarget(kind, text, url.IdnHost.Trim('[', ']')), "");
+            case CheckKind.Tcp or CheckKind.Tls:
+                return HostPort.TryParse(text, kind == CheckKind.Tls ? 443 : null, out var endpoint, out var parseError)
+                    ? (new CheckTarget(kind, endpoint.ToString(), endpoint.Host), "")
+                    : (null, parseError);
+            case CheckKind.Dns or CheckKind.Ping:
+                return HostNames.ToAscii(text) is { } host
+                    ? (new CheckTarget(kind, host, host), "")
+                    : (null, "must be the name of a host, or its address");
+            default:
+                return (new CheckTarget(kind, text, ""), "");
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Checks.Definitions;
+
+/// <summary>Reads the response assertions of a check. The supported keys depend on the check kind.</summary>
+internal static class ExpectationReader
+{
+    private const int MaxTextLength = 1_000;
+
+    public static void Read(ConfigBlock fields, CheckTask task)
+    {
+        switch (task.Kind)
+        {
+            case CheckKind.Http:
+                task.Http = ReadHttp(fields);
+                task.Tls = fields.Contains("days") || fields.Contains("any-chain") ? ReadTls(fields) : null;
+                break;
+            case CheckKind.Tls:
+                task.Tls = ReadTls(fields);
+                task.Tls.Name = ReadText(fields, "name");
+                break;
+            case CheckKind.Dns:
+                task.Dns = new DnsExpected { Type = ReadText(fields, "type").ToUpperInvariant(), Server = ReadText(fields, "server") };
+                task.Dns.Values.Add(fields.GetStrings("values"));
+                task.Dns.Match = ReadText(fields, "match") is var match && match is "" or "all" or "any"
+                    ? match
+                    : throw fields.CreateError("match", $"is \"{fields.GetOptionalString("match")}\"; it must be all or any");
+                break;
+            case CheckKind.Version:
+                task.Version = ReadText(fields, "runs") is { Length: > 0 } currentVersion
+                    ? currentVersion
+                    : throw fields.CreateError("which version runs here? Set runs = \"1.2.3\"");
+                if (fields.Contains("text") || fields.Contains("json"))
+                {
+                    task.Http = new HttpExpected { Text = ReadText(fields, "text") };
+                    ReadJson(fields, task.Http);
+                }
+
+                break;
+        }
+    }
+
+    private static TlsExpected ReadTls(ConfigBlock fields) =>
+        new() { Days = fields.GetInt32("days", 0, min: 0), AnyChain = fields.GetBoolean("any-chain", defaultValue: false) };
+
+    private static HttpExpected ReadHttp(ConfigBlock fields)
+    {
+        var http = new HttpExpected
+        {
+            Method = ReadText(fields, "method").ToUpperInvariant(),
+            Text = ReadText(fields, "text"),
+            MinBytes = ReadSize(fields, "at-least"),
+            MaxBytes = ReadSize(fields, "at-most"),
+        };
+        http.Headers.Add(fields.GetDictionary("headers"));
+        http.AnswerHeaders.Add(fields.GetDictionary("answer-headers"));
+        foreach (var status in fields.GetStrings("status"))
+        {
+            http.Statuses.Add(int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var statusCode)
+                && statusCode is >= 100 and <= 599
+                ? statusCode
+                : throw fields.CreateError("status", $"has \"{status}\"; it must be numbers such as 200 or [200, 301]"));
+        }
+
+        ReadJson(fields, http);
+        return http;
+    }
+
+    private static void ReadJson(ConfigBlock fields, HttpExpected http)
+    {
+        if (fields.GetSection("json") is { } json)
+        {
+            http.JsonPath = ReadText(json, "path");
+            http.JsonValue = ReadText(json, "value");
+            json.RejectUnknownKeys();
+            if (http.JsonPath.Length == 0)
+            {
+                throw json.CreateError("where in the answer? Set path = status, or path = \"items.0.name\"");
+            }
+        }
+    }
+
+    private static string ReadText(ConfigBlock fields, string key) =>
+        fields.GetOptionalString(key) is not { } text ? ""
+        : text.Length <= MaxTextLength ? text
+        : throw fields.CreateError(key, $"has {text.Length} characters; it may have {MaxTextLength}");
+
+    private static long ReadSize(ConfigBlock fields, string key) =>
+        fields.ReadQuantity(key) is not { } bytes ? 0
+            : bytes is >= 0 and <= long.MaxValue / 2 ? (long)bytes
+            : throw fields.CreateError(key, "must be a size such as 10KiB");
+}

@@ -1,0 +1,102 @@
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Storage.Journal;
+
+namespace ClusterMonitor.Seed.Checks.Quorum;
+
+/// <summary>
+/// Holds the event-sourced state of checks, including availability history, maintenance windows and seed liveness. Replaying the same
+/// events produces the same state.
+/// </summary>
+internal sealed class ChecksState : IEventSourcedState
+{
+    private readonly Dictionary<string, AvailabilityHistory> _services = new(StringComparer.Ordinal);
+
+    /// <summary>The history of every check that was active in the last 100 days, keyed by name.</summary>
+    public IReadOnlyDictionary<string, AvailabilityHistory> Services => _services;
+
+    /// <summary>The last time that a seed is known to have been running, or 0 if never.</summary>
+    public long LastActiveMs { get; private set; }
+
+    public AvailabilityHistory GetOrCreateHistory(string name)
+    {
+        _services.TryAdd(name, new AvailabilityHistory());
+        return _services[name];
+    }
+
+    /// <summary>Returns the state timeline of every check for the requested time range.</summary>
+    public StateTimelines GetTimelines(StateTimelinesQuery query)
+    {
+        return new StateTimelines([.. _services.Select(s => new StateTimeline(
+            s.Key, query.UseHistoricalIdentity ? ResolveCurrentName(s.Key) : s.Key, [.. s.Value.GetReportIntervals(0, query.FromMs, query.ToMs)]))]);
+
+        string ResolveCurrentName(string name)
+        {
+            while (_services.GetValueOrDefault(name)?.Transitions is [.., { RenamedTo.Length: > 0 } last])
+            {
+                name = last.RenamedTo;
+            }
+
+            return name;
+        }
+    }
+
+    public void Apply(IMessage e, ClockReading now)
+    {
+        switch (e)
+        {
+            case StateChanged change:
+                LastActiveMs = Math.Max(LastActiveMs, change.TimeMs);
+                GetOrCreateHistory(change.NodeId).Add(change);
+                break;
+            case MaintenanceSet maintenance:
+                GetOrCreateHistory(maintenance.NodeId).Maintenance.Add(maintenance);
+                break;
+            case SeedWatched watched:
+                LastActiveMs = Math.Max(LastActiveMs, watched.TimeMs);
+                break;
+            default:
+                throw new InvalidDataException(
+                    $"checks know no event {e.Descriptor.FullName}: was the data folder written by a newer version?");
+        }
+    }
+
+    public void Load(IMessage snapshot, ClockReading now)
+    {
+        var saved = (ChecksSnapshot)snapshot;
+        LastActiveMs = saved.LastWatchedMs;
+        foreach (var service in saved.Services)
+        {
+            var history = GetOrCreateHistory(service.Name);
+            foreach (var change in service.Transitions)
+            {
+                history.Add(change);
+            }
+
+            history.Maintenance.AddRange(service.Maintenance);
+        }
+    }
+
+    public IMessage ToSnapshot(ClockReading now)
+    {
+        var snapshot = new ChecksSnapshot { LastWatchedMs = LastActiveMs };
+        foreach (var (name, history) in _services.ToList())
+        {
+            history.Compact(now.WallMs);
+            if (history.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var removedAtMs }] && removedAtMs < now.WallMs - AvailabilityHistory.RetentionMs)
+            {
+                // The check was removed before the start of the retention period.
+                _services.Remove(name);
+                continue;
+            }
+
+            snapshot.Services.Add(new ServiceLedger
+            {
+                Name = name,
+                Transitions = { history.Transitions },
+                Maintenance = { history.Maintenance },
+            });
+        }
+
+        return snapshot;
+    }
+}

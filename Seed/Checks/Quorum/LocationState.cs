@@ -1,0 +1,74 @@
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Checks.Placement;
+
+namespace ClusterMonitor.Seed.Checks.Quorum;
+
+/// <summary>
+/// Tracks the results of a check at one location. A failure must be confirmed by the next result, while a success takes effect immediately.
+/// </summary>
+/// <param name="now">The time at which the check was assigned to the location.</param>
+internal sealed class LocationState(ProbeLocation location, ClockReading now)
+{
+    private const int FailureThreshold = 2;
+
+    private int _consecutiveFailures;
+    private long _lastReportMonoMs = now.MonoMs;
+
+    public ProbeLocation Location { get; set; } = location;
+
+    public PlaceSays Status { get; private set; } = PlaceSays.Nothing;
+
+    /// <summary>The time of the last status change, in Unix milliseconds.</summary>
+    public long SinceMs { get; private set; } = now.WallMs;
+
+    /// <summary>The latest probe result, or null if there is none.</summary>
+    public CheckResult? LastResult { get; private set; }
+
+    public bool IsFailing => Status is PlaceSays.Bad or PlaceSays.Slow;
+
+    /// <summary>Gets a value indicating whether the location has no result yet or has an unconfirmed failure.</summary>
+    public bool IsUndecided => Status is PlaceSays.Nothing or PlaceSays.Doubtful;
+
+    /// <summary>Records a probe result. Returns false if the result is a duplicate.</summary>
+    public bool RecordResult(CheckResult result, Check check, ClockReading time)
+    {
+        _lastReportMonoMs = time.MonoMs;
+        if (LastResult is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
+        {
+            return false;
+        }
+
+        LastResult = result;
+        var isSlow = result.Outcome == CheckOutcome.Good && check.SlowerThanMs > 0 && GetDurationMs(result) > check.SlowerThanMs;
+        _consecutiveFailures = isSlow ? _consecutiveFailures + 1 : result.Outcome == CheckOutcome.Bad ? Math.Max(_consecutiveFailures + 1, result.InARow) : 0;
+        var status = result.Outcome switch
+        {
+            CheckOutcome.Good when !isSlow => PlaceSays.Good,
+            CheckOutcome.Good or CheckOutcome.Bad when _consecutiveFailures < FailureThreshold => PlaceSays.Doubtful,
+            CheckOutcome.Good => PlaceSays.Slow,
+            CheckOutcome.Bad => PlaceSays.Bad,
+            _ => PlaceSays.NotDone,
+        };
+        if (status != Status)
+        {
+            Status = status;
+            SinceMs = time.WallMs;
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Returns true if the location has not reported for more than two probe intervals plus the timeout and a grace period, so the check
+    /// should be reassigned.
+    /// </summary>
+    public bool IsStale(Check check, ClockReading time) => time.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
+
+    public string GetFailureReason(Check check) => Status == PlaceSays.Slow
+        ? $"answers only after {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} (limit {Quantity.Say(check.SlowerThanMs / 1000.0, "s")})"
+        : LastResult is { Reason.Length: > 0 } last ? last.Reason : "no reason given";
+
+    public PlaceSeen ToProto() => new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = SinceMs, Last = LastResult };
+
+    private static long GetDurationMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
+}

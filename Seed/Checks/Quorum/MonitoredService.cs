@@ -1,0 +1,76 @@
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Checks.Placement;
+using ClusterMonitor.Seed.Membership;
+
+namespace ClusterMonitor.Seed.Checks.Quorum;
+
+/// <summary>Holds the runtime state of a check, including its assigned locations and latest evaluation result.</summary>
+internal sealed class MonitoredService(Check check, AvailabilityHistory history)
+{
+    private const int MaxHistoryEntries = 100;
+
+    public Check Check { get; set; } = check;
+
+    public AvailabilityHistory History => history;
+
+    /// <summary>The state of each assigned location, in assignment order.</summary>
+    public List<LocationState> LocationStates { get; set; } = [];
+
+    /// <summary>The node that hosts the check's target, or null if unknown.</summary>
+    public ProbeLocation? HostNode { get; set; }
+
+    /// <summary>The latest reason, which can change without a state transition.</summary>
+    public string Reason { get; set; } = "";
+
+    /// <summary>The current warning, an empty warning if there is none, or null if unknown.</summary>
+    public CheckWarning? Warning { get; set; }
+
+    /// <summary>The version of the latest change visible to dashboards.</summary>
+    public long Version { get; set; }
+
+    /// <summary>Returns the state and availability in the same format as for a node.</summary>
+    public NodeStanding ToStatus(long nowMs) => new()
+    {
+        State = history.State,
+        SinceMs = history.Transitions is [.., var last] ? last.TimeMs : 0,
+        Reason = Reason,
+        Availability1H = history.GetAvailability(0, nowMs),
+        Availability24H = history.GetAvailability(1, nowMs),
+        Availability7D = history.GetAvailability(2, nowMs),
+        Availability30D = history.GetAvailability(3, nowMs),
+        MaintenanceUntilMs = history.GetMaintenanceAt(nowMs)?.ToMs ?? 0,
+    };
+
+    /// <summary>Returns the state at the given time in the same format as for a node.</summary>
+    public FleetNode ToNode(long timeMs) => new()
+    {
+        NodeId = Check.Name,
+        Identity = new NodeIdentity { Name = Check.Name, Labels = { Check.Labels } },
+        Standing = new NodeStanding { State = history.GetTransitionAt(timeMs)?.To ?? AvailabilityState.AvailabilityUnknown },
+    };
+
+    /// <param name="excludedLocations">The locations that were assigned the check but cannot run it.</param>
+    /// <param name="includeHistory">True to include transitions and outages.</param>
+    public ServiceInfo ToInfo(long nowMs, IEnumerable<PlaceSeen> excludedLocations, bool includeHistory)
+    {
+        var outages = includeHistory ? history.GetOutages(AvailabilityHistory.WindowsMs[^1], nowMs) : [];
+        return new ServiceInfo
+        {
+            Name = Check.Name,
+            Kind = Check.Task.Kind,
+            Target = Check.Task.Target,
+            Standing = ToStatus(nowMs),
+            IntervalMs = Check.Task.IntervalMs,
+            Agree = Check.Quorum,
+            SlowerThanMs = Check.SlowerThanMs,
+            Machine = HostNode?.Name ?? "",
+            Labels = { Check.Labels },
+            Places = { LocationStates.Select(v => v.ToProto()).Concat(excludedLocations).OrderBy(p => p.Node, StringComparer.Ordinal) },
+            Transitions = { includeHistory ? history.Transitions.Reverse().Take(MaxHistoryEntries) : [] },
+            Outages =
+            {
+                outages.Reverse().Take(MaxHistoryEntries).Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }),
+            },
+        };
+    }
+}

@@ -1,0 +1,112 @@
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Checks.Placement;
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Checks.Quorum;
+
+internal readonly record struct QuorumResult(AvailabilityState State, string Reason)
+{
+    private const int MaxListedItems = 3;
+
+    private static readonly CheckWarning NoWarning = new();
+
+    /// <summary>
+    /// Returns down if a quorum of locations is failing, and up if a quorum cannot be reached even with the undecided locations. Otherwise
+    /// the state is unchanged, so adding or removing a location does not start or end an outage.
+    /// </summary>
+    /// <param name="locations">All nodes, used to explain missing locations and to detect that the seed is isolated.</param>
+    public static QuorumResult Evaluate(MonitoredService service, ProbeLocations locations, long nowMs)
+    {
+        List<LocationState> reporting = [.. service.LocationStates
+            .Where(v => v.Status != PlaceSays.NotDone)
+            .OrderBy(v => v.Location.Name, StringComparer.Ordinal)];
+        if (reporting.Count == 0)
+        {
+            return new(AvailabilityUnknown, service.LocationStates.Count == 0 ? locations.GetNoLocationReason(service.Check) : "");
+        }
+
+        List<LocationState> failing = [.. reporting.Where(v => v.IsFailing)];
+        var quorum = Math.Min(service.Check.Quorum, reporting.Count);
+        if (failing.Count >= quorum)
+        {
+            return locations.TotalOutageAgentCount > 0 && !reporting.Any(v => v.Status == PlaceSays.Good)
+                ? new(
+                    AvailabilityUnknown,
+                    $"the seed's own line is cut: none of {locations.TotalOutageAgentCount} agents on other machines answers, and nothing can be reached "
+                        + "from here")
+                : CreateDownResult(service, failing, nowMs);
+        }
+
+        if (failing.Count + reporting.Count(v => v.IsUndecided) < quorum)
+        {
+            return new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting));
+        }
+
+        return service.History.State switch
+        {
+            AvailabilityUp => new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting)),
+            AvailabilityDown or AvailabilityExpectedOff when failing.Count > 0 => CreateDownResult(service, failing, nowMs),
+            AvailabilityDown or AvailabilityExpectedOff => new(service.History.State, service.Reason),
+            AvailabilityUnknown => new(AvailabilityUnknown, "the first looks are under way"),
+            _ => new(AvailabilityJoining, "the first looks are under way"),
+        };
+    }
+
+    /// <summary>
+    /// Returns the value for <see cref="MonitoredService.Warning"/>. One location is enough to raise a warning because each location may reach a
+    /// different backend. A failed probe does not clear a warning because it may have stopped before the warning was detected.
+    /// </summary>
+    public static CheckWarning? GetWarning(MonitoredService service) => FindFirstWarning(service.LocationStates)
+        ?? (service.LocationStates.TrueForAll(v => v.LastResult is not null) && service.LocationStates.Exists(v => v.LastResult!.Outcome == CheckOutcome.Good)
+            ? NoWarning
+            : null);
+
+    private static CheckWarning? FindFirstWarning(List<LocationState> states) => states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
+
+    private static QuorumResult CreateDownResult(MonitoredService service, List<LocationState> failing, long nowMs)
+    {
+        var reason = FormatFailureReasons(service.Check, failing);
+        if (service.History.GetMaintenanceAt(nowMs) is { } maintenance)
+        {
+            return new(AvailabilityExpectedOff, $"maintenance{(maintenance.Why.Length == 0 ? "" : $" ({maintenance.Why})")}; {reason}");
+        }
+
+        return service.HostNode switch
+        {
+            { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance => new(AvailabilityExpectedOff, $"maintenance of {nodeInMaintenance.Name}; {reason}"),
+            { IsUnavailable: true } unavailableNode => new(AvailabilityDown, $"its machine {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
+            _ => new(AvailabilityDown, reason),
+        };
+    }
+
+    /// <summary>Describes a check that is up, including any failures below the quorum.</summary>
+    private static string FormatUpReason(Check check, List<LocationState> failing, List<LocationState> reporting)
+    {
+        var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
+        if (failing.Count == 0)
+        {
+            return healthyCount == 0 ? "" : $"fine from {FormatLocationCount(healthyCount)}{(FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "")}";
+        }
+
+        var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"
+            : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "not reachable"
+            : "not well";
+        var healthySuffix = healthyCount == 0 ? "" : $"; fine from {healthyCount} other{(healthyCount == 1 ? "" : "s")}";
+        return $"{summary} from {FormatLocationNames(failing)}: {failing[0].GetFailureReason(check)}{healthySuffix}";
+    }
+
+    /// <summary>Lists each distinct failure reason with the locations that reported it.</summary>
+    private static string FormatFailureReasons(Check check, List<LocationState> failing)
+    {
+        var reasons = failing.GroupBy(v => v.GetFailureReason(check), StringComparer.Ordinal).OrderByDescending(g => g.Count()).ToList();
+        return string.Join("; ", reasons.Take(MaxListedItems).Select(g => $"{g.Key} (from {FormatLocationNames([.. g])})"));
+    }
+
+    private static string FormatLocationNames(List<LocationState> states)
+    {
+        var names = string.Join(", ", states.Take(MaxListedItems).Select(v => v.Location.Name));
+        return states.Count > MaxListedItems ? $"{names} and {states.Count - MaxListedItems} more" : names;
+    }
+
+    private static string FormatLocationCount(int count) => count == 1 ? "1 place" : $"{count} places";
+}

@@ -1,0 +1,167 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Notifications.Channels;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed notify add TYPE</c>. Prompts for settings not given as options, sends a test notification, and adds the receiver to
+/// the rules file. Secrets are saved in separate files in the same directory.
+/// </summary>
+internal sealed class AddReceiverCommand
+{
+    private readonly ProgramRun _run;
+    private readonly string _type;
+    private readonly string _name;
+    private readonly ChannelDependencies _dependencies;
+    private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
+    private readonly List<(ChannelField Question, string Answer)> _fieldValues = [];
+
+    private AddReceiverCommand(ProgramRun run, string type, string name)
+    {
+        _run = run;
+        _type = type;
+        _name = name;
+
+        // Entered secrets stay in memory until the test notification has been delivered.
+        _dependencies = new ChannelDependencies(run.Context.Time, ResolveVariable).WithSettings(run.Settings);
+    }
+
+    public static void Register(ProgramCommand notify)
+    {
+        var add = notify.AddCommand("add", "Adds a receiver: asks for what it needs, sends a test message, and writes it into the rules file");
+        foreach (var (type, channel) in ChannelCatalog.Types.OrderBy(t => t.Key, StringComparer.Ordinal))
+        {
+            var command = add.AddCommand(type, channel.Description);
+            var name = new Option<string>("--name")
+            {
+                HelpName = "NAME",
+                Description = "Name of the receiver",
+                DefaultValueFactory = _ => type,
+            }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.Hint}");
+            var options = channel.Fields.ToDictionary(q => q, q => new Option<string?>($"--{q.Key}")
+            {
+                HelpName = q.IsSecret ? "SECRET" : "TEXT",
+                Description = q.IsSecret ? $"{q.Description}, or its place: env:NAME or file:/PATH" : q.Description,
+            });
+            command.Add([name, .. options.Values]);
+            command.SetHandler(run => new AddReceiverCommand(run, type, run.Arguments.GetValue(name)!)
+                .RunAsync(field => run.Arguments.GetValue(options[field])));
+        }
+    }
+
+    private async Task<int> RunAsync(Func<ChannelField, string?> getOption)
+    {
+        var writer = new RulesFileWriter(_run.GetRulesFilePath(), GetEnvironmentVariable, _dependencies);
+        writer.EnsureNameAvailable("receivers", _name);
+        foreach (var field in ChannelCatalog.Types[_type].Fields)
+        {
+            var value = getOption(field) ?? (_type == "telegram" && field.Key == "chat"
+                ? await FindChatAsync(field).ConfigureAwait(false)
+                : Prompt(field));
+            if (value.Length == 0)
+            {
+                continue;
+            }
+
+            if (field.IsSecret && Secret.TryParse(value) is null)
+            {
+                _secrets.Add(field.Key, value);
+                value = GetSecretLabel(field.Key);
+            }
+
+            _fieldValues.Add((field, value));
+        }
+
+        var existingFile = _secrets.Keys.Select(GetSecretPath).FirstOrDefault(File.Exists);
+        if (existingFile is not null)
+        {
+            throw new UserError($"{existingFile} exists already, perhaps of a former receiver: delete it, or take another --name");
+        }
+
+        var receivers = new HoconObject([new(_name, BuildConfigBlock(GetSecretLabel))], CreateOrigin("type"));
+        var receiver = ReceiverSet.Read(receivers, _dependencies with { UnsavedSecrets = [.. _secrets.Keys.Select(GetSecretLabel)] }).ByName[_name];
+        await NotifyCommand.SendAsync(_run, receiver, _dependencies).ConfigureAwait(false);
+        var rules = SaveReceiver(writer);
+        var isRouted = rules.Routes.Any(route => route.Steps.Any(step => step.Receivers.Contains(_name)));
+        var message = $"{_name} is in {_run.GetRulesFilePath()}, {(isRouted ? "and gets alerts from now on" : "but no route leads to it yet")}";
+        await _run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(message)).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    private RuleSet SaveReceiver(RulesFileWriter writer)
+    {
+        var comment = $"{_run.Context.Time.GetUtcNow():yyyy-MM-dd HH:mm'Z'}, by Seed notify add";
+        var secrets = _secrets.ToDictionary(s => GetSecretPath(s.Key), s => s.Value, StringComparer.Ordinal);
+        return writer.Add("receivers", _name, BuildConfigBlock(key => $"file:{GetSecretPath(key)}"), comment, secrets);
+    }
+
+    /// <param name="getSecretReference">Maps a field key to the reference that replaces the entered secret.</param>
+    private HoconObject BuildConfigBlock(Func<string, string> getSecretReference) => new(
+        [
+            new("type", new HoconScalar(_type, quoted: true, CreateOrigin("type"))),
+            .. from entry in _fieldValues
+            let key = entry.Question.Key
+            let text = _secrets.ContainsKey(key) ? getSecretReference(key) : entry.Answer
+            select KeyValuePair.Create<string, HoconValue>(key, new HoconScalar(text, quoted: true, CreateOrigin(key))),
+        ],
+        CreateOrigin("type"));
+
+    /// <returns>The entered value, or an empty string if an optional field was skipped.</returns>
+    private string Prompt(ChannelField field)
+    {
+        if (field.ShouldPrompt && _run.Context.Terminals.Input)
+        {
+            _run.Context.Error.Write($"{field.Description}{(field.IsOptional ? " (may be empty)" : "")}: ");
+            var input = _run.Context.ReadLine(field.IsSecret)?.Trim() ?? "";
+            if (input.Length > 0 || field.IsOptional)
+            {
+                return input;
+            }
+        }
+
+        return field.IsOptional ? "" : throw new UsageError($"a receiver of type {_type} needs --{field.Key}: {field.Description}");
+    }
+
+    private async Task<string> FindChatAsync(ChannelField field)
+    {
+        var values = _fieldValues.ToDictionary(a => a.Question.Key, a => a.Answer, StringComparer.Ordinal);
+        var server = WebAddress.TryParse(values.GetValueOrDefault("url", TelegramChannel.DefaultApiUrl))
+            ?? throw new UsageError($"--url must be {WebAddress.Hint}");
+        var redactor = new SecretRedactor(_dependencies.GetEnvironmentVariable);
+        var botUrl = new WebAddress(server, null).Resolve(redactor, $"bot{redactor.Resolve(new Secret(values["token"]))}/");
+        var error = _run.Context.Error;
+        var chats = await TelegramChat
+            .FindAsync(botUrl, redactor, GetEnvironmentVariable, () => error.WriteLineAsync("Write /start to the bot now, in the chat that is to get alerts."))
+            .ConfigureAwait(false);
+        if (chats is [var singleChat])
+        {
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using the chat \"{singleChat.Name}\" ({singleChat.Id}).")).ConfigureAwait(false);
+            return singleChat.Id;
+        }
+
+        await error.WriteLineAsync(chats.Count == 0 ? "The bot received no message." : "The bot received messages in several chats:")
+            .ConfigureAwait(false);
+        foreach (var chat in chats)
+        {
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"{chat.Id}  {chat.Name}")).ConfigureAwait(false);
+        }
+
+        return Prompt(field);
+    }
+
+    /// <summary>Returns the placeholder used in messages for a secret that has not been saved yet.</summary>
+    private static string GetSecretLabel(string key) => $"the given {key}";
+
+    private string? ResolveVariable(string name) => _secrets.FirstOrDefault(s => GetSecretLabel(s.Key) == name).Value ?? GetEnvironmentVariable(name);
+
+    private string? GetEnvironmentVariable(string key) => _run.Context.Environment.GetValueOrDefault(key);
+
+    /// <summary>Returns the path of a secret file in the directory of the rules file, for example <c>ops.token</c>.</summary>
+    private string GetSecretPath(string key) => Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_run.GetRulesFilePath()))!, $"{_name}.{key}");
+
+    private static HoconOrigin CreateOrigin(string key) => new($"--{key}", 0, 0);
+}

@@ -1,0 +1,118 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Web.StatusPage;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed web incident</c>, which manages status page incidents. Changes are written to the data directory and apply to a
+/// running seed immediately.
+/// </summary>
+internal static class IncidentCommand
+{
+    public static void Register(ProgramCommand web)
+    {
+        var command = web.AddCommand("incident", "Manages public incidents and maintenance");
+        ConfigureOpenCommand(command.AddCommand("open", "Opens an incident, and prints its number"));
+        ConfigureUpdateCommand(command.AddCommand("update", "Adds an update to an incident"), resolves: false);
+        ConfigureUpdateCommand(command.AddCommand("end", "Ends an incident"), resolves: true);
+        command.AddCommand("list", "Lists the incidents of the last three months").SetHandler(ListAsync);
+    }
+
+    private static void ConfigureOpenCommand(ProgramCommand command)
+    {
+        var title = new Argument<string>("TITLE") { Description = "Public title in one line" };
+        var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public text about it", Required = true };
+        var components = new Option<string[]>("--service")
+        {
+            HelpName = "NAME",
+            Description = "An affected service of the page (may be repeated)",
+        };
+        var from = new Option<string>("--from")
+        {
+            HelpName = "TIME",
+            Description = $"Start of the incident: {TimeParser.Hint}",
+            DefaultValueFactory = _ => "now",
+        };
+        var durationOption = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration of a maintenance: 30m, 2h, …" };
+        var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Ends when this alert ends" };
+        command.Add(title, text, components, from, durationOption, alert);
+        command.SetHandler(async run =>
+        {
+            var arguments = run.Arguments;
+            var time = run.Context.Time;
+            var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
+            if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
+            {
+                throw new UsageError($"--from is \"{arguments.GetValue(from)}\"; it must be {TimeParser.Hint}");
+            }
+
+            var duration = TimeSpan.Zero;
+            if (arguments.GetValue(durationOption) is { } durationText && !HoconUnits.TryDuration(durationText, out duration))
+            {
+                throw new UsageError($"--for is \"{durationText}\"; it must be a time such as 2h");
+            }
+
+            var now = time.GetUtcNow();
+            var affected = StatusPageSettings.ValidateComponentNames(arguments.GetValue(components) ?? [], GetComponentNames(run));
+            DateTimeOffset? until = duration > TimeSpan.Zero ? start + duration : null;
+            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), Environment.UserName);
+            var incident = new Incident(
+                0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
+            return await run.PrintAsync($"{OpenStore(run).Update(incidents => incidents.Open(incident, now)).Id}").ConfigureAwait(false);
+        });
+    }
+
+    private static void ConfigureUpdateCommand(ProgramCommand command, bool resolves)
+    {
+        var id = new Argument<int>("ID") { Description = "Number of the incident, from Seed web incident list" };
+        var text = new Argument<string>("TEXT")
+        {
+            Description = "Public text",
+            Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
+        };
+        command.Add(id, text);
+        command.SetHandler(async run =>
+        {
+            var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", Environment.UserName);
+            var number = run.Arguments.GetValue(id);
+            var incident = OpenStore(run).Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
+            return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "is over" : "is updated")}").ConfigureAwait(false);
+        });
+    }
+
+    private static async Task<int> ListAsync(ProgramRun run)
+    {
+        var now = run.Context.Time.GetUtcNow();
+        foreach (var incident in OpenStore(run).Read().Incidents)
+        {
+            var state = PublicStateNames.GetName(incident.GetPhase(now));
+            await run.PrintAsync($"{incident.Id}  {state}  {incident.From.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z  {incident.Title}")
+                .ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+
+    /// <summary>
+    /// Returns the component names from the settings, falling back to the names that the running seed saved in its data directory.
+    /// </summary>
+    private static ImmutableArray<string> GetComponentNames(ProgramRun run) =>
+        StatusPageSettings.From(run.Settings)?.ComponentNames
+        ?? OpenStore(run).Read().Page?.Services
+        ?? throw new UserError(
+            "there is no public page: monitor.seed.web.public.enabled switches it on. If the seed was started with --config FILE, give "
+                + "that here too");
+
+    private static JsonFileStore<StatusIncidents> OpenStore(ProgramRun run) => StatusIncidents.OpenStore(WebCommand.GetSeedDataFolder(run));
+
+    /// <summary>Provides the time zone of the status page for parsing times.</summary>
+    /// <param name="zone">The time zone ID of the seed. The local time zone is used if the ID is null or unknown.</param>
+    private sealed class StatusPageTimeProvider(TimeProvider time, string? zone) : TimeProvider
+    {
+        public override TimeZoneInfo LocalTimeZone { get; } =
+            zone is not null && TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var timeZone) ? timeZone : time.LocalTimeZone;
+
+        public override DateTimeOffset GetUtcNow() => time.GetUtcNow();
+    }
+}

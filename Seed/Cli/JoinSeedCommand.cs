@@ -1,0 +1,165 @@
+using System.CommandLine;
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed join HOST:PORT --token TOKEN</c>, which adds this host to a cluster as an additional seed. Keys are generated locally
+/// and certified by the first seed. After joining, the seed starts with <c>Seed</c> alone.
+/// </summary>
+internal static class JoinSeedCommand
+{
+    private const int DefaultPort = 4053;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The settings that are saved when joining so that they do not have to be specified on every start.</summary>
+    private static readonly string[] PersistedKeys =
+    [
+        "monitor.name", "monitor.seed.host", "monitor.seed.port", "monitor.seed.public-host", "monitor.seed.agent", SeedStorage.StoreKey,
+    ];
+
+    public static void Register(ProgramCommand root, Action<ProgramCommand> addOptions, Func<ProgramRun, Task<int>> run)
+    {
+        var command = root.AddCommand(
+            "join",
+            "Makes this machine another seed of a cluster, and runs it; Seed token create --role seed on the first one prints the line to "
+                + "paste");
+        var seed = new Argument<string>("HOST:PORT") { Description = "The first seed" };
+        seed.Validators.Add(result =>
+        {
+            if (result.Tokens is [var argument] && OptionValidators.ValidateAddress(argument.Value) is { } error)
+            {
+                result.AddError($"the seed is \"{argument.Value}\"; it {error}");
+            }
+        });
+        var token = new Option<string>("--token")
+        {
+            HelpName = "TOKEN",
+            Description = "The token, from Seed token create --role seed",
+            Required = true,
+        };
+        var noRun = new Option<bool>("--no-run") { Description = "Join without running the seed: a service does that" };
+        command.Add(seed, token, noRun);
+        addOptions(command);
+        command.SetHandler(async joinRun =>
+        {
+            HostPort.TryParse(joinRun.Arguments.GetValue(seed)!, DefaultPort, out var seedAddress, out _);
+            if (!JoinToken.TryParse(joinRun.Arguments.GetValue(token)!, out var joinToken, out var error))
+            {
+                throw new UsageError(error);
+            }
+
+            await JoinAsync(joinRun, seedAddress, joinToken).ConfigureAwait(false);
+            return joinRun.Arguments.GetValue(noRun) ? ExitCodes.Success : await run(joinRun).ConfigureAwait(false);
+        });
+    }
+
+    /// <summary>
+    /// Applies the settings saved at join time as defaults. Unlike other seeds, which listen on loopback by default, a joined seed listens
+    /// on all interfaces.
+    /// </summary>
+    public static MonitorSettings ApplySavedSettings(DataFolder folder, MonitorSettings settings)
+    {
+        if (!File.Exists(folder.JoinedSeedFile))
+        {
+            return settings;
+        }
+
+        foreach (var line in File.ReadLines(folder.JoinedSeedFile).Where(l => l.Length > 0 && l[0] != '#'))
+        {
+            var separatorIndex = line.IndexOf(' ', StringComparison.Ordinal);
+            if (separatorIndex > 0 && PersistedKeys.Contains(line[..separatorIndex]))
+            {
+                settings = settings.WithDefault(line[..separatorIndex], line[(separatorIndex + 1)..], folder.JoinedSeedFile);
+            }
+        }
+
+        return settings;
+    }
+
+    private static async Task JoinAsync(ProgramRun run, HostPort firstSeed, JoinToken token)
+    {
+        var context = run.Context;
+        var settings = run.Settings;
+        var folder = new DataFolder(settings.GetString("monitor.data"));
+        if (Directory.Exists(folder.CaDirectory))
+        {
+            throw new UserError($"{folder.Path} is the folder of a cluster of its own, with its authority; give --data another one");
+        }
+
+        folder.Create(folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(folder, out _)
+            ?? throw new UserError($"a seed runs on {folder.Path}; stop it first, or give --data another folder");
+        var name = settings.GetNodeName("monitor.name", Environment.MachineName);
+        if (File.Exists(folder.JoinedSeedFile) && LocalCertificateFile.IsValidForCluster(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
+        {
+            context.WriteError(
+                $"{folder.Path} has joined this cluster already; the token was not used. To join again, first remove "
+                    + $"{folder.SeedCertificate.Certificate} and, on the first seed, Seed cert revoke {name}");
+            return;
+        }
+
+        using (var enrollment = await EnrollmentClient.RunAsync(
+            new EnrollmentOptions(firstSeed, token, name, "", PeerRoles.Seed), context.Time, CancellationToken.None).ConfigureAwait(false))
+        {
+            LocalCertificateFile.Write(folder.SeedCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
+        }
+
+        // Use the new certificate to request the certificates for the local programs and the list of other seeds.
+        await using var link = SeedLink.Open(run, firstSeed, folder.SeedCertificate);
+        var welcome = await link.AskAsync<DashboardWelcome>(new DashboardHello { Who = name, Version = ProgramContext.Version })
+            .ConfigureAwait(false);
+        await LocalCertificates
+            .PrepareAsync(folder, name, context.Time, _ => { }, request => IssuingSeedClient.RequestCertificateAsync(link.System, firstSeed, request))
+            .ConfigureAwait(false);
+        var databaseAddress = await GetSharedDatabaseAddressAsync(link.System, firstSeed).ConfigureAwait(false);
+
+        // Seeds that share a database all report the same name, so the new seed discovers them through the database instead.
+        var links = PeerLinks.Get(link.System);
+        var peer = databaseAddress.Length > 0 ? links.GetPeer(await links.ConnectAsync(firstSeed, CancellationToken.None).ConfigureAwait(false)) : null;
+        var firstName = peer?.Name ?? welcome.Seed.Name;
+        var roster = SeedRoster.Empty.Merge([(firstName, firstSeed), .. SeedRoster.ParseAddresses(databaseAddress.Length > 0 ? [] : welcome.Others)], []);
+        SeedList.Write(folder.SeedListFile, roster, FileModes.OwnerFile);
+        SaveSettings(folder, settings.WithDefault(SeedStorage.StoreKey, databaseAddress, firstSeed.ToString()), name);
+        context.WriteError(
+            $"joined as seed {name}, with {firstName} at {firstSeed}; from now on plain Seed with the same --data is enough");
+    }
+
+    /// <summary>
+    /// Returns the address of the shared database, or an empty string if the first seed uses a local database or is too old to respond.
+    /// </summary>
+    private static async Task<string> GetSharedDatabaseAddressAsync(ActorSystem system, HostPort firstSeed)
+    {
+        try
+        {
+            var renewalPath = await SeedActorPaths.ResolveAsync(system, firstSeed, RenewalOptions.EnrollmentActorName).ConfigureAwait(false);
+            return (await system.ActorSelection(renewalPath).Ask<StoreGiven>(new StoreWanted(), RequestTimeout).ConfigureAwait(false)).Store;
+        }
+        catch (Exception e) when (e is AskTimeoutException or TimeoutException)
+        {
+            return "";
+        }
+    }
+
+    private static void SaveSettings(DataFolder folder, MonitorSettings settings, string name)
+    {
+        var lines = PersistedKeys.Where(k => !settings.IsDefault(k)).Select(k => $"{k} {settings.GetString(k)}").ToList();
+        if (settings.IsDefault("monitor.name"))
+        {
+            lines.Add($"monitor.name {name}");
+        }
+
+        if (settings.IsDefault("monitor.seed.host"))
+        {
+            lines.Add("monitor.seed.host 0.0.0.0");
+        }
+
+        var text = string.Concat(lines
+            .Prepend("# Written by Seed join; options and a configuration file go over it.")
+            .Select(l => l + "\n"));
+        FileModes.WriteAtomically(folder.JoinedSeedFile, System.Text.Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
+    }
+}

@@ -1,0 +1,92 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed notify test RECEIVER</c>, which sends a test notification directly, so that a receiver can be verified without a
+/// running seed. Environment secrets are resolved from the calling shell.
+/// </summary>
+internal static class NotifyCommand
+{
+    /// <returns>The <c>notify</c> command, to which further subcommands can be added.</returns>
+    public static ProgramCommand AddTo(ProgramCommand root)
+    {
+        var notify = root.AddCommand("notify", "Messages to people");
+        var testCommand = notify.AddCommand("test", "Sends a test message to a receiver at once, from this machine");
+        var name = new Argument<string>("RECEIVER") { Description = "Name of the receiver in the rules file, or sign-of-life" };
+        testCommand.Command.Add(name);
+        testCommand.SetHandler(async run =>
+        {
+            var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).WithSettings(run.Settings);
+            if (run.Arguments.GetValue(name) == DeadMansSwitchConfig.Key)
+            {
+                return await SendHeartbeatAsync(run, dependencies).ConfigureAwait(false);
+            }
+
+            await SendAsync(run, GetReceiver(run, run.Arguments.GetValue(name)!, dependencies), dependencies).ConfigureAwait(false);
+            return ExitCodes.Success;
+        });
+        return notify;
+    }
+
+    /// <summary>Sends a test notification and prints its destination.</summary>
+    /// <exception cref="UserError">Delivery failed.</exception>
+    public static Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies dependencies) => SendAsync(
+        run,
+        receiver,
+        dependencies,
+        TestNotification.Create(receiver.Name, run.Context.Time, run.Context.Random, AlertSettings.GetExternalUrl(run.Settings)));
+
+    /// <summary>Sends a notification without retries and prints its destination.</summary>
+    /// <exception cref="UserError">Delivery failed.</exception>
+    public static async Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies dependencies, Notification notification)
+    {
+        var context = run.Context;
+        var startTimestamp = context.Time.GetTimestamp();
+        var delivery = await receiver.TrySendAsync(notification, dependencies).ConfigureAwait(false);
+        await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
+        var elapsedSeconds = context.Time.GetElapsedTime(startTimestamp).TotalSeconds;
+        if (delivery.Outcome != DeliveryOutcome.Delivered)
+        {
+            var retryHint = delivery.Outcome == DeliveryOutcome.Retry ? "a seed would try again" : "a seed would not try again";
+            throw new UserError($"{receiver.Name}, {receiver.Channel.Destination}: {delivery.Reason} ({retryHint})");
+        }
+
+        var details = delivery.Reason.Length > 0 ? $", {delivery.Reason}" : "";
+        var line = $"delivered: {receiver.Channel.Destination}, in {elapsedSeconds:0.0} s{details}";
+        await context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
+    }
+
+    private static async Task<int> SendHeartbeatAsync(ProgramRun run, ChannelDependencies dependencies)
+    {
+        var file = run.GetRulesFilePath();
+        var config = File.Exists(file)
+            ? DeadMansSwitchConfig.Read(HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([DeadMansSwitchConfig.Key]), dependencies)
+            : null;
+        if (config is null)
+        {
+            throw new UserError($"{file} has no {DeadMansSwitchConfig.Key}; docs/ALERTS.md shows how to write one");
+        }
+
+        return await config.SendAsync().ConfigureAwait(false) is { } error
+            ? throw new UserError($"no sign of life reaches {config.Url.DisplayText}: {error}")
+            : await run.PrintAsync($"delivered: {config.Url.DisplayText}").ConfigureAwait(false);
+    }
+
+    /// <exception cref="UserError">The receiver is not defined in the rules file.</exception>
+    public static Receiver GetReceiver(ProgramRun run, string name, ChannelDependencies dependencies)
+    {
+        var path = run.GetRulesFilePath();
+        if (!File.Exists(path))
+        {
+            throw new UserError($"{path} does not exist, so there are no receivers; docs/RECEIVERS.md shows how to write one");
+        }
+
+        var receivers = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), dependencies).ByName;
+        return receivers.GetValueOrDefault(name) ?? throw new UserError(receivers.IsEmpty
+            ? $"{path} names no receivers; docs/RECEIVERS.md shows how to write one"
+            : $"{path} has no receiver {name}; it has {string.Join(", ", receivers.Keys)}{DidYouMean.FormatHint(name, receivers.Keys)}");
+    }
+}

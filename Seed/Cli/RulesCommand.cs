@@ -1,0 +1,145 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed rules check</c>, which validates a rules file, and <c>Seed rules test</c>, which shows when a rule would have fired.
+/// </summary>
+internal static class RulesCommand
+{
+    private const string TimeFormat = "yyyy-MM-dd HH:mm:ss'Z'";
+    private static readonly TimeSpan ReplayTimeout = TimeSpan.FromMinutes(5);
+
+    public static void AddTo(ProgramCommand root)
+    {
+        var rules = root.AddCommand("rules", "Rules of alerts");
+        var check = rules.AddCommand("check", "Reads a rules file as the seed would, and lists its mistakes");
+        var file = new Argument<string>("FILE") { Description = "The file; without it, the seed's own", Arity = ArgumentArity.ZeroOrOne };
+        check.Command.Add(file);
+        check.SetHandler(run => CheckAsync(run, run.Arguments.GetValue(file)));
+
+        var test = rules.AddCommand("test", "Replays history and prints when a rule would have fired; needs the running seed");
+        var rule = new Argument<string>("RULE") { Description = "Name of the check" };
+        var since = new Option<string>("--since")
+        {
+            HelpName = "TIME",
+            Description = "Length of the past: 1h, 24h, 7d",
+            DefaultValueFactory = _ => "24h",
+        }.WithValidator(OptionValidators.ValidateDuration);
+        var fileOption = new Option<string?>("--file")
+        {
+            HelpName = "FILE",
+            Description = "The file with the rule [default: the seed's own]",
+        };
+        test.Add(rule, since, fileOption);
+        test.SetHandler(run =>
+        {
+            HoconUnits.TryDuration(run.Arguments.GetValue(since)!, out var lookback);
+            return TestAsync(run, run.Arguments.GetValue(rule)!, lookback, run.Arguments.GetValue(fileOption));
+        });
+    }
+
+    private static async Task<int> CheckAsync(ProgramRun run, string? path)
+    {
+        var rules = LoadRules(run, path, out var resolvedPath);
+        var line = $"{resolvedPath}: {rules.Rules.Length} rules, {rules.Receivers.Count} receivers, {rules.Routes.Length} routes";
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
+        var unmatched = await FindUnmatchedNamesAsync(run, rules).ConfigureAwait(false);
+        foreach (var warning in rules.Warnings.Concat(RouteCoverage.GetWarnings(rules)).Concat(unmatched))
+        {
+            run.Context.WriteError(warning);
+        }
+
+        if (rules.Receivers.IsEmpty)
+        {
+            run.Context.WriteError("nobody is notified of alerts: write receivers { NAME { type = … } }, see docs/RECEIVERS.md");
+        }
+
+        return ExitCodes.Success;
+    }
+
+    /// <summary>Validates node and check names. Validation is skipped if the seed is not running.</summary>
+    private static async Task<IEnumerable<string>> FindUnmatchedNamesAsync(ProgramRun run, RuleSet rules)
+    {
+        try
+        {
+            if (!new UnmatchedNames(rules, []).FindInRules().Any() || !IsSeedRunning(run.GetDataFolder()))
+            {
+                return [];
+            }
+
+            await using var link = run.OpenLink();
+            return (await UnmatchedNames.ReadAsync(link, rules).ConfigureAwait(false)).FindInRules();
+        }
+        catch (UserError e)
+        {
+            return [$"names of nodes and services were not checked: {e.Message}"];
+        }
+    }
+
+    private static bool IsSeedRunning(DataFolder folder)
+    {
+        if (SeedLock.ReadAddress(folder) is null)
+        {
+            return false;
+        }
+
+        using var seedLock = SeedLock.TryAcquire(folder, out _);
+        return seedLock is null;
+    }
+
+    private static RuleSet LoadRules(ProgramRun run, string? path, out string resolvedPath)
+    {
+        var defaultPath = run.GetRulesFilePath();
+        var environment = (Func<string, string?>)run.Context.Environment.GetValueOrDefault;
+        resolvedPath = path ?? defaultPath;
+        var file = new RulesFile(resolvedPath, environment, new ChannelDependencies(run.Context.Time, environment));
+        return path is null && !File.Exists(defaultPath) ? file.Default : file.Read();
+    }
+
+    private static async Task<int> TestAsync(ProgramRun run, string name, TimeSpan since, string? path)
+    {
+        var rules = LoadRules(run, path, out var resolvedPath);
+        var rule = rules.Find(name)
+            ?? throw new UserError($"{resolvedPath} has no rule {name}{DidYouMean.FormatHint(name, rules.Rules.Select(r => r.Name))}");
+        await using var link = run.OpenLink();
+        var now = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = now - (long)since.TotalMilliseconds, ToMs = now };
+        var response = await link.AskAsync<ReplayAnswer>(query, ReplayTimeout).ConfigureAwait(false);
+        foreach (var firing in response.Firings.OrderBy(f => f.FromMs))
+        {
+            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(FormatFiring(firing))).ConfigureAwait(false);
+        }
+
+        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "services" : "nodes";
+        var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
+        var summary = $"{name} would have fired {response.Total} times on {firedCount} of {response.Nodes} {targetKind} since {FormatTime(response.FromMs)}";
+        await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
+        if (response.Total > response.Firings.Count)
+        {
+            run.Context.WriteError($"only the first {response.Firings.Count} are listed");
+        }
+
+        if (response.NodesFailed > 0)
+        {
+            run.Context.WriteError($"of {response.NodesFailed} nodes no history could be read");
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static string FormatFiring(ReplayedFiring firing)
+    {
+        var until = firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still so            ";
+        var value = double.IsNaN(firing.Value) ? "" : Quantity.Say(firing.Value, firing.Unit);
+        return $"{FormatTime(firing.FromMs)}  {until}  {firing.Node}  {firing.Instance}  {value}".TrimEnd();
+    }
+
+    private static string FormatTime(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString(TimeFormat, CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>Provides helpers shared by the <c>Seed</c> commands.</summary>
+internal static class SeedCommandExtensions
+{
+    public static DataFolder GetDataFolder(this ProgramRun run) => new(run.Settings.GetString("monitor.data"));
+
+    public static string GetRulesFilePath(this ProgramRun run) => run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;
+
+    /// <param name="validate">Returns an error message such as "must be positive", or null if the value is valid.</param>
+    public static Option<T> WithValidator<T>(this Option<T> option, Func<string, string?> validate)
+    {
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [var token] && validate(token.Value) is { } error)
+            {
+                result.AddError($"{option.Name} is \"{token.Value}\"; it {error}");
+            }
+        });
+        return option;
+    }
+
+    /// <summary>Returns the address of the seed that uses the data directory.</summary>
+    public static HostPort GetSeedAddress(ProgramRun run) => SeedLock.ReadAddress(run.GetDataFolder())
+        ?? throw new UserError($"no seed has ever run on {run.GetDataFolder().Path}: give --data the folder of the running one");
+
+    public static SeedLink OpenLink(this ProgramRun run) => SeedLink.Open(run, GetSeedAddress(run), run.GetDataFolder().OperatorCertificate);
+
+    /// <summary>Sends a command to the running seed and prints the response.</summary>
+    public static async Task<int> SendCommandAsync(this ProgramRun run, Func<string, object> createRequest)
+    {
+        await using var link = run.OpenLink();
+        var response = await link.AskAsync<OperatorDone>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault))).ConfigureAwait(false);
+        return await run.PrintAsync(response.Text).ConfigureAwait(false);
+    }
+
+    /// <summary>Prints a line with control characters escaped.</summary>
+    /// <returns>The success exit code.</returns>
+    public static async Task<int> PrintAsync(this ProgramRun run, string line)
+    {
+        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+}

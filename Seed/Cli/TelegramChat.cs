@@ -1,0 +1,62 @@
+using System.Text.Json;
+using ClusterMonitor.Seed.Notifications.Channels;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>A Telegram chat from which the bot has received a message.</summary>
+internal sealed record TelegramChat(string Id, string Name)
+{
+    private const int LongPollTimeoutSeconds = 50;
+
+    /// <summary>Waits for a message to the bot (core.telegram.org/bots/api#getupdates). Returns an empty list on timeout.</summary>
+    /// <param name="botUrl">The base URL of the bot API methods.</param>
+    /// <param name="prompt">Prompts the user to send a message. Earlier messages are ignored because their senders are untrusted.</param>
+    /// <exception cref="UserError">Telegram rejected the token or is unreachable.</exception>
+    public static async Task<IReadOnlyList<TelegramChat>> FindAsync(
+        Uri botUrl, SecretRedactor redactor, Func<string, string?> environment, Func<Task> prompt)
+    {
+        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, Proxy = new WebProxies(environment) };
+        using var client = new HttpClient(handler);
+
+        // An offset of -1 returns only the newest queued update.
+        var queued = await GetUpdatesAsync("offset=-1").ConfigureAwait(false);
+        var nextOffset = queued is [.., var newest] ? newest.GetProperty("update_id").GetInt64() + 1 : 0;
+        await prompt().ConfigureAwait(false);
+        return ExtractChats(await GetUpdatesAsync($"offset={nextOffset}&timeout={LongPollTimeoutSeconds}").ConfigureAwait(false));
+
+        async Task<JsonElement[]> GetUpdatesAsync(string query)
+        {
+            try
+            {
+                using var response = await client.GetAsync(new Uri(botUrl, $"getUpdates?{query}")).ConfigureAwait(false);
+                var body = await response.Content.ReadAsStringAsync().ConfigureAwait(false);
+                return response.IsSuccessStatusCode
+                    ? [.. JsonElement.Parse(body).GetProperty("result").EnumerateArray()]
+                    : throw new UserError(
+                        redactor.Scrub($"Telegram answered {(int)response.StatusCode}: {HttpService.GetJsonValue(body, "description")}"));
+            }
+            catch (Exception e) when (e is HttpRequestException or JsonException or TaskCanceledException)
+            {
+                throw new UserError(redactor.Scrub($"{botUrl.Host} can't be asked for chats: {e.Message}"));
+            }
+        }
+    }
+
+    /// <summary>
+    /// Extracts the distinct chats. The property that contains the chat depends on the update type (message, channel post or membership
+    /// change).
+    /// </summary>
+    private static IReadOnlyList<TelegramChat> ExtractChats(JsonElement[] updates) =>
+    [
+        .. updates
+            .SelectMany(update => update.EnumerateObject())
+            .Where(field => field.Value.ValueKind == JsonValueKind.Object && field.Value.TryGetProperty("chat", out _))
+            .Select(field => field.Value.GetProperty("chat"))
+            .Select(chat => new TelegramChat(chat.GetProperty("id").ToString(), GetChatName(chat)))
+            .Distinct(),
+    ];
+
+    private static string GetChatName(JsonElement chat) =>
+        chat.TryGetProperty("title", out var title) || chat.TryGetProperty("first_name", out title) ? title.ToString() : "";
+}

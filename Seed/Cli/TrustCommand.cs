@@ -1,0 +1,176 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Certificates.Enrollment;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed token</c> and <c>Seed cert</c>. Both operate on the data directory, and a running seed applies changes within a
+/// second.
+/// </summary>
+internal static class TrustCommand
+{
+    private const string TimeFormat = "yyyy-MM-dd HH:mm:ss'Z'";
+
+    public static void Register(ProgramCommand root)
+    {
+        var token = root.AddCommand("token", "Tokens by which machines and people join");
+        ConfigureCreateCommand(token.AddCommand("create", "Makes a token and prints the line to paste on the other machine"));
+        token.AddCommand("list", "Lists tokens").SetHandler(ListTokensAsync);
+        ConfigureRevokeCommand(
+            token.AddCommand("revoke", "Withdraws a token: nobody can join with it"),
+            "ID",
+            "Id of the token, as Seed token list shows it",
+            RevokeTokenAsync);
+        var cert = root.AddCommand("cert", "Certificates of machines and people that joined");
+        cert.AddCommand("list", "Lists certificates").SetHandler(ListCertificatesAsync);
+        ConfigureRevokeCommand(
+            cert.AddCommand("revoke", "Revokes a certificate, at once"),
+            "NAME|SERIAL",
+            "Name or serial number, as Seed cert list shows it",
+            RevokeCertificateAsync);
+    }
+
+    private static void ConfigureCreateCommand(ProgramCommand command)
+    {
+        var role = new Option<string>("--role")
+        {
+            HelpName = "ROLE",
+            Description = "agent, dashboard, operator or seed",
+            DefaultValueFactory = _ => PeerRoles.Agent,
+        }.WithValidator(text => PeerRoles.All.Contains(text) ? null : "must be agent, dashboard, operator or seed");
+        var ttl = new Option<string>("--ttl")
+        {
+            HelpName = "TIME",
+            Description = "Lifetime: 10m, 1h, 7d",
+            DefaultValueFactory = _ => "1h",
+        }.WithValidator(OptionValidators.ValidateDuration);
+        var uses = new Option<int>("--uses") { HelpName = "N", Description = "Number of uses", DefaultValueFactory = _ => 1 }
+            .WithValidator(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= 1
+                ? null
+                : "must be a number of at least 1");
+        var pattern = new Option<string>("--name")
+        {
+            HelpName = "PATTERN",
+            Description = "Names that it allows: * matches any letters, ? one",
+            DefaultValueFactory = _ => "*",
+        };
+        command.Add(role, ttl, uses, pattern);
+        command.SetHandler(run =>
+        {
+            HoconUnits.TryDuration(run.Arguments.GetValue(ttl)!, out var time);
+            return CreateAsync(run, run.Arguments.GetValue(role)!, time, run.Arguments.GetValue(uses), run.Arguments.GetValue(pattern)!);
+        });
+    }
+
+    private static void ConfigureRevokeCommand(ProgramCommand command, string name, string description, Func<ProgramRun, string, Task<int>> revoke)
+    {
+        var argument = new Argument<string>(name) { Description = description };
+        command.Command.Add(argument);
+        command.SetHandler(run => revoke(run, run.Arguments.GetValue(argument)!));
+    }
+
+    private static async Task<int> CreateAsync(ProgramRun run, string role, TimeSpan ttl, int uses, string pattern)
+    {
+        var context = run.Context;
+        var joinCommand = await JoinCommandFactory.CreateAsync(
+            run.GetDataFolder(), run.Settings, context.Time, new TokenRequest(role, pattern, uses, ttl), context.WriteError).ConfigureAwait(false);
+        await context.Out.WriteLineAsync(joinCommand).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> ListTokensAsync(ProgramRun run)
+    {
+        var now = run.Context.Time.GetUtcNow();
+        var rows = OpenStore(run).Read().Tokens.Values.OrderBy(t => t.Created).Select(t => new[]
+        {
+            t.Id,
+            t.Role,
+            t switch
+            {
+                { Revoked: not null } => "revoked",
+                _ when now >= t.Expires => "expired",
+                _ when t.Used >= t.Uses => "used up",
+                _ => "open",
+            },
+            $"{t.Used}/{t.Uses}",
+            t.Pattern,
+            FormatTime(t.Expires),
+        });
+        await WriteTableAsync(run, ["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"], rows).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> ListCertificatesAsync(ProgramRun run)
+    {
+        var now = run.Context.Time.GetUtcNow();
+        var rows = OpenStore(run).Read().Certificates.Values.OrderBy(c => c.Name, StringComparer.Ordinal).ThenBy(c => c.Issued)
+            .Select(c => new[]
+            {
+                c.Name,
+                c.Role,
+                c.Revoked is not null ? "revoked" : now >= c.Expires ? "expired" : "valid",
+                FormatTime(c.Expires),
+                c.Token.Length > 0 ? c.Token : "this machine",
+                c.Serial,
+            });
+        await WriteTableAsync(run, ["NAME", "ROLE", "STATE", "EXPIRES", "BY", "SERIAL"], rows).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> RevokeTokenAsync(ProgramRun run, string id)
+    {
+        var found = await OpenStore(run).UpdateAsync(registry => registry.RevokeToken(id, run.Context.Time.GetUtcNow())).ConfigureAwait(false);
+        if (!found)
+        {
+            throw new UserError($"there is no token {id}; see Seed token list");
+        }
+
+        await run.Context.Out.WriteLineAsync($"token {id} is withdrawn; machines that joined with it stay (see Seed cert list)")
+            .ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> RevokeCertificateAsync(ProgramRun run, string nameOrSerial)
+    {
+        var revoked = await OpenStore(run).UpdateAsync(registry => registry.RevokeCertificates(nameOrSerial, run.Context.Time.GetUtcNow()))
+            .ConfigureAwait(false);
+        if (revoked.Count == 0)
+        {
+            throw new UserError($"there is no certificate in force of the name or serial number {nameOrSerial}; see Seed cert list");
+        }
+
+        foreach (var c in revoked)
+        {
+            var hint = c.Token.Length == 0 ? "; this machine's own programs get a new one when the seed restarts" : "";
+            await run.Context.Out.WriteLineAsync($"revoked {c.Name} ({c.Role}, {c.Serial}){hint}").ConfigureAwait(false);
+        }
+
+        var folder = run.GetDataFolder();
+        var usesSharedDatabase = File.Exists(folder.StoreMarkerFile)
+            || JoinSeedCommand.ApplySavedSettings(folder, run.Settings).GetOptionalString(SeedStorage.StoreKey) is not null;
+        if (usesSharedDatabase && revoked.Any(c => c.Role == PeerRoles.Seed))
+        {
+            await run.Context.Out.WriteLineAsync(
+                $"A revoked seed still knows the database password: change it in PostgreSQL, and in {SeedStorage.StoreKey} of each "
+                    + "remaining seed (DATA/seed/joined on a seed that joined)").ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static async Task WriteTableAsync(ProgramRun run, string[] header, IEnumerable<string[]> rows)
+    {
+        var tableRows = rows.Prepend(header).ToList();
+        var widths = Enumerable.Range(0, header.Length).Select(i => tableRows.Max(r => r[i].Length)).ToList();
+        foreach (var row in tableRows)
+        {
+            var cells = row.Select((cell, i) => i == row.Length - 1 ? cell : cell.PadRight(widths[i]));
+            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(string.Join("  ", cells))).ConfigureAwait(false);
+        }
+    }
+
+    private static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+
+    private static EnrollmentStore OpenStore(ProgramRun run) => new(run.GetDataFolder(), run.Context.Time);
+}

@@ -1,0 +1,122 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Auth;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed web</c>, which manages web UI access. Changes are written to the data directory and apply to a running seed
+/// immediately.
+/// </summary>
+internal static class WebCommand
+{
+    public static void Register(ProgramCommand root)
+    {
+        var web = root.AddCommand("web", "Manages browser access and public incidents");
+        ConfigureCredentialCommand(web.AddCommand("invite", "Prints a link that signs one browser in"), isApiToken: false);
+        ConfigureCredentialCommand(web.AddCommand("token", "Prints a secret for a script: Authorization: Bearer SECRET"), isApiToken: true);
+        web.AddCommand("list", "Lists people and scripts with access").SetHandler(ListAsync);
+        var revoke = web.AddCommand("revoke", "Signs a person or a script out, at once");
+        var name = new Argument<string>("NAME") { Description = "Name, from Seed web list" };
+        revoke.Add(name);
+        revoke.SetHandler(run => RevokeAsync(run, run.Arguments.GetValue(name)!));
+        IncidentCommand.Register(web);
+    }
+
+    private static void ConfigureCredentialCommand(ProgramCommand command, bool isApiToken)
+    {
+        var name = new Argument<string>("NAME") { Description = "Name of the person or script, shown in events" };
+        var role = new Option<string>("--role")
+        {
+            HelpName = "ROLE",
+            Description = "viewer, or operator, who may also acknowledge, silence and announce maintenance",
+            DefaultValueFactory = _ => "viewer",
+        }.WithValidator(text => text is "viewer" or "operator" ? null : "must be viewer or operator");
+        var lifetimeOption = new Option<string>("--for")
+        {
+            HelpName = "TIME",
+            Description = "Lifetime: 12h, 30d",
+            DefaultValueFactory = _ => "30d",
+        }.WithValidator(OptionValidators.ValidateDuration);
+        command.Add(name, role, lifetimeOption);
+        command.SetHandler(async run =>
+        {
+            var userName = run.Arguments.GetValue(name)!.Trim();
+            if (userName.Length is 0 or > 64 || userName.Any(char.IsControl))
+            {
+                throw new UserError($"\"{ControlCharEscaper.Escape(userName)}\" can't name a guest: give 1 to 64 letters");
+            }
+
+            HoconUnits.TryDuration(run.Arguments.GetValue(lifetimeOption)!, out var lifetime);
+            var secret = WebUsers.GenerateSecret();
+            var user = new WebUser(
+                userName,
+                run.Arguments.GetValue(role) == "operator",
+                isApiToken ? "" : WebUsers.Hash(secret),
+                isApiToken ? WebUsers.Hash(secret) : "",
+                run.Context.Time.GetUtcNow() + lifetime);
+            OpenUserStore(run).Add(user);
+            await run.Context.Out.WriteLineAsync(isApiToken ? secret : GetSignInUrl(run, secret)).ConfigureAwait(false);
+            if (isApiToken)
+            {
+                var expiresAt = $"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
+                await run.Context.Error.WriteLineAsync($"{ControlCharEscaper.Escape(userName)} may use it until {expiresAt}").ConfigureAwait(false);
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    /// <summary>Returns the base URL of the web UI, or null if the web UI is disabled or its port is assigned dynamically.</summary>
+    public static string? GetBaseUrl(MonitorSettings settings)
+    {
+        if (!settings.GetBoolean("monitor.seed.web.enabled"))
+        {
+            return null;
+        }
+
+        var scheme = settings.GetOptionalString("monitor.seed.web.certificate") is null ? "http" : "https";
+        return settings.GetOptionalString("monitor.seed.web.address") is { } address ? address.TrimEnd('/') + "/"
+            : settings.GetPort("monitor.seed.web.port") is > 0 and var port
+                ? string.Create(CultureInfo.InvariantCulture, $"{scheme}://localhost:{port}/")
+            : null;
+    }
+
+    private static string GetSignInUrl(ProgramRun run, string secret) => GetBaseUrl(run.Settings) is { } address
+        ? $"{address}signin?k={secret}"
+        : throw new UserError("the pages have no address: monitor.seed.web.enabled must be on, and monitor.seed.web.port a port");
+
+    private static async Task<int> ListAsync(ProgramRun run)
+    {
+        foreach (var user in OpenUserStore(run).Read().Prune(run.Context.Time.GetUtcNow()).Guests)
+        {
+            var state = user.Session.Length > 0 ? "signed in" : "invited";
+            await run.PrintAsync($"{user.Name}  {user.Role}  {state}  until {user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z")
+                .ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> RevokeAsync(ProgramRun run, string name)
+    {
+        if (!OpenUserStore(run)
+            .Update(users => users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
+        {
+            throw new UserError($"nobody is called {ControlCharEscaper.Escape(name)}; see Seed web list");
+        }
+
+        return await run.PrintAsync($"{name} is signed out").ConfigureAwait(false);
+    }
+
+    /// <exception cref="UserError">The directory is not a seed data directory.</exception>
+    public static DataFolder GetSeedDataFolder(ProgramRun run)
+    {
+        var folder = run.GetDataFolder();
+        return Directory.Exists(folder.SeedDirectory)
+            ? folder
+            : throw new UserError(
+                $"{folder.Path} is no seed's data folder: give --data (a service's is /var/lib/clustermonitor), or start the seed first");
+    }
+
+    private static WebUserStore OpenUserStore(ProgramRun run) => new(GetSeedDataFolder(run), run.Context.Time);
+}

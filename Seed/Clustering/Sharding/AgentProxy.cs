@@ -1,0 +1,138 @@
+using Akka.Cluster.Sharding;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>
+/// Represents an agent at <c>/user/nodes/ID</c> on the seed that holds its link. Routes admission to the singleton and samples to the
+/// sharded node actor. If the node actor runs on another seed, the agent is redirected there, so that links are distributed like shards and
+/// samples do not pass through two seeds.
+/// </summary>
+internal sealed class AgentProxy : ReceiveActor
+{
+    /// <summary>
+    /// The number of blocks between redirect requests. An agent may not move if it runs an older version or cannot reach the other seed.
+    /// </summary>
+    private const int MoveRequestIntervalBlocks = 30;
+
+    private IActorRef? _agent;
+    private NodeHello? _hello;
+    private SeedsKnown? _seeds;
+    private bool _isAccepted;
+
+    /// <summary>
+    /// The HOST:PORT of the seed that acknowledged the last block, or null if that is this seed or the redirect has already been sent.
+    /// </summary>
+    private string? _redirectAddress;
+    private long _remoteAckCount;
+
+    /// <param name="self">The seed identity presented to agents, which use it to join the seed's clusters and to detect a restart.</param>
+    /// <param name="moveLimiter">The rate limiter shared by all proxies on this seed.</param>
+    public AgentProxy(string nodeId, SeedIdentity self, IActorRef singleton, IActorRef region, AgentMoveRateLimiter moveLimiter)
+    {
+        Receive<NodeHello>(hello =>
+        {
+            _isAccepted &= Sender.Equals(_agent);
+            _agent = Sender;
+            _hello = hello;
+            singleton.Tell(hello, Self);
+        });
+        Receive<ResendHello>(_ =>
+        {
+            if (_agent is not null)
+            {
+                singleton.Tell(_hello, Self);
+            }
+        });
+        Receive<AgentUnlinked>(_ =>
+        {
+            _agent = null;
+            _redirectAddress = null;
+            _remoteAckCount = 0;
+        });
+        Receive<BlockAcked>(acked =>
+        {
+            _agent?.Tell(acked, Self);
+            if (Sender.Path.Address is not { Host: { } host, Port: { } port })
+            {
+                _redirectAddress = null;
+                _remoteAckCount = 0;
+            }
+            else if (_remoteAckCount++ % MoveRequestIntervalBlocks == 0)
+            {
+                _redirectAddress = $"{host}:{port}";
+            }
+        });
+        Receive<HelloAccepted>(accepted =>
+        {
+            // Clone the message because the node actor may hold the same instance.
+            var response = accepted.Clone();
+            response.SeedName = self.Name;
+            response.SeedIncarnation = self.Incarnation;
+            _agent?.Tell(response, Self);
+            _isAccepted = true;
+            SendSeedList();
+        });
+        Receive<SeedsKnown>(seeds =>
+        {
+            _seeds = seeds;
+            SendSeedList();
+        });
+        ReceiveAny(message =>
+        {
+            if (message is LiveSample or BlockOffered or BlocksAbandoned or SchemaAnnounced or ChecksSeen
+                or ProcessesSeen or WorkloadsSeen or JobTaken or ActionAnswered)
+            {
+                region.Tell(new ShardingEnvelope(nodeId, message), Self);
+                if (_redirectAddress is not null && _seeds is not null && moveLimiter.TryAcquire())
+                {
+                    _agent?.Tell(new SeedsKnown(_seeds) { MoveTo = _redirectAddress }, Self);
+                    _redirectAddress = null;
+                }
+            }
+            else
+            {
+                _agent?.Tell(message, Self);
+            }
+        });
+    }
+
+    /// <summary>
+    /// Sends the seed list after admission. An agent needs the name of its seed before it can use the other seeds as alternative addresses.
+    /// </summary>
+    private void SendSeedList()
+    {
+        if (_seeds is not null && _isAccepted)
+        {
+            _agent?.Tell(_seeds, Self);
+        }
+    }
+}
+
+/// <summary>
+/// Limits the number of agents that a seed redirects per second, because each redirect costs a handshake. This type is thread-safe.
+/// </summary>
+internal sealed class AgentMoveRateLimiter(TimeProvider clock)
+{
+    private const int MaxMovesPerSecond = 15;
+
+    private readonly Lock _lock = new();
+    private long _currentSecond;
+    private int _moveCount;
+
+    public bool TryAcquire()
+    {
+        lock (_lock)
+        {
+            var second = (long)clock.GetElapsedTime(0).TotalSeconds;
+            _moveCount = second == _currentSecond ? _moveCount + 1 : 1;
+            _currentSecond = second;
+            return _moveCount <= MaxMovesPerSecond;
+        }
+    }
+}
+
+/// <summary>Instructs a proxy to resend the agent's hello, because a newly started singleton has no agent state.</summary>
+internal sealed record ResendHello;
+
+/// <summary>Notifies a proxy that the link to its agent has closed.</summary>
+internal sealed record AgentUnlinked;

@@ -1,0 +1,253 @@
+using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>
+/// Manages one <see cref="AgentProxy"/> per agent connected to this seed. Forwards link and cluster events to the singleton, and replays
+/// the current state after a singleton failover.
+/// </summary>
+internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Allows for two reconnects, because the seed that an agent moves to may fail at the same time.</summary>
+    private static readonly TimeSpan ReconnectGracePeriod = TimeSpan.FromMilliseconds(2 * AvailabilityTiming.FailoverGraceMs);
+
+    /// <summary>
+    /// How long a disconnected agent remains in reports, so that the singleton detects the disconnect even if a message is lost.
+    /// </summary>
+    private static readonly TimeSpan DisconnectedAgentRetention = TimeSpan.FromMinutes(1);
+
+    /// <summary>Links carry traffic every 500 ms, so only agents that are silent for longer than this are reported.</summary>
+    private const long SilenceThresholdMs = 1_000;
+
+    private readonly SeedIdentity _self;
+    private readonly IActorRef _singleton;
+    private readonly Props _listenerProps;
+    private readonly IPeerEvidence _links;
+    private readonly SeedConfigHashes _configHashes;
+    private readonly SeedHealth _health;
+    private readonly Func<Address, bool> _downMember;
+    private readonly TimeProvider _clock;
+    private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, LinkedAgent> _agents = new(StringComparer.Ordinal);
+    private readonly Dictionary<Address, string> _nodeIdsByAddress = [];
+    private IActorRef? _eventListener;
+    private ulong _singletonIncarnation;
+    private HistorySizeReport _historySize = new(0, 0);
+
+    /// <param name="listenerProps">The props of a child actor that forwards link and cluster events to its parent.</param>
+    /// <param name="downMember">Removes an agent from its cluster. Returns false if the agent is not a member of any cluster.</param>
+    /// <param name="links">Provides the time since the last message from each agent.</param>
+    /// <param name="configHashes">The configuration files that should be identical on all seeds.</param>
+    /// <param name="localNodeName">The name of the node that this seed runs on.</param>
+    public AgentProxyManager(
+        SeedIdentity self,
+        IActorRef singleton,
+        IActorRef region,
+        Props listenerProps,
+        Func<Address, bool> downMember,
+        IPeerEvidence links,
+        SeedConfigHashes configHashes,
+        string localNodeName,
+        SeedHealth health,
+        TimeProvider clock)
+    {
+        _self = self;
+        _singleton = singleton;
+        _listenerProps = listenerProps;
+        _links = links;
+        _configHashes = configHashes;
+        _health = health;
+        _downMember = downMember;
+        _clock = clock;
+        var system = Context.System;
+        var moveLimiter = new AgentMoveRateLimiter(clock);
+        Receive<NodeHello>(hello =>
+        {
+            if (HelloValidator.Validate(hello) is { } error)
+            {
+                Sender.Tell(new HelloRefused { Reason = HelloRefusal.Invalid, Text = error }, Self);
+                return;
+            }
+
+            // The singleton only sees the proxy, so the hello must carry the agent address. An in-process sender has no remote address.
+            var forwardedHello = hello.Clone();
+            var address = Sender.Path.Address;
+            forwardedHello.Address = address.Host is null ? hello.Address : address.ToString();
+            AddAgent(hello.NodeId, new LinkedAgent(hello.Name, Address.Parse(forwardedHello.Address)));
+            var proxy = Context.Child(hello.NodeId);
+            if (proxy.IsNobody())
+            {
+                var id = hello.NodeId;
+                proxy = Context.ActorOf(Props.Create(() => new AgentProxy(id, self, singleton, region, moveLimiter)), id);
+            }
+
+            proxy.Tell(forwardedHello, Sender);
+        });
+
+        // Akka may stop a healthy shard region during cluster formation and does not restart it. See
+        // https://github.com/akkadotnet/akka.net/issues/8583.
+        Context.Watch(region);
+        Receive<Terminated>(_ => CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance));
+        Receive<ReportTick>(_ => SendReport());
+        Receive<SingletonHere>(HandleSingletonStatus);
+        Receive<AgentNews>(agentEvent =>
+        {
+            if (!downMember(Address.Parse(agentEvent.Address)))
+            {
+                singleton.Tell(new AgentNews { Address = agentEvent.Address, Status = (int)MemberStatus.Removed }, Self);
+            }
+        });
+        Receive<PeerRefused>(refused => singleton.Tell(
+            new RefusedPeer { Name = refused.Name, Who = refused.Peer, Reason = refused.Reason }, Self));
+        Receive<ReadyQuery>(_ => Sender.Tell(new JournalWritable(health.IsReady), Self));
+        Receive<WarningRaised>(warning => _warnings[warning.Source] = warning.Text);
+        Receive<HistorySizeReport>(historySize => _historySize = historySize);
+        Receive<GetConnectedPeers>(_ =>
+        {
+            var linked = _agents.Values.Where(a => a.EndedAt is null && a.Name != localNodeName);
+            Sender.Tell(new ConnectedPeers([.. linked.Select(a => a.Name).Order(StringComparer.Ordinal)], []), Self);
+        });
+        Receive<SeedStopping>(_ =>
+        {
+            // The local agent stops with this seed. For the other agents, the singleton waits for a reconnect to another seed, as it does
+            // after a crash.
+            if (_agents.Values.FirstOrDefault(a => a.Name == localNodeName) is { } localAgent)
+            {
+                ForwardEvent(localAgent.Address, new AgentNews { Unlinked = "its seed ends", Left = true });
+            }
+
+            Timers.CancelAll();
+            Context.Stop(_eventListener);
+            Become(() => ReceiveAny(_ => { }));
+            Sender.Tell(Done.Instance);
+        });
+        RegisterEventHandlers();
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <inheritdoc/>
+    protected override void PreStart()
+    {
+        _eventListener = Context.ActorOf(_listenerProps);
+        Timers.StartPeriodicTimer(nameof(ReportTick), new ReportTick(), TimeSpan.Zero, ReportInterval);
+    }
+
+    private void RegisterEventHandlers()
+    {
+        Receive<MemberStatusChanged>(n => ForwardEvent(n.Address, new AgentNews { Status = (int)n.Status }));
+        Receive<ReachabilityChanged>(n => ForwardEvent(n.Address, new AgentNews { Reachable = n.IsReachable }));
+        Receive<LinkStateChanged>(n =>
+        {
+            if (!n.WillReconnect)
+            {
+                ForwardEvent(n.Address, n.IsOpen ? new AgentNews { Linked = true } : new AgentNews { Unlinked = n.Detail, Left = n.IsGraceful });
+            }
+
+            if (!n.IsOpen && _nodeIdsByAddress.TryGetValue(n.Address, out var id))
+            {
+                _agents[id] = _agents[id] with { EndedAt = _clock.GetTimestamp(), IsRestarting = n.WillReconnect };
+                Context.Child(id).Tell(new AgentUnlinked());
+            }
+        });
+    }
+
+    /// <summary>
+    /// Registers an agent and replaces any entry with the same address, because a host may reuse a port for a different agent.
+    /// </summary>
+    private void AddAgent(string nodeId, LinkedAgent agent)
+    {
+        RemoveAgent(nodeId);
+        RemoveAgent(_nodeIdsByAddress.GetValueOrDefault(agent.Address, ""));
+        _agents.Add(nodeId, agent);
+        _nodeIdsByAddress.Add(agent.Address, nodeId);
+    }
+
+    private void RemoveAgent(string nodeId)
+    {
+        if (_agents.Remove(nodeId, out var agent))
+        {
+            _nodeIdsByAddress.Remove(agent.Address);
+        }
+    }
+
+    private void ForwardEvent(Address address, AgentNews agentEvent)
+    {
+        agentEvent.Address = address.ToString();
+        _singleton.Tell(agentEvent, Self);
+    }
+
+    private void SendReport()
+    {
+        var report = new SeedSight
+        {
+            Address = _self.Address,
+            Warnings = { _warnings.Values.Where(text => text.Length > 0) },
+            HistoryBytes = _historySize.Bytes,
+            HistoryExpectedBytes = _historySize.ExpectedBytes,
+        };
+        foreach (var (name, hash) in _configHashes.GetHashes())
+        {
+            report.Files.Add(name, hash);
+        }
+
+        foreach (var (id, agent) in _agents.ToList())
+        {
+            if (agent.EndedAt is { } endedAt && _clock.GetElapsedTime(endedAt) > DisconnectedAgentRetention)
+            {
+                RemoveAgent(id);
+            }
+            else if (agent is { IsRestarting: true, EndedAt: { } disconnectedAt } && _clock.GetElapsedTime(disconnectedAt) < ReconnectGracePeriod)
+            {
+                // The agent is reconnecting, possibly to another seed.
+            }
+            else if (_links.GetIdleMs(agent.Address) is var silenceMs && silenceMs is null or > SilenceThresholdMs)
+            {
+                report.Silent.Add(new AgentSilence { Address = agent.Address.ToString(), Ms = silenceMs ?? long.MaxValue });
+                if (agent.IsRestarting && silenceMs is null)
+                {
+                    // The agent's actor system stopped without leaving the cluster, and an unreachable member blocks new members from
+                    // joining.
+                    _downMember(agent.Address);
+                    _agents[id] = agent with { IsRestarting = false };
+                }
+            }
+        }
+
+        _singleton.Tell(report, Self);
+    }
+
+    private void HandleSingletonStatus(SingletonHere status)
+    {
+        _health.RecordSingletonStatus(status);
+        if (status.Incarnation == _singletonIncarnation)
+        {
+            return;
+        }
+
+        _singletonIncarnation = status.Incarnation;
+
+        // A new listener replays the current link and cluster state.
+        Context.Stop(_eventListener);
+        _eventListener = Context.ActorOf(_listenerProps);
+        foreach (var id in _agents.Keys)
+        {
+            Context.Child(id).Tell(new ResendHello());
+        }
+    }
+
+    private sealed record ReportTick;
+
+    /// <param name="EndedAt">The timestamp at which the link closed, or null if the link is open.</param>
+    private sealed record LinkedAgent(string Name, Address Address, long? EndedAt = null)
+    {
+        /// <summary>Gets a value indicating whether the agent announced that it will reconnect.</summary>
+        public bool IsRestarting { get; init; }
+    }
+}

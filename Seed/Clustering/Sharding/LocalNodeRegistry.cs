@@ -1,0 +1,70 @@
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>Sent by a sharded node actor to <see cref="LocalNodeRegistry"/> when it starts on this seed.</summary>
+internal sealed record NodeStarted(string NodeId, IActorRef Node);
+
+/// <summary>
+/// Tracks the node actors on this seed. Routes compaction requests to them and serves their part of point-in-time fleet queries.
+/// </summary>
+internal sealed class LocalNodeRegistry : ReceiveActor
+{
+    public const string Name = "local-nodes";
+    public const string Path = "/user/" + Name;
+
+    private static readonly QueryRefused NodeMovedResponse = new() { Text = "the node has moved to another seed" };
+
+    private readonly Dictionary<string, IActorRef> _nodes = new(StringComparer.Ordinal);
+
+    public LocalNodeRegistry(ICanTell archiver, INodeHistory history)
+    {
+        Receive<NodeStarted>(started =>
+        {
+            _nodes[started.NodeId] = started.Node;
+            Context.WatchWith(started.Node, new NodeTerminated(started));
+        });
+        Receive<NodeTerminated>(terminated =>
+        {
+            if (_nodes.GetValueOrDefault(terminated.Registration.NodeId)?.Equals(terminated.Registration.Node) == true)
+            {
+                _nodes.Remove(terminated.Registration.NodeId);
+            }
+        });
+        Receive<NodeRemoved>(removed => archiver.Tell(removed, Self));
+        Receive<GetNodeIds>(_ => Sender.Tell(new NodeIds([.. _nodes.Keys]), Self));
+        Receive<GetCompactionLimit>(request => ForwardToNode(request.NodeId, request, new NodeMoved(request.NodeId)));
+        Receive<CompactionCompleted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
+        Receive<GetHistoryContext>(request => ForwardToNode(request.NodeId, request, NodeMovedResponse));
+        Receive<InstantWanted>(request => history.ReadAtAsync([.. request.NodeIds.Where(_nodes.ContainsKey)], request.TimeMs).PipeTo(
+            Sender, Self, ToResponse, e => new QueryRefused { Text = e.Message }));
+    }
+
+    /// <summary>
+    /// Forwards a request to a local node, or responds immediately if the node has moved, so that a caller iterating over nodes does not
+    /// time out on each one.
+    /// </summary>
+    private void ForwardToNode(string nodeId, object request, object movedResponse)
+    {
+        if (_nodes.TryGetValue(nodeId, out var node))
+        {
+            node.Forward(request);
+        }
+        else
+        {
+            Sender.Tell(movedResponse, Self);
+        }
+    }
+
+    private static InstantSeen ToResponse(IReadOnlyDictionary<string, NodeAtInstant> nodes) => new()
+    {
+        Nodes =
+        {
+            from node in nodes
+            select new FleetNode { NodeId = node.Key, Vitals = node.Value.Vitals, CpuTrail = ByteString.CopyFrom(node.Value.CpuHistory) },
+        },
+    };
+
+    private sealed record NodeTerminated(NodeStarted Registration);
+}

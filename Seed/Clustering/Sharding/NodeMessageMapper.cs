@@ -1,0 +1,121 @@
+using System.Runtime.InteropServices;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>Converts agent requests and history locations to and from the messages exchanged between seeds.</summary>
+internal static class NodeMessageMapper
+{
+    /// <summary>Converts an agent request. The request ID is omitted because the node actor assigns a new one.</summary>
+    public static NodeOrder ToProto(AgentRequest agentRequest) => agentRequest.CreateMessage(0) switch
+    {
+        ProcessesWanted request => new NodeOrder { Processes = request },
+        WorkloadsWanted request => new NodeOrder { Workloads = request },
+        JobReported jobReport => new NodeOrder { Job = jobReport },
+        ActionAsked action => new NodeOrder { Action = action },
+        var other => throw new ArgumentException($"no order has a {other.GetType().Name}", nameof(agentRequest)),
+    };
+
+    public static AgentRequest FromProto(string nodeId, NodeOrder order) => order.OrderCase switch
+    {
+        NodeOrder.OrderOneofCase.Processes => new AgentRequest(nodeId, requestId => new ProcessesWanted { Ask = requestId }),
+        NodeOrder.OrderOneofCase.Workloads => new AgentRequest(nodeId, requestId => new WorkloadsWanted { Ask = requestId, Kind = order.Workloads.Kind })
+        {
+            IsSupported = AgentRequest.SupportsWorkloads,
+        },
+        NodeOrder.OrderOneofCase.Action => new AgentRequest(nodeId, requestId => new ActionAsked(order.Action) { Ask = requestId })
+        {
+            IsSupported = AgentRequest.SupportsActions,
+        },
+        _ => new AgentRequest(nodeId, requestId => new JobReported { Ask = requestId, Run = order.Job.Run }) { IsSupported = AgentRequest.SupportsWorkloads },
+    };
+
+    /// <param name="response">The node actor's response to <see cref="GetHistoryContext"/>.</param>
+    public static HistoryPlaces ToProto(HistoryNeeded request, object response)
+    {
+        var locations = new HistoryPlaces { Ask = request.Ask };
+        if (response is not HistoryContext context)
+        {
+            locations.Refusal = (response as QueryRefused)?.Text ?? response.GetType().Name;
+            return locations;
+        }
+
+        locations.Name = context.Name;
+        locations.OldestMs = context.OldestMs;
+        locations.NewestMs = context.NewestMs;
+        locations.NowMs = context.NowMs;
+        locations.Hashes.Add(context.Schemas.Keys);
+        locations.Schemas.Add(context.Schemas.Values
+            .Append(context.LatestSchema)
+            .Concat(context.Tail.Select(e => e.Schema))
+            .OfType<MetricSchema>()
+            .Where(s => !request.Schemas.Contains(s.Hash))
+            .DistinctBy(s => s.Hash)
+            .Select(s => s.ToProto()));
+        if (context.LatestSchema is { } newest)
+        {
+            locations.Newest = newest.Hash;
+        }
+
+        locations.Spans.Add(context.JournalRuns.Select(h => new JournalSpan
+        {
+            From = h.Range.From,
+            To = h.Range.To,
+            FirstMs = h.FirstMs,
+            LastMs = h.LastMs,
+        }));
+        locations.Tail.Add(context.Tail.Where(e => e.Sample.TimeMs < request.ToMs).Select(e => ToProto(e.Incarnation, e.Schema, e.Sample)));
+        return locations;
+    }
+
+    /// <param name="schemas">All schemas available to the caller, keyed by hash.</param>
+    public static HistoryContext FromProto(string nodeId, HistoryPlaces locations, IReadOnlyDictionary<ulong, MetricSchema> schemas) => new(
+        nodeId,
+        locations.Name,
+        locations.Hashes.Where(schemas.ContainsKey).ToDictionary(h => h, h => schemas[h]),
+        locations.HasNewest ? schemas.GetValueOrDefault(locations.Newest) : null,
+        [.. locations.Spans.Select(s => new HotRun(new SequenceRange(s.From, s.To), s.FirstMs, s.LastMs))],
+        [.. locations.Tail
+            .Where(s => schemas.ContainsKey(s.SchemaHash))
+            .Select(s => new LiveEntry(s.Incarnation, schemas[s.SchemaHash], FromProto(s)))])
+    {
+        OldestMs = locations.OldestMs,
+        NewestMs = locations.NewestMs,
+        NowMs = locations.NowMs,
+    };
+
+    private static LiveSample ToProto(ulong incarnation, MetricSchema schema, Sample sample)
+    {
+        var liveSample = new LiveSample
+        {
+            Incarnation = incarnation,
+            SchemaHash = schema.Hash,
+            TimeMs = sample.TimeMs,
+            Flags = (uint)sample.Flags,
+        };
+        liveSample.Values.AddRange(sample.Values);
+        foreach (var process in sample.Processes)
+        {
+            liveSample.Processes.Add(new ProcessEntry
+            {
+                Pid = process.Pid,
+                Name = process.Name,
+                CpuPermyriad = process.CpuPermyriad,
+                ResidentBytes = process.ResidentBytes,
+                Threads = process.Threads,
+            });
+        }
+
+        return liveSample;
+    }
+
+    private static Sample FromProto(LiveSample liveSample) => new(
+        liveSample.TimeMs,
+        [.. liveSample.Values],
+        ImmutableCollectionsMarshal.AsImmutableArray(liveSample.Processes
+            .Select(process => new ProcessSample(process.Pid, process.Name, process.CpuPermyriad, process.ResidentBytes, process.Threads))
+            .ToArray()),
+        (SampleFlags)liveSample.Flags);
+}

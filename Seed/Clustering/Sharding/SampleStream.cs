@@ -1,0 +1,117 @@
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>
+/// Encodes the live samples of a seed's nodes into batches. Most values change little per second, so delta encoding reduces the size to
+/// about a quarter. Top processes are omitted because the singleton does not use them.
+/// </summary>
+internal sealed class SampleStreamWriter(ulong streamId)
+{
+    private readonly Dictionary<string, (int Slot, NodeSampled Last)> _nodes = new(StringComparer.Ordinal);
+    private readonly SampleDifferences _deltaEncoder = new();
+    private SampleBatch _batch = new() { Stream = streamId, Number = 1 };
+
+    public ulong StreamId => streamId;
+
+    /// <summary>Gets an upper bound on the size of the current batch.</summary>
+    public int EstimatedBytes { get; private set; }
+
+    public void Add(NodeSampled sampled)
+    {
+        var slot = _nodes.TryGetValue(sampled.NodeId, out var entry) ? entry.Slot : _nodes.Count;
+        var previous = entry.Last?.Incarnation == sampled.Incarnation && entry.Last.Schema.Hash == sampled.Schema.Hash
+            ? entry.Last.Sample
+            : null;
+        _nodes[sampled.NodeId] = (slot, sampled);
+        var step = new SampleStep
+        {
+            Slot = slot,
+            TimeMs = sampled.Sample.TimeMs - (previous?.TimeMs ?? 0),
+            Flags = (uint)sampled.Sample.Flags,
+            LateMs = sampled.ReceivedAtMs - sampled.Sample.TimeMs,
+            SkewMs = sampled.SkewMs,
+            Shed = sampled.DroppedSamples,
+            FailedCollectors = { sampled.FailedCollectors },
+            Values = _deltaEncoder.Write(sampled.Sample.Values, previous is null ? [] : previous.Values),
+        };
+        if (previous is null)
+        {
+            step.Start = new SampleStart
+            {
+                NodeId = sampled.NodeId,
+                Incarnation = sampled.Incarnation,
+                Schema = sampled.Schema.ToProto(),
+                Vitals = sampled.Vitals,
+            };
+        }
+
+        _batch.Samples.Add(step);
+        EstimatedBytes += (step.Start?.CalculateSize() ?? 0) + step.Values.Length + 100;
+    }
+
+    public void Add(ChecksSeen latencies)
+    {
+        _batch.Distances.Add(latencies);
+        EstimatedBytes += latencies.CalculateSize() + 10;
+    }
+
+    /// <summary>Returns the current batch and starts a new one.</summary>
+    public SampleBatch CompleteBatch()
+    {
+        var batch = _batch;
+        _batch = new SampleBatch { Stream = streamId, Number = batch.Number + 1 };
+        EstimatedBytes = 0;
+        return batch;
+    }
+}
+
+/// <summary>Decodes the batches produced by one seed's <see cref="SampleStreamWriter"/>.</summary>
+internal sealed class SampleStreamReader(SchemaPool schemas)
+{
+    private readonly List<NodeSampled> _slots = [];
+    private ulong _streamId;
+    private long _lastBatchNumber;
+
+    /// <summary>Returns the decoded samples, or null if an earlier batch was lost and the deltas cannot be applied.</summary>
+    public IReadOnlyList<NodeSampled>? Read(SampleBatch batch)
+    {
+        if (batch.Number == 1)
+        {
+            _streamId = batch.Stream;
+            _slots.Clear();
+        }
+        else if (batch.Stream != _streamId || batch.Number != _lastBatchNumber + 1)
+        {
+            return null;
+        }
+
+        _lastBatchNumber = batch.Number;
+        return [.. batch.Samples.Select(Read)];
+    }
+
+    private NodeSampled Read(SampleStep step)
+    {
+        var previous = step.Start is null ? _slots[step.Slot] : null;
+        var schema = previous?.Schema ?? schemas.GetOrAdd(step.Start!.Schema);
+        var values = SampleDifferences.Read(step.Values.Span, previous is null ? [] : previous.Sample.Values, schema.Descriptors.Length);
+        var sample = new Sample(step.TimeMs + (previous?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
+        var vitals = step.Start?.Vitals ?? VitalsReader.ForSchema(schema).Read(sample, previous!.Sample);
+        vitals.TakenToSeedMs = step.LateMs;
+        var sampled = new NodeSampled(
+            previous?.NodeId ?? step.Start!.NodeId, previous?.Incarnation ?? step.Start!.Incarnation, schema, sample, vitals)
+        {
+            ReceivedAtMs = sample.TimeMs + step.LateMs,
+            SkewMs = step.SkewMs,
+            FailedCollectors = step.FailedCollectors,
+            DroppedSamples = step.Shed,
+        };
+        if (step.Slot == _slots.Count)
+        {
+            _slots.Add(sampled);
+        }
+
+        return _slots[step.Slot] = sampled;
+    }
+}

@@ -1,0 +1,179 @@
+using System.Data.Common;
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>The shutdown reason used when an operator drains this seed.</summary>
+internal sealed class SeedDrained : CoordinatedShutdown.Reason
+{
+    public static SeedDrained Instance { get; } = new();
+
+    public override int ExitCode => 0;
+}
+
+/// <param name="Seeds">The seed list to which discovered seeds are added.</param>
+/// <param name="GetRevokedCertificates">Returns the name and serial number of each revoked seed certificate.</param>
+/// <param name="Warnings">The recipient of <see cref="WarningRaised"/> messages.</param>
+internal sealed record SeedDiscoveryDependencies(
+    SeedList Seeds,
+    SharedRetention Retention,
+    SeedHealth Health,
+    Func<IEnumerable<(string Name, string Serial)>> GetRevokedCertificates,
+    ICanTell Warnings);
+
+/// <summary>
+/// Discovers the other seeds that share the database and joins their cluster. The first seed forms the cluster. Writes a heartbeat to the
+/// database every second.
+/// </summary>
+internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredSeed self, SeedDiscoveryDependencies dependencies, TimeProvider time)
+{
+    /// <summary>After a crash, the row of this seed's previous process still counts as alive for 4 seconds.</summary>
+    private const int DuplicateNamePollThreshold = 6;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Cluster _cluster = Cluster.Get(system);
+    private readonly DatabaseConnectivityMonitor _connectivityMonitor = new();
+    private readonly HashSet<string> _revokedSerials = [];
+    private ArchiveRetention? _retention;
+    private int _duplicateNamePollCount;
+    private string _lastJoinTargets = "";
+
+    /// <summary>Polls the seed table until the actor system terminates.</summary>
+    public async Task RunAsync()
+    {
+        while (!system.WhenTerminated.IsCompleted)
+        {
+            try
+            {
+                var liveSeeds = await Task.Run(Poll).ConfigureAwait(false);
+                if (ProgramShutdown.Get(system).Reason is null && (liveSeeds is null || liveSeeds.IsDrained))
+                {
+                    system.Log.Warning(liveSeeds is null
+                        ? "The other seeds have removed this one: they could not reach it, or its certificate is revoked"
+                        : "An operator asked this seed to hand over to the others");
+                    _ = CoordinatedShutdown.Get(system).Run(liveSeeds is null
+                        ? CoordinatedShutdown.ClusterDowningReason.Instance
+                        : SeedDrained.Instance);
+                }
+
+                JoinCluster(liveSeeds?.Seeds ?? []);
+                if (liveSeeds is not null)
+                {
+                    EvictDisconnectedSeeds(liveSeeds.Seeds);
+                    CheckForDuplicateName(liveSeeds.Seeds);
+                }
+
+                dependencies.Health.IsDatabaseDown = false;
+            }
+            catch (DbException e)
+            {
+                if (!dependencies.Health.IsDatabaseDown)
+                {
+                    system.Log.Warning("The table of seeds can't be read, will try again: {Why}", DatabaseErrors.Describe(e));
+                }
+
+                dependencies.Health.IsDatabaseDown = true;
+            }
+
+            await Task.WhenAny(Task.Delay(PollInterval, time), system.WhenTerminated).ConfigureAwait(false);
+        }
+    }
+
+    private LiveSeeds? Poll()
+    {
+        // Apply revocations first so that revoked seeds are excluded from the live set.
+        foreach (var (name, serial) in dependencies.GetRevokedCertificates().Where(c => !_revokedSerials.Contains(c.Serial)))
+        {
+            table.Revoke(name, serial);
+            _revokedSerials.Add(serial);
+        }
+
+        var liveSeeds = table.Heartbeat(self);
+        var firstSeed = dependencies.Retention.Refresh();
+        if (firstSeed is not null)
+        {
+            dependencies.Seeds.Update(known => known.WithFirst(firstSeed));
+        }
+
+        if (dependencies.Retention.Current is var retention && retention != _retention)
+        {
+            _retention = retention;
+            system.Log.Info("{Text}", firstSeed is null
+                ? "The first seed has not stored its retention: no history is deleted by default until it is upgraded and started"
+                : $"Retention for all seeds: keep-raw {Format(retention.Raw)}, keep-minutes {Format(retention.Minutes)}, "
+                    + $"keep-hours {Format(retention.Hours)}");
+        }
+
+        return liveSeeds;
+
+        static string Format(TimeSpan period) => Durations.Say((long)period.TotalMilliseconds);
+    }
+
+    private void CheckForDuplicateName(IReadOnlyList<StoredSeed> liveSeeds)
+    {
+        var duplicate = liveSeeds.FirstOrDefault(seed => seed.Name == self.Name && seed.Address != self.Address);
+        var wasReported = _duplicateNamePollCount >= DuplicateNamePollThreshold;
+        _duplicateNamePollCount = duplicate is null ? 0 : _duplicateNamePollCount + 1;
+        if (_duplicateNamePollCount == DuplicateNamePollThreshold)
+        {
+            var text = $"the seed at {duplicate!.Address} is also named {self.Name}: if its data folder is a copy, stop it and add it with "
+                + "Seed join and an empty folder";
+            system.Log.Warning("{Text}", text);
+            dependencies.Warnings.Tell(new WarningRaised("seed name", text), ActorRefs.NoSender);
+        }
+        else if (wasReported && duplicate is null)
+        {
+            dependencies.Warnings.Tell(new WarningRaised("seed name", ""), ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>
+    /// Removes seeds that cannot reach the database from the cluster. A removed seed hands over its nodes and exits, and its service
+    /// manager restarts it until the database is reachable.
+    /// </summary>
+    private void EvictDisconnectedSeeds(IReadOnlyList<StoredSeed> liveSeeds)
+    {
+        var members = _cluster.State.Members
+            .Where(m => m.Status == MemberStatus.Up)
+            .ToDictionary(m => StoredSeed.FromMember("", m.UniqueAddress), m => m.Address);
+        foreach (var seed in _connectivityMonitor.FindDisconnectedSeeds(members.Keys, liveSeeds, time.GetElapsedTime(0)))
+        {
+            system.Log.Warning("The seed at {Address} does not reach the database, so the others take over its nodes", seed.Address);
+            _cluster.Leave(members[seed]);
+        }
+    }
+
+    private void JoinCluster(IReadOnlyList<StoredSeed> liveSeeds)
+    {
+        var addresses = new List<Address>();
+        var revoked = dependencies.GetRevokedCertificates().Select(c => c.Name).ToHashSet();
+        foreach (var seed in liveSeeds)
+        {
+            if (seed == self)
+            {
+                addresses.Add(_cluster.SelfAddress);
+            }
+            else if (HostPort.TryParse(seed.Address, null, out var endpoint, out _))
+            {
+                // Resolving the path registers the address, so that messages sent to it open a connection.
+                addresses.Add(ActorPath.Parse(SeedActorPaths.GetPath(system, endpoint, SeedPaths.Peers)).Address);
+                if (seed.Name != self.Name && !revoked.Contains(seed.Name) && seed == liveSeeds.Last(s => s.Name == seed.Name))
+                {
+                    dependencies.Seeds.Update(known => known.WithAddress(seed.Name, endpoint));
+                }
+            }
+        }
+
+        // Akka only lets the first node in the list form a cluster, and only if no other node responds.
+        var isFirst = addresses.Count > 0 && addresses[0].Equals(_cluster.SelfAddress);
+        var joinTargets = isFirst ? addresses : [.. addresses.Where(a => !a.Equals(_cluster.SelfAddress))];
+        if (joinTargets.Count > 0 && _cluster.SelfMember.Status == MemberStatus.Removed && string.Join(' ', joinTargets) is var text && text != _lastJoinTargets)
+        {
+            _lastJoinTargets = text;
+            _cluster.JoinSeedNodes(joinTargets);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>
+/// A failure detector that marks a seed as unavailable as soon as its port refuses a connection. A firewall can also cause a refusal, so
+/// the split brain resolver still makes the final decision. Akka creates one instance per seed from the type name in the configuration.
+/// </summary>
+internal sealed class SeedFailureDetector(Config config, EventStream eventStream) : PhiAccrualFailureDetector(config, eventStream)
+{
+    /// <summary>
+    /// The addresses that have refused a connection since their last heartbeat, keyed by event stream because a detector has no other
+    /// reference to its actor system.
+    /// </summary>
+    private static readonly ConditionalWeakTable<EventStream, ConcurrentDictionary<string, bool>> s_refusedAddresses = [];
+
+    private readonly ConcurrentDictionary<string, bool> _refusedAddresses = s_refusedAddresses.GetOrCreateValue(eventStream);
+
+    /// <inheritdoc/>
+    public override bool IsAvailable => !_refusedAddresses.ContainsKey(Address) && base.IsAvailable;
+
+    /// <summary>Starts reporting refused connections to the failure detectors of the actor system.</summary>
+    public static void SubscribeToConnectionErrors(ActorSystem system) =>
+        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new ConnectionErrorListener()), "refusals"), typeof(AssociationErrorEvent));
+
+    /// <inheritdoc/>
+    public override void HeartBeat()
+    {
+        _refusedAddresses.TryRemove(Address, out _);
+        base.HeartBeat();
+    }
+
+    internal sealed class ConnectionErrorListener : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if (message is AssociationErrorEvent errorEvent
+                && errorEvent.Cause.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+            {
+                s_refusedAddresses.GetOrCreateValue(Context.System.EventStream)[errorEvent.RemoteAddress.ToString()] = true;
+            }
+        }
+    }
+}

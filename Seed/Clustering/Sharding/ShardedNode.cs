@@ -1,0 +1,125 @@
+using Akka.Cluster.Sharding;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>The dependencies shared by all node actors on a seed.</summary>
+/// <param name="Journal">The journal in the shared database.</param>
+/// <param name="LocalRegistry">The registry of node actors on this seed.</param>
+/// <param name="SampleSender">The actor that sends live samples to the singleton.</param>
+internal sealed record ShardedNodeDependencies(NodesSettings Settings, INodeJournal Journal, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
+{
+    public SchemaPool Schemas { get; } = new();
+
+    /// <summary>Gets a predicate that returns true for the result of an agent-to-agent ping and false for the result of a check.</summary>
+    public required Func<CheckResult, bool> IsPing { get; init; }
+}
+
+/// <summary>
+/// The Akka.Cluster.Sharding entity for a node. Translates messages between its <see cref="NodeAggregate"/> child and the
+/// <see cref="ShardedNodeProxy"/> that represents the registry in the singleton.
+/// </summary>
+internal sealed class ShardedNode : ReceiveActor
+{
+    private readonly ShardedNodeDependencies _dependencies;
+    private readonly IActorRef _aggregate;
+    private IActorRef _registry = ActorRefs.Nobody;
+    private bool _isReadable;
+
+    public ShardedNode(string nodeId, ShardedNodeDependencies dependencies, HistoryReader history)
+    {
+        _dependencies = dependencies;
+        var aggregateDependencies = new NodesDependencies(ActorRefs.Nobody, Self, dependencies.Journal, dependencies.Clock) { Checks = Self };
+        _aggregate = Context.Watch(Context.ActorOf(
+            Props.Create(() => new NodeAggregate(nodeId, dependencies.Settings, aggregateDependencies, history, dependencies.Schemas)), "node"));
+        dependencies.LocalRegistry.Tell(new NodeStarted(nodeId, _aggregate), Self);
+        RegisterAggregateHandlers();
+        Receive<NodeOrder>(HandleCommand);
+        Receive<Terminated>(_ => Context.Parent.Tell(new Passivate(PoisonPill.Instance)));
+        ReceiveAny(_aggregate.Forward);
+    }
+
+    private void RegisterAggregateHandlers()
+    {
+        Receive<NodeSampled>(_dependencies.SampleSender.Forward);
+
+        // Every node measures latency continuously. Without batching, these results would dominate the traffic between seeds.
+        Receive<ChecksSeen>(
+            checkResults => (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _registry).Tell(checkResults, Self),
+            _ => Sender.Equals(_aggregate));
+        Receive<HistoryReadable>(_ =>
+        {
+            _isReadable = true;
+            _registry.Tell(new NodeNews { Readable = true }, Self);
+        });
+        Receive<NodeReady>(ready => _registry.Tell(new NodeNews { Ready = ready.HasWritten }, Self));
+        Receive<NodeFailed>(failed => _registry.Tell(
+            new NodeNews { Trouble = new NodeTrouble { Writing = failed.IsWriteFailure, Why = failed.Reason } }, Self));
+        Receive<AgentHandshakeCompleted>(handshake => _registry.Tell(
+            new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(handshake.Agent) }, Self));
+    }
+
+    private void HandleCommand(NodeOrder command)
+    {
+        var id = Self.Path.Name;
+        switch (command.OrderCase)
+        {
+            case NodeOrder.OrderOneofCase.Named:
+                RegisterWithProxy(Sender);
+                _aggregate.Tell(new SetNodeName(command.Named));
+                break;
+            case NodeOrder.OrderOneofCase.Admitted:
+                var proxy = ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(command.Admitted.Proxy);
+                _aggregate.Tell(new AgentAdmitted(command.Admitted.Hello, proxy)
+                {
+                    JoinAfter = TimeSpan.FromMilliseconds(command.Admitted.JoinAfterMs),
+                });
+                break;
+            case NodeOrder.OrderOneofCase.Gone:
+                _aggregate.Tell(new AgentGone(id, command.Gone));
+                break;
+            case NodeOrder.OrderOneofCase.CutOff:
+                _aggregate.Tell(new AgentCutOff(id, command.CutOff));
+                break;
+            case NodeOrder.OrderOneofCase.Writable:
+                _aggregate.Tell(new JournalWritable(command.Writable));
+                break;
+            case NodeOrder.OrderOneofCase.Removed:
+                _aggregate.Tell(new NodeRemoved(id));
+                _dependencies.LocalRegistry.Tell(new NodeRemoved(id));
+                break;
+            case NodeOrder.OrderOneofCase.Values:
+                _aggregate.Forward(new AggregateQuery(id));
+                break;
+            case NodeOrder.OrderOneofCase.Processes or NodeOrder.OrderOneofCase.Workloads or NodeOrder.OrderOneofCase.Job
+                or NodeOrder.OrderOneofCase.Action:
+                _aggregate.Forward(NodeMessageMapper.FromProto(id, command));
+                break;
+            case NodeOrder.OrderOneofCase.History:
+                HandleHistoryRequest(command.History);
+                break;
+        }
+    }
+
+    /// <summary>Sends the current state to a new proxy, which starts without state after a restart or a singleton failover.</summary>
+    private void RegisterWithProxy(IActorRef registry)
+    {
+        _registry = registry;
+        registry.Tell(new NodeNews { Here = true }, Self);
+        if (_isReadable)
+        {
+            registry.Tell(new NodeNews { Readable = true }, Self);
+        }
+    }
+
+    private void HandleHistoryRequest(HistoryNeeded request)
+    {
+        // The aggregate responds only after journal recovery, which can be slow.
+        _aggregate.Ask<object>(new GetHistoryContext(Self.Path.Name, request.FromMs, request.ToMs), TimeSpan.FromSeconds(5)).PipeTo(
+            Sender,
+            Self,
+            response => new NodeNews { History = NodeMessageMapper.ToProto(request, response) },
+            e => new NodeNews { History = NodeMessageMapper.ToProto(request, new QueryRefused { Text = "no answer: " + e.Message }) });
+    }
+}

@@ -1,0 +1,153 @@
+using Akka.Cluster.Sharding;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>
+/// Relays messages between the singleton's registry and a sharded node actor. The proxy stops when the node actor stops, and the registry
+/// then creates a new proxy that locates the node actor again.
+/// </summary>
+internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
+{
+    /// <summary>
+    /// The initial handshake retry delay, doubled on each attempt. Retries are needed because a shard region keeps routing to a failed seed
+    /// until the failure is detected.
+    /// </summary>
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
+
+    private readonly string _nodeId;
+    private readonly IActorRef _region;
+    private readonly SampleConsumers _consumers;
+    private readonly SchemaPool _schemaPool;
+    private readonly Dictionary<ulong, MetricSchema> _schemas = [];
+    private readonly Dictionary<long, IActorRef> _pendingRequests = [];
+
+    /// <summary>The commands buffered until the node actor responds to the handshake, or null after it has responded.</summary>
+    private List<NodeOrder>? _bufferedCommands = [];
+    private long _lastRequestId;
+
+    public ShardedNodeProxy(string nodeId, IActorRef region, SampleConsumers consumers, SchemaPool schemaPool)
+    {
+        _nodeId = nodeId;
+        _region = region;
+        _consumers = consumers;
+        _schemaPool = schemaPool;
+        RegisterCommandHandlers();
+        Receive<HistoryQuery>(query => _region.Forward(new ShardingEnvelope(nodeId, query)));
+        Receive<GetHistoryContext>(RequestHistory);
+        Receive<NodeNews>(HandleNodeEvent);
+        Receive<ChecksSeen>(checkResults => _consumers.Checks.Tell(checkResults, Self));
+        Receive<Terminated>(_ => Context.Stop(Self));
+        Receive<HandshakeTimeout>(timeout => SendHandshake(timeout.Name, timeout.Delay < MaxRetryDelay ? 2 * timeout.Delay : timeout.Delay));
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <summary>Stops the actor after a restart, so that the registry creates a new proxy and resends the lost state.</summary>
+    protected override void PostRestart(Exception reason) => Context.Stop(Self);
+
+    private void RegisterCommandHandlers()
+    {
+        Receive<SetNodeName>(named => SendHandshake(named.Name, InitialRetryDelay));
+        Receive<AgentAdmitted>(admitted => SendOrBuffer(new NodeOrder
+        {
+            Admitted = new ProxiedAgent
+            {
+                Hello = admitted.Hello,
+                Proxy = Akka.Serialization.Serialization.SerializedActorPath(admitted.Agent),
+                JoinAfterMs = (int)admitted.JoinAfter.TotalMilliseconds,
+            },
+        }));
+        Receive<AgentGone>(gone => SendOrBuffer(new NodeOrder { Gone = gone.Incarnation }));
+        Receive<AgentCutOff>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
+        Receive<JournalWritable>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));
+        Receive<NodeRemoved>(_ => SendOrBuffer(new NodeOrder { Removed = true }));
+        Receive<AggregateQuery>(_ => _region.Forward(new ShardingEnvelope(_nodeId, new NodeOrder { Values = true })));
+        Receive<AgentRequest>(request => _region.Forward(new ShardingEnvelope(_nodeId, NodeMessageMapper.ToProto(request))));
+    }
+
+    /// <summary>Sends the node name, which the node actor acknowledges, and schedules a retry.</summary>
+    private void SendHandshake(string name, TimeSpan retryDelay)
+    {
+        Send(new NodeOrder { Named = name });
+        Timers.StartSingleTimer(nameof(HandshakeTimeout), new HandshakeTimeout(name, retryDelay), retryDelay);
+    }
+
+    private void SendOrBuffer(NodeOrder command)
+    {
+        if (_bufferedCommands is null)
+        {
+            Send(command);
+            return;
+        }
+
+        // Keep only the latest command of each type so that the buffer stays bounded while the node actor is unavailable.
+        _bufferedCommands.RemoveAll(buffered => buffered.OrderCase == command.OrderCase);
+        _bufferedCommands.Add(command);
+    }
+
+    private void Send(NodeOrder command) => _region.Tell(new ShardingEnvelope(_nodeId, command), Self);
+
+    private void HandleNodeEvent(NodeNews nodeEvent)
+    {
+        switch (nodeEvent.NewsCase)
+        {
+            case NodeNews.NewsOneofCase.Here:
+                Timers.Cancel(nameof(HandshakeTimeout));
+                Context.Watch(Sender);
+                _bufferedCommands?.ForEach(Send);
+                _bufferedCommands = null;
+                break;
+            case NodeNews.NewsOneofCase.Readable:
+                _consumers.Fleet.Tell(new HistoryReadable(_nodeId), Self);
+                break;
+            case NodeNews.NewsOneofCase.Ready:
+                Context.Parent.Tell(new NodeReady(_nodeId, nodeEvent.Ready));
+                break;
+            case NodeNews.NewsOneofCase.Trouble:
+                Context.Parent.Tell(new NodeFailed(_nodeId, nodeEvent.Trouble.Writing, nodeEvent.Trouble.Why));
+                break;
+            case NodeNews.NewsOneofCase.Greeted:
+                Context.Parent.Tell(new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(nodeEvent.Greeted)));
+                break;
+            case NodeNews.NewsOneofCase.History:
+                CompleteHistoryRequest(nodeEvent.History);
+                break;
+        }
+    }
+
+    private void RequestHistory(GetHistoryContext query)
+    {
+        if (_pendingRequests.Count >= 100)
+        {
+            // Drop the oldest request, assuming that its caller has timed out.
+            _pendingRequests.Remove(_pendingRequests.Keys.Min());
+        }
+
+        _pendingRequests[++_lastRequestId] = Sender;
+        var request = new HistoryNeeded { Ask = _lastRequestId, FromMs = query.FromMs, ToMs = query.ToMs };
+        request.Schemas.Add(_schemas.Keys);
+        Send(new NodeOrder { History = request });
+    }
+
+    private void CompleteHistoryRequest(HistoryPlaces locations)
+    {
+        if (_pendingRequests.Remove(locations.Ask, out var requester))
+        {
+            foreach (var schema in locations.Schemas.Select(_schemaPool.GetOrAdd))
+            {
+                _schemas[schema.Hash] = schema;
+            }
+
+            requester.Tell(locations.Refusal.Length > 0
+                ? new QueryRefused { Text = locations.Refusal }
+                : NodeMessageMapper.FromProto(_nodeId, locations, _schemas));
+        }
+    }
+
+    private sealed record HandshakeTimeout(string Name, TimeSpan Delay);
+}

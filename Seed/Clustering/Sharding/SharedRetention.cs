@@ -1,0 +1,66 @@
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>The retention periods that are set explicitly in a seed's configuration. A null value means the period is not set.</summary>
+internal sealed record RetentionConfig(TimeSpan? Raw, TimeSpan? Minutes, TimeSpan? Hours);
+
+/// <summary>
+/// Resolves the retention policy of a shared database. Each seed stores its configured periods, and the longest one applies. A default
+/// applies only if no seed sets that period and the first seed has stored its configuration.
+/// </summary>
+/// <param name="defaults">The periods to use when no seed sets a value.</param>
+internal sealed class SharedRetention(HistoryDatabase database, ArchiveRetention defaults)
+{
+    /// <summary>Effectively unlimited, but small enough not to overflow in timestamp arithmetic.</summary>
+    private static readonly TimeSpan s_unlimited = TimeSpan.FromDays(36_500);
+
+    private static readonly ArchiveRetention s_keepAll = new(s_unlimited, s_unlimited, s_unlimited);
+
+    private volatile ArchiveRetention _current = s_keepAll;
+
+    /// <summary>Gets the retention policy as of the last call to <see cref="Refresh"/>. This property is thread-safe.</summary>
+    public ArchiveRetention Current => _current;
+
+    /// <summary>Stores the retention settings of a seed, replacing any previous values.</summary>
+    public void Publish(string seed, RetentionConfig config)
+    {
+        using var connection = database.Open();
+        using var command = connection.CreateCommand();
+        command.CommandText =
+            """
+            INSERT INTO seed_retention(name, raw_ms, minutes_ms, hours_ms)
+            VALUES (@name, NULLIF(@raw, 0), NULLIF(@minutes, 0), NULLIF(@hours, 0))
+            ON CONFLICT (name) DO UPDATE SET raw_ms = excluded.raw_ms, minutes_ms = excluded.minutes_ms, hours_ms = excluded.hours_ms
+            """;
+        SqlHistory.AddParameter(command, "name", seed);
+        SqlHistory.AddParameter(command, "raw", (long)config.Raw.GetValueOrDefault().TotalMilliseconds);
+        SqlHistory.AddParameter(command, "minutes", (long)config.Minutes.GetValueOrDefault().TotalMilliseconds);
+        SqlHistory.AddParameter(command, "hours", (long)config.Hours.GetValueOrDefault().TotalMilliseconds);
+        command.ExecuteNonQuery();
+    }
+
+    /// <summary>Reloads the retention settings of all seeds.</summary>
+    /// <returns>
+    /// The name of the first seed, or null if that seed has not stored its settings, for example because it runs an older version.
+    /// </returns>
+    public string? Refresh()
+    {
+        using var connection = database.Open();
+        using var command = connection.CreateCommand();
+        command.CommandText =
+            $"""
+            SELECT MAX(raw_ms), MAX(minutes_ms), MAX(hours_ms), (SELECT value FROM history_meta WHERE name = '{StoreMetadata.Issuer}')
+            FROM seed_retention
+            """;
+        using var reader = command.ExecuteReader();
+        reader.Read();
+        var issuer = reader.IsDBNull(3) ? null : reader.GetString(3);
+        var fallback = issuer is null ? s_keepAll : defaults;
+        _current = new ArchiveRetention(ReadPeriod(0) ?? fallback.Raw, ReadPeriod(1) ?? fallback.Minutes, ReadPeriod(2) ?? fallback.Hours);
+        return issuer;
+
+        TimeSpan? ReadPeriod(int column) => reader.IsDBNull(column) ? null : TimeSpan.FromMilliseconds(reader.GetInt64(column));
+    }
+}

@@ -1,0 +1,46 @@
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Startup;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>Provides the singleton's actors with cluster-wide replacements for local links and node aggregates.</summary>
+/// <param name="ActorFactory">The factory that creates the singleton's child actors.</param>
+/// <param name="Path">The actor path of the singleton.</param>
+/// <param name="Name">The shared name under which agents address all seeds.</param>
+/// <param name="Region">The shard region that routes messages to node actors.</param>
+internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, string Name, IActorRef Region, ClusterLinkEvidence LinkEvidence)
+{
+    /// <summary>The actor name of the <see cref="SampleReceiver"/>.</summary>
+    public const string SampleReceiverName = "samples";
+
+    /// <summary>Gets the wall-clock time at which this seed joined the cluster, in milliseconds.</summary>
+    public required long JoinedAtMs { get; init; }
+
+    public IPeerEvidence Evidence => LinkEvidence;
+
+    /// <summary>Requests that the seed leading an agent's cluster remove the agent.</summary>
+    public void DownAgent(Address agent)
+    {
+        if (LinkEvidence.GetProxyManager(agent) is { } seed)
+        {
+            seed.Tell(new AgentNews { Address = agent.ToString(), Status = (int)MemberStatus.Down }, ActorRefs.NoSender);
+        }
+        else
+        {
+            // The agent's cluster no longer exists because its seed has expired.
+            var membership = ActorFactory.ActorSelection($"{Path}/{SeedPaths.Membership}");
+            membership.Tell(new MemberStatusChanged(agent, MemberStatus.Removed, IsSeed: false), ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>Starts the sample receiver.</summary>
+    /// <returns>A factory that creates the props of the proxy for a node ID.</returns>
+    public Func<string, Props> CreateNodeProxyFactory(SampleConsumers consumers)
+    {
+        var region = Region;
+        var pool = new SchemaPool();
+        ActorFactory.ActorOf(Props.Create(() => new SampleReceiver(consumers, pool)), SampleReceiverName);
+        return id => Props.Create(() => new ShardedNodeProxy(id, region, consumers, pool));
+    }
+}

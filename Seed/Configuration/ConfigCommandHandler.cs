@@ -1,0 +1,166 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+internal sealed record SetupDependencies(
+    DataFolder Folder,
+    MonitorSettings Settings,
+    string RulesFile,
+    Func<string, string?> GetEnvironmentVariable,
+    TimeProvider Time,
+    Random Random)
+{
+    public ICanTell Peers { get; init; } = ActorRefs.Nobody;
+}
+
+/// <summary>Applies configuration changes from dashboards to the same files that are edited manually and by CLI commands.</summary>
+internal sealed class ConfigCommandHandler : ReceiveActor
+{
+    private static readonly TimeSpan MaxTokenLifetime = TimeSpan.FromDays(30);
+
+    private readonly SetupDependencies _dependencies;
+    private readonly ChannelDependencies _channelDependencies;
+    private readonly RulesFileWriter _rulesWriter;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly SortedSet<string> _reachablePeers = new(StringComparer.Ordinal);
+    private IReadOnlyList<string> _knownPeers = [];
+
+    public ConfigCommandHandler(SetupDependencies dependencies)
+    {
+        _dependencies = dependencies;
+        _channelDependencies = new ChannelDependencies(dependencies.Time, dependencies.GetEnvironmentVariable).WithSettings(dependencies.Settings);
+        _rulesWriter = new RulesFileWriter(dependencies.RulesFile, dependencies.GetEnvironmentVariable, _channelDependencies);
+        Receive<KeepRule>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
+        Receive<KeepReceiver>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
+        Receive<KeepMaintenance>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
+        Receive<PeerMessage>(peerMessage => ApplyPeerChange(peerMessage));
+        Receive<PeerAppeared>(peer => _reachablePeers.Add(peer.Name));
+        Receive<PeerLost>(peer => _reachablePeers.Remove(peer.Name));
+        Receive<SeedsKnown>(known => _knownPeers = [.. known.Others.Select(o => o.Name)]);
+        Receive<TestReceiver>(request => Respond(() => TestReceiverAsync(request)));
+        Receive<MakeToken>(request => Respond(() => CreateTokenAsync(request)));
+    }
+
+    private void Respond(Func<Task<string>> action)
+    {
+        InvokeAsync().PipeTo(Sender, Self, text => new OperatorDone { Text = text }, e => new QueryRefused { Text = FormatError(e) });
+
+        async Task<string> InvokeAsync() => await action().ConfigureAwait(false); // Captures synchronous exceptions.
+    }
+
+    private static string FormatError(Exception e) => e switch
+    {
+        AggregateException { InnerException: { } inner } => FormatError(inner),
+        UserError or HoconException => e.Message,
+        _ => $"the seed could not do it: {e.Message}",
+    };
+
+    /// <summary>
+    /// Sends a change to all other seeds, because each seed reads its own rules file and any seed may have to send notifications.
+    /// </summary>
+    /// <returns>A suffix for the response that lists the reachable and unreachable seeds.</returns>
+    private string ReplicateToPeers(IMessage request)
+    {
+        _dependencies.Peers.Tell(new ToPeers(request), Self);
+        var unreachable = _knownPeers.Except(_reachablePeers).ToList();
+        return (_reachablePeers.Count == 0 ? "" : $". {string.Join(" and ", _reachablePeers)} keeps it too")
+            + (unreachable.Count == 0 ? "" : $". {string.Join(" and ", unreachable)} can't be reached: copy it there");
+    }
+
+    private void ApplyPeerChange(PeerMessage peerMessage)
+    {
+        try
+        {
+            _ = peerMessage.Message switch
+            {
+                KeepRule rule => Save(rule),
+                KeepReceiver receiver => Save(receiver),
+                KeepMaintenance maintenance => Save(maintenance),
+                _ => "",
+            };
+        }
+        catch (Exception e) when (e is UserError or HoconException)
+        {
+            _log.Warning("The set-up of seed {Seed} can't be repeated here: {Why}", peerMessage.Name, e.Message);
+        }
+    }
+
+    private string Save(KeepRule request)
+    {
+        var block = HoconReader.Read(request.Rule, request.Name);
+        RuleReader.Read(request.Name, block);
+        var rules = _rulesWriter.Add(
+            "rules", request.Name, block, $"{FormatCurrentTime()}, {request.Who} by the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
+        _log.Info("{Who} added the rule {Rule}", request.Who, request.Name);
+        return $"rule {request.Name} is active; it is in {_dependencies.RulesFile}"
+            + (rules.Receivers.IsEmpty ? ". Nobody is notified yet: add a receiver" : "");
+    }
+
+    private string Save(KeepReceiver request)
+    {
+        _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver), $"{FormatCurrentTime()}, {request.Who} by the dashboard");
+        _log.Info("{Who} added the receiver {Receiver}", request.Who, request.Name);
+        return $"{request.Name} gets alerts from now on; the receiver is in {_dependencies.RulesFile}";
+    }
+
+    private string Save(KeepMaintenance request)
+    {
+        if (request.Maintenance.Length == 0)
+        {
+            _rulesWriter.Remove("maintenance", request.Name, $"{FormatCurrentTime()}, ended by {request.Who}");
+            _log.Info("{Who} ended the maintenance {Name}", request.Who, request.Name);
+            return $"{request.Name} will not recur. A window in progress keeps muting alerts until it ends: "
+                + "`Seed maintenance` lists the affected nodes, and `Seed maintenance NODE --for 0s` ends it for one";
+        }
+
+        var rules = _rulesWriter.Add("maintenance", request.Name, HoconReader.Read(request.Maintenance, request.Name), $"{FormatCurrentTime()}, {request.Who}");
+        _log.Info("{Who} added the maintenance {Name}", request.Who, request.Name);
+        var nowMs = _dependencies.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var nextWindow = rules.Maintenance.Single(m => m.Name == request.Name).ToProto(nowMs);
+        return nextWindow.FromMs == 0
+            ? $"{request.Name} is in {_dependencies.RulesFile}, but there is no such day to come"
+            : nextWindow.FromMs <= nowMs ? $"{request.Name} is in {_dependencies.RulesFile}; it is in progress until {TimestampFormat.Format(nextWindow.ToMs)} UTC"
+            : $"{request.Name} is in {_dependencies.RulesFile}; it starts at {TimestampFormat.Format(nextWindow.FromMs)} UTC and ends at {TimestampFormat.Format(nextWindow.ToMs)}";
+    }
+
+    private async Task<string> TestReceiverAsync(TestReceiver request)
+    {
+        var receivers = request.Receiver.Length > 0
+            ? new HoconObject([new(request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver))], new HoconOrigin(request.Name, 1, 1))
+            : HoconFile.Read(_dependencies.RulesFile, _dependencies.GetEnvironmentVariable).Find(["receivers"]);
+        var receiversByName = ReceiverSet.Read(receivers, _channelDependencies).ByName;
+        var receiver = receiversByName.GetValueOrDefault(request.Name)
+            ?? throw new UserError($"there is no receiver {request.Name}{DidYouMean.FormatHint(request.Name, receiversByName.Keys)}");
+        var delivery = await receiver.TrySendAsync(TestNotification.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies).ConfigureAwait(false);
+        await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
+        return delivery.Outcome == DeliveryOutcome.Delivered
+            ? $"the message was taken: {receiver.Channel.Destination}"
+            : throw new UserError($"{receiver.Channel.Destination}: {delivery.RestrictedReason ?? delivery.Reason}");
+    }
+
+    private async Task<string> CreateTokenAsync(MakeToken request)
+    {
+        var role = request.Role.Length > 0 ? request.Role : PeerRoles.Agent;
+        if (role is not (PeerRoles.Agent or PeerRoles.Dashboard))
+        {
+            throw new UserError(
+                "from here a token is for an agent or a dashboard; others are made by Seed token create, on the seed's machine");
+        }
+
+        var lifetime = TimeSpan.FromMilliseconds(request.ForMs);
+        if (lifetime <= TimeSpan.Zero || lifetime > MaxTokenLifetime)
+        {
+            throw new UserError($"a token may be used for up to {MaxTokenLifetime.TotalDays:0} days");
+        }
+
+        var notes = new List<string>();
+        var tokenRequest = new TokenRequest(role, request.Names.Length > 0 ? request.Names : "*", 1, lifetime);
+        var joinCommand = await JoinCommandFactory.CreateAsync(_dependencies.Folder, _dependencies.Settings, _dependencies.Time, tokenRequest, notes.Add).ConfigureAwait(false);
+        _log.Info("{Who} made a token for {Role}", request.Who, PeerRoles.FormatWithArticle(role));
+        return string.Join('\n', notes.Prepend(joinCommand));
+    }
+
+    private string FormatCurrentTime() => _dependencies.Time.GetUtcNow().ToString("yyyy-MM-dd HH:mm'Z'", CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,84 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+internal sealed class RulesFileWriter(string path, Func<string, string?> environment, ChannelDependencies channels)
+{
+    private const string FileHeader = "# When to call people, and whom: docs/ALERTS.md and docs/RECEIVERS.md.\n";
+
+    /// <param name="section">The configuration section, such as <c>rules</c> or <c>receivers</c>.</param>
+    /// <param name="secrets">The secrets to save, keyed by file path, or null if the block has none.</param>
+    /// <exception cref="UserError">The name is already in use, or the file cannot be written.</exception>
+    public RuleSet Add(string section, string name, HoconObject block, string comment, IReadOnlyDictionary<string, string>? secrets = null)
+    {
+        return Append(BuildText, secrets);
+
+        string BuildText()
+        {
+            EnsureNameAvailable(section, name);
+            return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} {{\n{FormatIndented(block)}}}\n";
+        }
+    }
+
+    /// <summary>Removes a block by appending a null override. The original lines remain in the file for reference.</summary>
+    /// <exception cref="UserError">The block does not exist, or the file cannot be written.</exception>
+    public void Remove(string section, string name, string comment)
+    {
+        Append(BuildText);
+
+        string BuildText()
+        {
+            EnsureExists(section, name);
+            return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} = null\n";
+        }
+    }
+
+    private void EnsureExists(string section, string name)
+    {
+        var sectionConfig = File.Exists(path) ? HoconFile.Read(path, environment).Find([section]) as HoconObject : null;
+        var names = (sectionConfig ?? HoconObject.Empty).Fields.Where(f => f.Value is HoconObject).Select(f => f.Key).ToList();
+        if (!names.Contains(name))
+        {
+            throw new UserError(names.Count == 0
+                ? $"{path} has no {section}"
+                : $"{path} has no {section}.{name}; it has {string.Join(", ", names)}{DidYouMean.FormatHint(name, names)}");
+        }
+    }
+
+    /// <exception cref="UserError">The name is already in use.</exception>
+    public void EnsureNameAvailable(string section, string name)
+    {
+        if (File.Exists(path) && HoconFile.Read(path, environment).Find([section, name]) is { } existing and not HoconScalar { IsNull: true })
+        {
+            throw new UserError($"{existing.Origin}: there is {section}.{name} already; take another name, or change it there");
+        }
+    }
+
+    /// <param name="buildText">Returns the text to append to the file.</param>
+    private RuleSet Append(Func<string> buildText, IReadOnlyDictionary<string, string>? secrets = null)
+    {
+        try
+        {
+            var rules = ConfigFileEditor.Append(path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels).Read());
+            foreach (var (file, secret) in secrets ?? ImmutableDictionary<string, string>.Empty)
+            {
+                FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes($"{secret}\n"), FileModes.OwnerFile);
+            }
+
+            return rules;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UserError(
+                $"can't write {path}: "
+                    + $"{(e is UnauthorizedAccessException ? "permission denied; make it writable for the seed's user" : e.Message)}",
+                e);
+        }
+    }
+
+    private static string FormatIndented(HoconObject block) =>
+        string.Concat(block.ToHocon().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => $"  {line}\n"));
+
+    private static string ToSingleLine(string text) => new([.. text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? ' ' : c)]);
+}

@@ -1,0 +1,27 @@
+namespace ClusterMonitor.Seed.Metrics.Archive;
+
+/// <summary>Requests the IDs of all nodes from the registry. The reply is <see cref="NodeIds"/>.</summary>
+internal sealed record GetNodeIds;
+
+/// <summary>The IDs of all nodes that have an aggregate.</summary>
+internal sealed record NodeIds(IReadOnlyList<string> Ids);
+
+/// <summary>
+/// Asks an aggregate how far its journal can be compacted. The aggregate replies with <see cref="CompactionLimit"/> once a snapshot covers
+/// the requested blocks.
+/// </summary>
+/// <param name="BoundaryMs">The exclusive upper bound on the start time of the blocks to compact.</param>
+internal sealed record GetCompactionLimit(string NodeId, long BoundaryMs);
+
+/// <summary>The reply to <see cref="GetCompactionLimit"/>.</summary>
+/// <param name="ToSequenceNr">The last sequence number that can be compacted, or 0 if there is nothing to compact.</param>
+/// <param name="Schemas">The schemas of the node's blocks, keyed by hash.</param>
+internal sealed record CompactionLimit(string NodeId, long ToSequenceNr, IReadOnlyDictionary<ulong, MetricSchema> Schemas);
+
+/// <summary>Indicates that the node is hosted on another seed, which is responsible for compacting it.</summary>
+internal sealed record NodeMoved(string NodeId);
+
+/// <summary>Notifies an aggregate that blocks have been archived and can be deleted from its journal.</summary>
+/// <param name="ToSequenceNr">The sequence number of the last archived block.</param>
+/// <param name="BoundaryMs">The time before which all blocks are archived, or <see cref="long.MinValue"/> if more blocks remain.</param>
+internal sealed record CompactionCompleted(string NodeId, long ToSequenceNr, long BoundaryMs);

@@ -1,0 +1,202 @@
+using System.Data.Common;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Metrics.Archive;
+
+/// <summary>The changes from compacting one node, which are applied atomically.</summary>
+/// <param name="CompactedTo">The last journal sequence number included in the rows, or 0 if the change adds no blocks.</param>
+internal sealed record ArchiveChange(string NodeId, long CompactedTo)
+{
+    /// <summary>The last journal sequence number included in the rows being replaced.</summary>
+    public long CompactedFrom { get; init; }
+
+    /// <summary>The rows to insert or replace.</summary>
+    public List<(ArchiveTier Tier, long StartMs, long Samples, IMessage Row)> Rows { get; } = [];
+
+    /// <summary>The schemas referenced by the rows, each with the timestamp of its latest sample.</summary>
+    public Dictionary<MetricSchema, long> Schemas { get; } = [];
+
+    /// <summary>The cutoff for each tier. Rows that start before the cutoff are deleted.</summary>
+    public Dictionary<ArchiveTier, long> RetentionCutoffs { get; } = [];
+}
+
+/// <summary>Writes to the archive. Each call is a single transaction and must be short, because it blocks the journal writer.</summary>
+internal sealed class ArchiveWriter(HistoryDatabase database)
+{
+    /// <summary>
+    /// The amount of free space left in the file to avoid constantly shrinking and growing it. One percent of the file size is used if that
+    /// is larger.
+    /// </summary>
+    private const long MinFreeSpaceBytes = 1 << 18;
+
+    /// <exception cref="DbException">
+    /// The write failed, for example because the disk is full or the database is locked. No changes were made.
+    /// </exception>
+    /// <exception cref="InvalidDataException">Another seed compacted the node concurrently. No changes were made.</exception>
+    public void Write(ArchiveChange change) => ExecuteInTransaction(connection =>
+    {
+        // Update this row first so that a concurrent transaction from another seed blocks until this one completes.
+        if (change.CompactedTo > 0 && ExecuteNonQuery(
+            connection,
+            "INSERT INTO history_node(node_id, compacted_to) VALUES (@a, @b) ON CONFLICT(node_id) DO UPDATE SET compacted_to = "
+                + "excluded.compacted_to WHERE history_node.compacted_to = @c",
+            change.NodeId, change.CompactedTo, change.CompactedFrom) == 0)
+        {
+            throw new InvalidDataException($"another seed has archived blocks of {change.NodeId} meanwhile");
+        }
+
+        foreach (var (tier, start, samples, row) in change.Rows)
+        {
+            ExecuteNonQuery(
+                connection,
+                "INSERT INTO history_row(node_id, tier, start_ms, samples, data) VALUES (@a, @b, @c, @d, @e) ON CONFLICT(node_id, tier, "
+                    + "start_ms) DO UPDATE SET samples = excluded.samples, data = excluded.data",
+                change.NodeId, (int)tier, start, samples, tier == ArchiveTier.Lead ? ((RawHour)row).ToIndexedRow() : row.ToByteArray());
+        }
+
+        foreach (var (schema, lastMs) in change.Schemas)
+        {
+            var hash = unchecked((long)schema.Hash);
+            ExecuteNonQuery(
+                connection,
+                "INSERT INTO history_schema(hash, data) VALUES (@a, @b) ON CONFLICT(hash) DO UPDATE SET data = excluded.data WHERE "
+                    + "history_schema.data <> excluded.data",
+                hash,
+                schema.ToProto().ToByteArray());
+            ExecuteNonQuery(
+                connection,
+                "INSERT INTO history_node_schema(node_id, hash, last_ms) VALUES (@a, @b, @c) ON CONFLICT(node_id, hash) DO UPDATE SET "
+                    + "last_ms = excluded.last_ms WHERE history_node_schema.last_ms < excluded.last_ms",
+                change.NodeId, hash, lastMs);
+        }
+
+        foreach (var (tier, cutoffMs) in change.RetentionCutoffs)
+        {
+            ExecuteNonQuery(
+                connection,
+                "DELETE FROM history_row WHERE node_id = @a AND tier = @b AND start_ms < @c",
+                change.NodeId,
+                (int)tier,
+                cutoffMs);
+        }
+
+        if (change.RetentionCutoffs.TryGetValue(ArchiveTier.Hours, out var oldestMs))
+        {
+            ExecuteNonQuery(connection, "DELETE FROM history_node_schema WHERE node_id = @a AND last_ms < @b", change.NodeId, oldestMs);
+        }
+    });
+
+    /// <summary>Deletes all archived data for a node.</summary>
+    public void DeleteNode(string nodeId) => ExecuteInTransaction(connection =>
+    {
+        foreach (var table in new[] { "history_row", "history_node_schema", "history_node" })
+        {
+            ExecuteNonQuery(connection, $"DELETE FROM {table} WHERE node_id = @a", nodeId);
+        }
+
+        ExecuteNonQuery(connection, "DELETE FROM history_schema WHERE hash NOT IN (SELECT hash FROM history_node_schema)");
+    });
+
+    /// <summary>Returns free pages to the file system. Returns true if more space can be reclaimed.</summary>
+    /// <param name="maxPages">The maximum number of pages to release, which limits how long the journal writer is blocked.</param>
+    public bool ReclaimSpace(int maxPages)
+    {
+        if (!database.IsSqlite)
+        {
+            // PostgreSQL reclaims space through autovacuum.
+            return false;
+        }
+
+        using var connection = database.Open();
+        var freePages = GetReclaimableBytes(connection) / HistoryDatabase.QueryInt64(connection, "PRAGMA page_size");
+        if (freePages <= 0)
+        {
+            return false;
+        }
+
+        using (var command = connection.CreateCommand())
+        {
+            command.CommandText = $"PRAGMA incremental_vacuum({Math.Min(freePages, maxPages)})";
+            using var reader = command.ExecuteReader();
+            while (reader.Read())
+            {
+                // SQLite releases one page for each row that is read.
+            }
+        }
+
+        HistoryDatabase.Execute(connection, "PRAGMA wal_checkpoint(PASSIVE)");
+
+        // Stop if there was no progress, because a database without incremental auto_vacuum never releases pages.
+        var remainingPages = GetReclaimableBytes(connection) / HistoryDatabase.QueryInt64(connection, "PRAGMA page_size");
+        return remainingPages > 0 && remainingPages < freePages;
+    }
+
+    /// <summary>Checkpoints and truncates the write-ahead log unless a reader is active.</summary>
+    public void TruncateWal()
+    {
+        if (database.IsSqlite)
+        {
+            using var connection = database.Open();
+            HistoryDatabase.Execute(connection, "PRAGMA wal_checkpoint(TRUNCATE)");
+        }
+    }
+
+    /// <summary>Returns the size of the database in bytes.</summary>
+    public long GetDatabaseSize()
+    {
+        using var connection = database.Open();
+        return database.IsSqlite
+            ? HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") * HistoryDatabase.QueryInt64(connection, "PRAGMA page_size")
+            : HistoryDatabase.QueryInt64(connection, "SELECT pg_database_size(current_database())");
+    }
+
+    /// <summary>Returns the free space in excess of the reserve.</summary>
+    private static long GetReclaimableBytes(DbConnection connection)
+    {
+        var pageSize = HistoryDatabase.QueryInt64(connection, "PRAGMA page_size");
+        return (HistoryDatabase.QueryInt64(connection, "PRAGMA freelist_count") * pageSize)
+            - Math.Max(MinFreeSpaceBytes, HistoryDatabase.QueryInt64(connection, "PRAGMA page_count") * pageSize / 100);
+    }
+
+    private static int ExecuteNonQuery(DbConnection connection, string sql, params ReadOnlySpan<object> values)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        for (var i = 0; i < values.Length; i++)
+        {
+            SqlHistory.AddParameter(command, "@" + (char)('a' + i), values[i]);
+        }
+
+        return command.ExecuteNonQuery();
+    }
+
+    private void ExecuteInTransaction(Action<DbConnection> write)
+    {
+        using var connection = database.Open();
+        database.EnsureArchiveSchema(connection);
+        HistoryDatabase.Execute(connection, database.BeginWriteSql);
+        try
+        {
+            write(connection);
+            HistoryDatabase.Execute(connection, "COMMIT");
+        }
+        catch
+        {
+            RollBack(connection);
+            throw;
+        }
+    }
+
+    private static void RollBack(DbConnection connection)
+    {
+        try
+        {
+            HistoryDatabase.Execute(connection, "ROLLBACK");
+        }
+        catch (Exception e) when (e is DbException or InvalidOperationException)
+        {
+            // The rollback can fail if the connection was lost or SQLite already rolled back on a full disk. The original exception is the
+            // one to report.
+        }
+    }
+}

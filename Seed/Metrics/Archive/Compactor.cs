@@ -1,0 +1,304 @@
+using System.Data.Common;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Metrics.Archive;
+
+/// <summary>Configures archive compaction and retention.</summary>
+/// <param name="Retention">The retention periods for raw samples, minute rollups and hourly rollups.</param>
+internal sealed record ArchiveSettings(ArchiveRetention Retention)
+{
+    /// <summary>Overrides <see cref="Retention"/> when the database is shared. The value can change at run time.</summary>
+    public Func<ArchiveRetention>? SharedRetention { get; init; }
+
+    public ArchiveRetention CurrentRetention => SharedRetention?.Invoke() ?? Retention;
+
+    /// <summary>The length of the clock-aligned time windows in which blocks are compacted.</summary>
+    public TimeSpan CompactionInterval { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>How long to wait after a window ends before compacting it, so that its last blocks have arrived.</summary>
+    public TimeSpan GracePeriod { get; init; } = TimeSpan.FromMinutes(6);
+
+    /// <summary>The interval between checks for pending compactions.</summary>
+    public TimeSpan PollInterval { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The minimum interval between compactions of a node that keeps sending late blocks.</summary>
+    public TimeSpan MinRecompactionInterval { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>The maximum fraction of one CPU core that compaction may use.</summary>
+    public double MaxCpuFraction { get; init; } = 0.25;
+}
+
+/// <summary>
+/// Moves stored blocks into the archive one node at a time, throttled on a background thread, and then notifies the node which blocks can
+/// be deleted from its journal. On failure, the blocks remain in the journal and compaction is retried.
+/// </summary>
+internal sealed class Compactor : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(30);
+    private const long SizeReportIntervalMs = 300_000;
+
+    private static readonly TimeSpan DeleteRetryDelay = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan InitialPollDelay = TimeSpan.FromSeconds(20);
+
+    private readonly ArchiveSettings _settings;
+    private readonly ICanTell _nodes;
+    private readonly ICanTell _fleet;
+    private readonly SqlHistory _history;
+    private readonly ArchiveWriter _writer;
+    private readonly TimeProvider _clock;
+    private readonly Queue<string> _pendingNodeIds = [];
+    private readonly Dictionary<string, long> _lastCompactedMs = [];
+    private readonly Dictionary<string, long> _lastExpiredMs = [];
+    private readonly HashSet<string> _removedNodeIds = [];
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private string? _currentNodeId;
+    private Task _reclaimTask = Task.CompletedTask;
+    private string _lastError = "";
+    private long? _lastSizeReportMs;
+
+    public Compactor(ArchiveSettings settings, ICanTell nodes, ICanTell fleet, SqlHistory history, TimeProvider clock)
+    {
+        _settings = settings;
+        _nodes = nodes;
+        _fleet = fleet;
+        _history = history;
+        _writer = new ArchiveWriter(history.Database);
+        _clock = clock;
+        Receive<Poll>(_ => _nodes.Tell(new GetNodeIds(), Self));
+        Receive<NodeIds>(ids => ScheduleCompactions(ids.Ids));
+        Receive<CompactionLimit>(StartCompaction);
+        Receive<NodeMoved>(_ => ProcessNextNode(), moved => moved.NodeId == _currentNodeId);
+        Receive<CompactionResult>(OnCompactionFinished);
+        Receive<RequestTimedOut>(_ => ProcessNextNode());
+        Receive<Resume>(_ => ProcessNextNode());
+        Receive<NodeRemoved>(removed => DeleteNodeArchive(removed.NodeId));
+        Receive<RetryDelete>(retry =>
+        {
+            // Skip the retry if the node has rejoined, because the archive may contain its new data.
+            if (!_lastCompactedMs.ContainsKey(retry.NodeId))
+            {
+                DeleteNodeArchive(retry.NodeId);
+            }
+        });
+        Receive<SizeQueryFailed>(failure => _log.Debug("The size of the history is not known now: {Why}", failure.Reason));
+        Receive<HistorySizeReport>(report => _fleet.Tell(report, Self));
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private long BoundaryMs => ArchiveTimes.Floor(NowMs - (long)_settings.GracePeriod.TotalMilliseconds, (long)_settings.CompactionInterval.TotalMilliseconds);
+
+    /// <inheritdoc/>
+    protected override void PreStart() =>
+        Timers.StartPeriodicTimer(nameof(Poll), new Poll(), _settings.PollInterval < InitialPollDelay ? _settings.PollInterval : InitialPollDelay, _settings.PollInterval);
+
+    private void ScheduleCompactions(IReadOnlyList<string> ids)
+    {
+        ReportSizeIfDue(ids);
+        if (_currentNodeId is not null || _pendingNodeIds.Count > 0)
+        {
+            return;
+        }
+
+        var cutoffMs = NowMs - (long)_settings.MinRecompactionInterval.TotalMilliseconds;
+        foreach (var id in ids.Where(id => _lastCompactedMs.GetValueOrDefault(id, long.MinValue) <= cutoffMs))
+        {
+            _pendingNodeIds.Enqueue(id);
+        }
+
+        if (_pendingNodeIds.Count == 0 && _reclaimTask.IsCompleted)
+        {
+            StartSpaceReclamation();
+        }
+
+        ProcessNextNode();
+    }
+
+    /// <summary>
+    /// Shrinks the database file while compaction is idle. Runs on every poll because journals delete archived blocks asynchronously.
+    /// </summary>
+    private void StartSpaceReclamation()
+    {
+        var writer = _writer;
+        var log = _log;
+        _reclaimTask = Task.Run(() =>
+        {
+            try
+            {
+                while (writer.ReclaimSpace(maxPages: 256))
+                {
+                }
+
+                writer.TruncateWal();
+            }
+            catch (DbException e)
+            {
+                log.Debug("Free space is given back later: {Why}", e.Message);
+            }
+        });
+    }
+
+    private void ReportSizeIfDue(IReadOnlyList<string> ids)
+    {
+        if (_lastSizeReportMs is { } lastReportMs && NowMs - lastReportMs < SizeReportIntervalMs && NowMs >= lastReportMs)
+        {
+            return;
+        }
+
+        _lastSizeReportMs = NowMs;
+        var writer = _writer;
+        var database = _history.Database;
+        var retention = _settings.CurrentRetention;
+        Task.Run(() => new HistorySizeReport(writer.GetDatabaseSize(), ArchiveForecast.EstimateBytes(database, ids, retention)))
+            .PipeTo(Self, Self, null, e => new SizeQueryFailed(e.Message));
+    }
+
+    private void ProcessNextNode()
+    {
+        Timers.Cancel(nameof(RequestTimedOut));
+        _currentNodeId = null;
+        _removedNodeIds.Clear(); // No writes are in flight.
+        if (_pendingNodeIds.TryDequeue(out var id))
+        {
+            _currentNodeId = id;
+            Timers.StartSingleTimer(nameof(RequestTimedOut), new RequestTimedOut(), ResponseTimeout);
+            _nodes.Tell(new GetCompactionLimit(id, BoundaryMs), Self);
+        }
+    }
+
+    private void StartCompaction(CompactionLimit limit)
+    {
+        if (limit.NodeId != _currentNodeId)
+        {
+            return;
+        }
+
+        Timers.Cancel(nameof(RequestTimedOut));
+        var boundary = BoundaryMs;
+        if (limit.ToSequenceNr == 0 && _lastExpiredMs.GetValueOrDefault(limit.NodeId, long.MinValue) > NowMs - ArchiveTimes.HourMs)
+        {
+            OnCompactionFinished(new CompactionResult(limit.NodeId, boundary, 0, false, TimeSpan.Zero, null));
+            return;
+        }
+
+        _lastExpiredMs[limit.NodeId] = NowMs;
+        CompactAsync(new CompactionJob(limit.NodeId, limit.ToSequenceNr, limit.Schemas), boundary, NowMs, _log)
+            .PipeTo(Self, Self, null, e => new CompactionResult(limit.NodeId, boundary, 0, false, TimeSpan.Zero, e));
+    }
+
+    private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long nowMs, ILoggingAdapter log)
+    {
+        var startTimestamp = _clock.GetTimestamp();
+        var (change, hasMore, previousSequenceNr) = await BackgroundThread.Run(() =>
+        {
+            using var session = _history.Open();
+            var compaction = new NodeCompaction(session, job, _settings.CurrentRetention, text => log.Warning("{Text}", text));
+            return (compaction.CreateChange(boundaryMs, nowMs), compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
+        }).ConfigureAwait(false);
+
+        _writer.Write(change ?? NodeCompaction.CreateExpirationChange(job.NodeId, _settings.CurrentRetention, nowMs));
+        _writer.ReclaimSpace(maxPages: 256);
+        return new CompactionResult(job.NodeId, boundaryMs, change?.CompactedTo ?? previousSequenceNr, hasMore, _clock.GetElapsedTime(startTimestamp), null);
+    }
+
+    private void OnCompactionFinished(CompactionResult result)
+    {
+        if (result.Error is { } exception)
+        {
+            // Log each distinct error once, regardless of how many nodes are affected.
+            var error = DatabaseErrors.Describe(exception);
+            if (error != _lastError)
+            {
+                _log.Error("History of {Node} is not compacted, it stays as it came and is tried again: {Why}", result.NodeId, error);
+            }
+
+            _lastError = error;
+            _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history is not compacted: {error}"), Self);
+            if (exception is not (DbException or InvalidDataException))
+            {
+                _log.Error(exception, "Compaction failed: {Why}", exception.Message);
+            }
+
+            _lastCompactedMs[result.NodeId] = NowMs;
+            _pendingNodeIds.Clear();
+        }
+        else
+        {
+            if (_lastError.Length > 0)
+            {
+                _lastError = "";
+                _fleet.Tell(new WarningRaised(SeedPaths.Archive, ""), Self);
+            }
+
+            if (result.ToSequenceNr > 0 && !_removedNodeIds.Contains(result.NodeId))
+            {
+                _nodes.Tell(new CompactionCompleted(result.NodeId, result.ToSequenceNr, result.HasMore ? long.MinValue : result.BoundaryMs), Self);
+            }
+
+            if (result.HasMore)
+            {
+                _pendingNodeIds.Enqueue(result.NodeId);
+            }
+            else
+            {
+                _lastCompactedMs[result.NodeId] = NowMs;
+            }
+        }
+
+        if (_removedNodeIds.Remove(result.NodeId))
+        {
+            DeleteNodeArchive(result.NodeId);
+        }
+
+        // Delay in proportion to the elapsed time to stay within the CPU budget.
+        var delay = result.Duration * ((1 / _settings.MaxCpuFraction) - 1);
+        Timers.StartSingleTimer(nameof(Resume), new Resume(), delay > TimeSpan.Zero ? delay : TimeSpan.FromMilliseconds(1));
+    }
+
+    private void DeleteNodeArchive(string nodeId)
+    {
+        _lastCompactedMs.Remove(nodeId);
+        _lastExpiredMs.Remove(nodeId);
+        if (nodeId == _currentNodeId)
+        {
+            // A compaction may still be writing rows for this node, so delete again after it completes.
+            _removedNodeIds.Add(nodeId);
+        }
+
+        var writer = _writer;
+        var log = _log;
+        var self = Self;
+        var scheduler = Context.System.Scheduler;
+        _ = Task.Run(() =>
+        {
+            try
+            {
+                writer.DeleteNode(nodeId);
+                while (writer.ReclaimSpace(maxPages: 1000))
+                {
+                }
+            }
+            catch (Exception e) when (e is DbException or InvalidDataException)
+            {
+                log.Error("The archive of {Node} could not be deleted, it is tried again: {Why}", nodeId, DatabaseErrors.Describe(e));
+                scheduler.ScheduleTellOnce(DeleteRetryDelay, self, new RetryDelete(nodeId), ActorRefs.NoSender);
+            }
+        });
+    }
+
+    private sealed record Poll;
+
+    private sealed record SizeQueryFailed(string Reason);
+
+    private sealed record RetryDelete(string NodeId);
+
+    private sealed record RequestTimedOut;
+
+    private sealed record Resume;
+
+    private sealed record CompactionResult(string NodeId, long BoundaryMs, long ToSequenceNr, bool HasMore, TimeSpan Duration, Exception? Error);
+}

@@ -1,0 +1,149 @@
+namespace ClusterMonitor.Seed.Metrics.Archive;
+
+/// <summary>A chronological sequence of samples with the same incarnation and schema.</summary>
+/// <param name="IsSealedBySeed">Whether the seed built the run from live samples. Agent blocks take precedence for the same timestamps.</param>
+/// <param name="Samples">The samples. Never empty.</param>
+/// <param name="Columns">The decoded column indexes in ascending order, or null if all columns were decoded.</param>
+internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricSchema Schema, SampleColumns Samples, int[]? Columns = null)
+{
+    public int Count => Samples.Count;
+
+    public long FirstMs => Samples.Times[0];
+
+    public long LastMs => Samples.Times[^1];
+
+    /// <summary>Decodes a journal block.</summary>
+    /// <param name="columns">The column indexes to decode in ascending order, or null for all columns.</param>
+    /// <param name="reader">The reader from the previous call, which is reused.</param>
+    /// <exception cref="InvalidDataException">The block is malformed.</exception>
+    public static SampleRun Decode(
+        in StoredBlock stored, MetricSchema schema, int[]? columns, bool withProcesses, ref SampleBlockReader? reader)
+    {
+        reader = SampleBlock.Open(stored.Block, reader);
+        return reader.Columns == schema.Count
+            ? new SampleRun(stored.Incarnation, stored.SealedBySeed, schema, reader.ReadColumns(columns, withProcesses), columns)
+            : throw new InvalidDataException($"a block of {reader.Columns} columns names a schema of {schema.Count}");
+    }
+
+    /// <summary>Returns the raw values of a decoded column.</summary>
+    /// <param name="column">The index of the column in the schema.</param>
+    public long[] GetValues(int column) => Samples.Values[Columns is null ? column : Array.BinarySearch(Columns, column)];
+
+    /// <summary>Removes live samples whose timestamps are also covered by an agent block.</summary>
+    /// <param name="existingRuns">The previously merged runs.</param>
+    /// <param name="blocks">The new blocks. An agent block is authoritative for its entire time range.</param>
+    public static List<SampleRun> Deduplicate(IReadOnlyList<SampleRun> existingRuns, IReadOnlyList<SampleRun> blocks)
+    {
+        var runs = existingRuns.Concat(blocks).Where(r => !r.IsSealedBySeed).ToList();
+        foreach (var incarnationRuns in existingRuns.Concat(blocks).Where(r => r.IsSealedBySeed).GroupBy(r => r.Incarnation))
+        {
+            var seenTimes = existingRuns.Where(r => r.Incarnation == incarnationRuns.Key && !r.IsSealedBySeed).SelectMany(r => r.Samples.Times).ToHashSet();
+            var agentBlocks = blocks.Where(b => b.Incarnation == incarnationRuns.Key && !b.IsSealedBySeed).ToList();
+            runs.AddRange(incarnationRuns
+                .Select(run => run.Where(time => !agentBlocks.Exists(s => time >= s.FirstMs && time <= s.LastMs) && seenTimes.Add(time)))
+                .OfType<SampleRun>());
+        }
+
+        return runs;
+    }
+
+    /// <summary>
+    /// Deduplicates the samples and merges them into one run per incarnation and schema. Additional runs are only created if the clock was
+    /// set back.
+    /// </summary>
+    public static List<SampleRun> Merge(IReadOnlyList<SampleRun> existingRuns, IReadOnlyList<SampleRun> blocks)
+    {
+        var runs = new List<SampleRun>();
+        foreach (var runGroup in Deduplicate(existingRuns, blocks).GroupBy(r => (r.Incarnation, r.IsSealedBySeed, r.Schema.Hash)))
+        {
+            var sources = runGroup.Select(p => p.Samples).ToList();
+            var pendingRows = GetSortedRows(sources);
+            while (pendingRows.Count > 0)
+            {
+                // Samples with duplicate timestamps are moved to a separate run.
+                var run = new List<SamplePiece>();
+                var duplicateRows = new List<(long TimeMs, int Lot, int Row)>();
+                var last = long.MinValue;
+                foreach (var row in pendingRows)
+                {
+                    if (row.TimeMs == last)
+                    {
+                        duplicateRows.Add(row);
+                        continue;
+                    }
+
+                    last = row.TimeMs;
+                    Append(run, row.Lot, row.Row);
+                }
+
+                runs.Add(runGroup.First() with { Samples = SampleColumns.Gather(sources, run) });
+                pendingRows = duplicateRows;
+            }
+        }
+
+        runs.Sort((a, b) => a.FirstMs.CompareTo(b.FirstMs));
+        return runs;
+    }
+
+    /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null if there are none.</summary>
+    public SampleRun? Slice(long fromMs, long toMs)
+    {
+        var first = LowerBound(fromMs);
+        return Gather([new SamplePiece(0, first, LowerBound(toMs) - first)]);
+    }
+
+    private SampleRun? Where(Func<long, bool> predicate)
+    {
+        var pieces = new List<SamplePiece>();
+        for (var i = 0; i < Count; i++)
+        {
+            if (predicate(Samples.Times[i]))
+            {
+                Append(pieces, 0, i);
+            }
+        }
+
+        return Gather(pieces);
+    }
+
+    private SampleRun? Gather(IReadOnlyList<SamplePiece> pieces) =>
+        pieces.Sum(p => p.Count) switch
+        {
+            0 => null,
+            var count when count == Count => this,
+            _ => this with { Samples = SampleColumns.Gather([Samples], pieces) },
+        };
+
+    private int LowerBound(long timeMs)
+    {
+        var index = Array.BinarySearch(Samples.Times, timeMs);
+        return index < 0 ? ~index : index;
+    }
+
+    /// <summary>Returns all samples sorted by time. The sort is stable.</summary>
+    private static List<(long TimeMs, int Lot, int Row)> GetSortedRows(List<SampleColumns> sources)
+    {
+        var rows = new List<(long TimeMs, int Lot, int Row)>(sources.Sum(l => l.Count));
+        var isAscending = true;
+        for (var sourceIndex = 0; sourceIndex < sources.Count; sourceIndex++)
+        {
+            var times = sources[sourceIndex].Times;
+            isAscending &= sourceIndex == 0 || times[0] >= sources[sourceIndex - 1].Times[^1];
+            rows.AddRange(times.Select((time, row) => (time, sourceIndex, row)));
+        }
+
+        return isAscending ? rows : [.. rows.OrderBy(r => r.TimeMs)];
+    }
+
+    private static void Append(List<SamplePiece> pieces, int sourceIndex, int row)
+    {
+        if (pieces.Count > 0 && pieces[^1] is var last && last.Lot == sourceIndex && last.From + last.Count == row)
+        {
+            pieces[^1] = last with { Count = last.Count + 1 };
+        }
+        else
+        {
+            pieces.Add(new SamplePiece(sourceIndex, row, 1));
+        }
+    }
+}

@@ -1,0 +1,137 @@
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+using ClusterMonitor.Seed.Metrics.Archive;
+
+namespace ClusterMonitor.Seed.Metrics.Query;
+
+/// <summary>
+/// Executes history queries outside the aggregate actors with limited concurrency, so that queries never delay ingestion.
+/// </summary>
+/// <param name="logWarning">Invoked for each corrupt block. May be called from any thread.</param>
+internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarning)
+{
+    private const int MaxConcurrency = 2;
+
+    /// <summary>Limits a response chunk to about 600 KB.</summary>
+    private const int MaxPointsPerChunk = 20_000;
+
+    private readonly SemaphoreSlim _semaphore = new(MaxConcurrency);
+
+    /// <summary>Returns the complete result as a <see cref="HistoryAnswer"/>, or <see cref="QueryRefused"/> on failure.</summary>
+    public async Task<IMessage> QueryAsync(HistoryQuery query, HistoryContext context, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            HistoryAnswer? response = null;
+            await foreach (var chunk in ReadChunksAsync(query, context, HistoryRange.MaxPoints, cancellationToken).ConfigureAwait(false))
+            {
+                if (response is null)
+                {
+                    response = chunk;
+                    continue;
+                }
+
+                response.ToMs = chunk.ToMs;
+                for (var i = 0; i < response.Series.Count; i++)
+                {
+                    response.Series[i].Add(chunk.Series[i]);
+                }
+            }
+
+            return response!;
+        }
+        catch (QueryRefusedException e)
+        {
+            return e.Refusal;
+        }
+    }
+
+    /// <summary>Streams the result as one or more chunks in chronological order.</summary>
+    /// <exception cref="QueryRefusedException">The query is invalid or the history cannot be read.</exception>
+    public IAsyncEnumerable<HistoryAnswer> StreamAsync(HistoryQuery query, HistoryContext context, CancellationToken cancellationToken = default) =>
+        ReadChunksAsync(query, context, long.MaxValue, cancellationToken);
+
+    private async IAsyncEnumerable<HistoryAnswer> ReadChunksAsync(
+        HistoryQuery query, HistoryContext context, long maxPoints, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        QueryPlan? plan = null;
+        HistoryAnswer? chunk = null;
+        do
+        {
+            chunk = await RunThrottledAsync(context, () => ReadNextChunk(chunk?.ToMs), cancellationToken).ConfigureAwait(false);
+            yield return chunk;
+        }
+        while (chunk.ToMs < plan!.Range.ToMs);
+
+        HistoryAnswer ReadNextChunk(long? from)
+        {
+            using var session = journal.Open();
+            plan ??= CreatePlan(session, query, context, maxPoints);
+            var range = plan.Range with { FromMs = from ?? plan.Range.FromMs };
+            var steps = Math.Min(Math.Max(1, MaxPointsPerChunk / query.Selectors.Count), (range.ToMs - range.FromMs) / range.StepMs);
+            return ReadChunk(session, query, context, plan with { Range = range with { ToMs = range.FromMs + (steps * range.StepMs) } }, cancellationToken);
+        }
+    }
+
+    private async Task<T> RunThrottledAsync<T>(HistoryContext context, Func<T> read, CancellationToken cancellationToken)
+    {
+        // The semaphore is released between chunks so that a slow consumer does not block other queries.
+        await _semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await Task.Run(read, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is DbException or InvalidProtocolBufferException or InvalidDataException)
+        {
+            throw new QueryRefusedException(new QueryRefused { Text = $"the history of {context.Name} can't be read: {e.Message}" });
+        }
+        finally
+        {
+            _semaphore.Release();
+        }
+    }
+
+    /// <summary>Selects the tier, range and step for a query based on the available data.</summary>
+    private QueryPlan CreatePlan(IHistorySession session, HistoryQuery query, HistoryContext context, long maxPoints)
+    {
+        var rawRange = session.GetTimeRange(context.NodeId, ArchiveTier.Rest);
+        var minuteRange = session.GetTimeRange(context.NodeId, ArchiveTier.Minutes);
+        var hourRange = session.GetTimeRange(context.NodeId, ArchiveTier.Hours);
+        var rawFromMs = Math.Min(context.OldestMs, rawRange?.First ?? long.MaxValue);
+        var choice = TierChoice.ForQuery(query, rawFromMs, minuteRange?.First ?? long.MaxValue, hourRange?.First ?? long.MaxValue);
+        var oldestMs = choice.Tier switch
+        {
+            ArchiveTier.Hours => Math.Min(rawFromMs, hourRange?.First ?? long.MaxValue),
+            ArchiveTier.Minutes => Math.Min(rawFromMs, minuteRange?.First ?? long.MaxValue),
+            _ => rawFromMs,
+        };
+        var newestMs = Math.Max(context.NewestMs, rawRange is { } r ? r.Last + ArchiveTimes.HourMs : long.MinValue);
+        var adjustedQuery = query.Clone();
+        adjustedQuery.StepMs = choice.StepMs;
+        var range = HistoryRange.FromQuery(adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestMs, context.NowMs)), context.NowMs, maxPoints);
+
+        var schemas = new NodeHistoryReader(session, context, logWarning).Schemas;
+        var metrics = query.Selectors.Select(s => SelectorResolver.GetFirstMatch(schemas, s)).ToList();
+        return new QueryPlan(choice.Tier, range, metrics);
+    }
+
+    private HistoryAnswer ReadChunk(
+        IHistorySession session, HistoryQuery query, HistoryContext context, QueryPlan plan, CancellationToken cancellationToken)
+    {
+        var range = plan.Range;
+        var series = query.Selectors.Zip(plan.Metrics, (s, m) => new SeriesBuilder(s, m, range)).ToList();
+        if (context.LatestSchema is { } latestSchema)
+        {
+            // Reject ambiguous selectors even if the range contains no samples.
+            series.ForEach(s => s.GetColumns(latestSchema));
+        }
+
+        new SeriesReader(session, context, logWarning).Read(plan.Tier, series, range.FromMs, range.ToMs, cancellationToken);
+        var response = new HistoryAnswer { Node = context.Name, FromMs = range.FromMs, ToMs = range.ToMs, StepMs = range.StepMs };
+        response.Series.Add(series.Select(s => s.Build()));
+        series.ForEach(s => s.Dispose());
+        return response;
+    }
+
+    private sealed record QueryPlan(ArchiveTier Tier, HistoryRange Range, IReadOnlyList<MetricDescriptor> Metrics);
+}

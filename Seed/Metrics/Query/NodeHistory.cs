@@ -1,0 +1,135 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
+using System.Runtime.CompilerServices;
+
+namespace ClusterMonitor.Seed.Metrics.Query;
+
+/// <summary>Combines the recent data held by each node's aggregate with the history stored in the database.</summary>
+/// <param name="nodes">The node registry, which routes requests to aggregates.</param>
+/// <param name="logWarning">Invoked for each corrupt block. May be called from any thread.</param>
+internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<string> logWarning) : INodeHistory
+{
+    private const int MaxConcurrency = 2;
+
+    /// <summary>Keeps read transactions short, because the database cannot reuse the space of deleted rows while one is open.</summary>
+    private const int MaxNodesPerSession = 64;
+
+    private const int MaxConcurrentContextRequests = 1_024;
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly HistoryReader _reader = new(journal, logWarning);
+    private readonly InstantReader _instantReader = new(logWarning);
+
+    /// <summary>Creates a function that reads any of the specified nodes from the session.</summary>
+    private delegate Func<HistoryContext, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
+
+    /// <inheritdoc/>
+    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var context = await GetContextAsync(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancellationToken).ConfigureAwait(false);
+        await foreach (var chunk in _reader.StreamAsync(query, context, cancellationToken).ConfigureAwait(false))
+        {
+            yield return chunk;
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+        IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
+    {
+        var fromMs = timeMs - InstantReader.LookbackMs;
+        var toMs = timeMs + 1;
+        return ReadManyAsync(nodeIds, fromMs, toMs, CreateReader, cancellationToken);
+
+        Func<HistoryContext, NodeAtInstant?> CreateReader(IHistorySession session, HistoryContext[] nodes)
+        {
+            var prefetched = session.Prefetch(nodes, fromMs, toMs);
+            return node => _instantReader.Read(prefetched, node, timeMs, cancellationToken);
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+        where T : class => ReadManyAsync<T>(nodeIds, fromMs, toMs, (session, _) => node => read(new NodeHistoryReader(session, node, logWarning)), cancellationToken);
+
+    private async Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, NodeReaderFactory<T> read, CancellationToken cancellationToken)
+        where T : class
+    {
+        var results = new ConcurrentDictionary<string, T>(StringComparer.Ordinal);
+
+        // Query the aggregates in batches, because requests would time out in a large fleet if they were all sent at once.
+        foreach (var ids in nodeIds.Chunk(MaxConcurrentContextRequests))
+        {
+            // Query the aggregates before the database, so that blocks stored in between are deduplicated rather than missed.
+            var contexts = await Task.WhenAll(ids.Select(id => TryGetContextAsync(new GetHistoryContext(id, fromMs, toMs), cancellationToken))).ConfigureAwait(false);
+            var availableContexts = contexts.OfType<HistoryContext>().ToArray();
+            var batches = new ConcurrentQueue<HistoryContext[]>(
+                availableContexts.Chunk(Math.Clamp((availableContexts.Length + MaxConcurrency - 1) / MaxConcurrency, 1, MaxNodesPerSession)));
+
+            // Reads are blocking, so running them on the thread pool would starve the actors and delay seed heartbeats.
+            var readers = Enumerable.Range(0, Math.Min(MaxConcurrency, batches.Count)).Select(_ => DedicatedThread.Run(() => DrainBatches(batches)));
+            await Task.WhenAll(readers).ConfigureAwait(false);
+        }
+
+        return results;
+
+        void DrainBatches(ConcurrentQueue<HistoryContext[]> batches)
+        {
+            while (batches.TryDequeue(out var batch))
+            {
+                ReadBatch(batch, read, results, cancellationToken);
+            }
+        }
+    }
+
+    /// <summary>Reads multiple nodes in one session, because opening a session costs more than reading a node.</summary>
+    private void ReadBatch<T>(HistoryContext[] contexts, NodeReaderFactory<T> readerFactory, ConcurrentDictionary<string, T> results, CancellationToken cancellationToken)
+        where T : class
+    {
+        try
+        {
+            using var session = journal.Open();
+            var read = readerFactory(session, contexts);
+            foreach (var context in contexts)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                if (read(context) is { } result)
+                {
+                    results[context.NodeId] = result;
+                }
+            }
+        }
+        catch (Exception e) when (e is DbException or InvalidProtocolBufferException or InvalidDataException)
+        {
+            throw new QueryRefusedException(new QueryRefused { Text = $"the history of the fleet can't be read: {e.Message}" });
+        }
+    }
+
+    /// <summary>Returns null if the node is unknown or its journal is unavailable.</summary>
+    private async Task<HistoryContext?> TryGetContextAsync(GetHistoryContext request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await GetContextAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is QueryRefusedException or AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<HistoryContext> GetContextAsync(GetHistoryContext request, CancellationToken cancellationToken) =>
+        await nodes.Ask<object>(request, RequestTimeout, cancellationToken).ConfigureAwait(false) switch
+        {
+            HistoryContext context => context,
+            QueryRefused refused => throw new QueryRefusedException(refused),
+            var other =>
+                throw new QueryRefusedException(new QueryRefused
+                {
+                    Text = $"the history of {request.NodeId} can't be read: {other.GetType().Name}",
+                }),
+        };
+}

@@ -1,0 +1,95 @@
+using ClusterMonitor.Seed.Metrics.Archive;
+
+namespace ClusterMonitor.Seed.Metrics.Query;
+
+/// <summary>The aggregated values of one query step.</summary>
+/// <param name="TimeMs">The start of the step, as Unix time in milliseconds.</param>
+internal readonly record struct HistoryPoint(long TimeMs, int Count, double Min, double Mean, double Max)
+{
+    /// <summary>The last raw counter value in the step, or NaN unless <see cref="SeriesSelection.IncludeLastValue"/> is set.</summary>
+    public double Last { get; init; } = double.NaN;
+}
+
+/// <summary>Selects the columns that are summed into one series.</summary>
+/// <param name="Columns">Returns the selected column indexes of a schema in ascending order.</param>
+/// <param name="Metric">The descriptor of any one of the selected columns.</param>
+internal sealed record SeriesSelection(Func<MetricSchema, int[]> Columns, MetricDescriptor Metric)
+{
+    /// <summary>Whether to include the last raw value of each step. Only valid for a single counter column.</summary>
+    public bool IncludeLastValue { get; init; }
+}
+
+/// <summary>
+/// Reads the history of one node within an open session. Intended for callers that scan many nodes at varying resolutions.
+/// </summary>
+/// <param name="logWarning">Invoked when corrupt data is skipped.</param>
+internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext context, Action<string> logWarning)
+{
+    private IReadOnlyList<MetricSchema>? _schemas;
+
+    public string NodeId => context.NodeId;
+
+    /// <summary>
+    /// The schemas of all retained data, newest first. Schemas from the last day come from the aggregate, and older ones from the archive.
+    /// </summary>
+    public IReadOnlyList<MetricSchema> Schemas => _schemas ??=
+        [.. (context.LatestSchema is { } latest ? context.Schemas.Values.Prepend(latest) : context.Schemas.Values)
+            .Concat(session.GetSchemas(context.NodeId))
+            .DistinctBy(s => s.Hash)];
+
+    /// <summary>Returns the hours that are not fully archived. These are always read from raw samples, regardless of the step.</summary>
+    public IReadOnlySet<long> GetUnarchivedHours(long fromMs, long toMs) => new SeriesReader(session, context, logWarning).GetUnarchivedHours(fromMs, toMs);
+
+    /// <summary>
+    /// Returns the top processes from the latest sample at or before the specified time, or null if there is no sample within
+    /// <see cref="InstantReader.MaxSampleAgeMs"/>.
+    /// </summary>
+    public ProcessList? GetProcessesAt(long timeMs, CancellationToken cancellationToken)
+    {
+        var sampleReader = new SampleReader(session, context, logWarning, _ => [], withProcesses: true);
+        if (sampleReader.Read(timeMs - InstantReader.MaxSampleAgeMs + 1, timeMs + 1, cancellationToken).MaxBy(run => run.LastMs) is not { } latest)
+        {
+            return null;
+        }
+
+        var processes = latest.Samples.Processes.IsEmpty ? [] : latest.Samples.Processes[^1];
+        var list = new ProcessList { TimeMs = latest.LastMs, BusiestOnly = true, Total = processes.Length };
+        list.Processes.Add(processes.Select(p => new ProcessLine
+        {
+            Pid = p.Pid,
+            Name = p.Name,
+            CpuPermyriad = p.CpuPermyriad,
+            ResidentBytes = p.ResidentBytes,
+            Threads = p.Threads,
+            ReadBytesPerS = -1,
+            WriteBytesPerS = -1,
+        }));
+        return list;
+    }
+
+    /// <summary>
+    /// Reads the non-empty steps in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>). Hour and minute steps are served from
+    /// rollups.
+    /// </summary>
+    /// <param name="selections">The series to read in a single pass.</param>
+    /// <param name="fromMs">The inclusive start, aligned to the step.</param>
+    /// <param name="toMs">The exclusive end, aligned to the step.</param>
+    /// <param name="stepMs">One hour, one minute or one second.</param>
+    /// <returns>One list of points for each selection.</returns>
+    public IReadOnlyList<IReadOnlyList<HistoryPoint>> Read(
+        IReadOnlyList<SeriesSelection> selections, long fromMs, long toMs, long stepMs, CancellationToken cancellationToken)
+    {
+        var range = new HistoryRange(fromMs, toMs, stepMs);
+        var series = selections.Select(w => new SeriesBuilder(w.Columns, w.Metric, range, w.IncludeLastValue)).ToList();
+        var tier = stepMs switch
+        {
+            ArchiveTimes.HourMs => ArchiveTier.Hours,
+            >= ArchiveTimes.MinuteMs => ArchiveTier.Minutes,
+            _ => ArchiveTier.Rest,
+        };
+        new SeriesReader(session, context, logWarning).Read(tier, series, fromMs, toMs, cancellationToken);
+        var points = series.Select(s => s.GetPoints().ToList()).ToList();
+        series.ForEach(s => s.Dispose());
+        return points;
+    }
+}

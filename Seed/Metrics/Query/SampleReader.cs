@@ -1,0 +1,138 @@
+using ClusterMonitor.Seed.Metrics.Archive;
+
+namespace ClusterMonitor.Seed.Metrics.Query;
+
+/// <summary>
+/// Reads deduplicated raw samples from the archive, the journal and the live tail. Data is read one hour at a time to bound memory usage.
+/// </summary>
+/// <param name="selectColumns">Returns the column indexes to read from a schema, in ascending order.</param>
+/// <param name="withProcesses">Whether to include the top processes.</param>
+internal sealed class SampleReader(
+    IHistorySession session, HistoryContext context, Action<string> logWarning, Func<MetricSchema, int[]> selectColumns, bool withProcesses = false)
+{
+    private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
+    private SampleBlockReader? _reader;
+
+    /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>) in chronological order.</summary>
+    public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
+    {
+        // For short ranges, reading the data is as fast as checking whether it exists.
+        var archivedRange = toMs - fromMs < ArchiveTimes.HourMs ? (fromMs, toMs) : session.GetTimeRange(context.NodeId, ArchiveTier.Rest);
+        for (var from = fromMs; from < toMs;)
+        {
+            // Align the windows to hour boundaries to match the archive rows.
+            var to = Math.Min(toMs, ArchiveTimes.Floor(from, ArchiveTimes.HourMs) + ArchiveTimes.HourMs);
+            if (MayContainSamples(archivedRange, from, to))
+            {
+                foreach (var run in SampleRun.Deduplicate(ReadArchived(from, to), ReadUnarchived(from, to, cancellationToken))
+                    .Select(r => r.Slice(from, to))
+                    .OfType<SampleRun>()
+                    .OrderBy(r => r.FirstMs))
+                {
+                    yield return run;
+                }
+            }
+
+            from = to;
+        }
+    }
+
+    /// <summary>
+    /// Avoids a database query for each empty hour. A node whose clock was once set to 1970 has about half a million of them.
+    /// </summary>
+    private bool MayContainSamples((long First, long Last)? archivedRange, long fromMs, long toMs) =>
+        (archivedRange is { } span && toMs > span.First && fromMs < span.Last + ArchiveTimes.HourMs)
+        || context.GetSequenceRanges(fromMs, toMs).Count > 0
+        || GetTailEntries(fromMs, toMs).Any();
+
+    private IEnumerable<LiveEntry> GetTailEntries(long fromMs, long toMs) =>
+        context.Tail.Where(e => e.Sample.TimeMs >= fromMs && e.Sample.TimeMs < toMs);
+
+    /// <summary>Reads samples from the journal and the live tail.</summary>
+    private List<SampleRun> ReadUnarchived(long fromMs, long toMs, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var runs = new List<SampleRun>();
+        foreach (var (_, stored) in session.ReadBlocks(context.NodeId, context.GetSequenceRanges(fromMs, toMs)))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (stored.LastMs < fromMs || stored.FirstMs >= toMs || FindSchema(stored.SchemaHash) is not { } schema)
+            {
+                continue;
+            }
+
+            try
+            {
+                runs.Add(SampleRun.Decode(stored, schema, GetColumns(schema), withProcesses, ref _reader));
+            }
+            catch (InvalidDataException e)
+            {
+                logWarning($"block {stored.Sequence} of {context.PersistenceId} can't be read and is left out: {e.Message}");
+            }
+        }
+
+        foreach (var (incarnation, schema, samples) in LiveTail.SplitIntoRuns(GetTailEntries(fromMs, toMs)))
+        {
+            var columns = GetColumns(schema);
+            runs.Add(new SampleRun(incarnation, IsSealedBySeed: true, schema, SampleColumns.Of(columns, samples), columns));
+        }
+
+        return runs;
+    }
+
+    /// <summary>
+    /// Reads samples from one archived hour. The large tier 1 row is only read if the summary row does not contain all requested data.
+    /// </summary>
+    private List<SampleRun> ReadArchived(long fromMs, long toMs)
+    {
+        var hour = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
+        var runs = new List<SampleRun>();
+        try
+        {
+            var row = withProcesses ? null : ReadRow(ArchiveTier.Lead, hour, fromMs, toMs);
+            RawHour? summaryRow = null;
+            if (row is null || !row.Runs.All(r => GetColumnPresence(r).All(isPresent => isPresent)))
+            {
+                // A run in the tier 1 row is a single chunk, so the summary row must be read in full to match it.
+                summaryRow = row?.Runs.Any(r => GetColumnPresence(r).Any(isPresent => isPresent)) == true
+                    ? ReadRow(ArchiveTier.Lead, hour, long.MinValue, long.MaxValue)
+                    : null;
+                row = ReadRow(ArchiveTier.Rest, hour, fromMs, toMs);
+            }
+
+            foreach (var run in row?.Runs.Where(r => r.Chunks.Count > 0 && r.LastMs >= fromMs && r.FirstMs < toMs) ?? [])
+            {
+                if (FindSchema(run.SchemaHash) is { } schema)
+                {
+                    runs.Add(RawHourCodec.Decode(run, summaryRow, schema, GetColumns(schema), withProcesses));
+                }
+            }
+        }
+        catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
+        {
+            var formattedHour = DateTimeOffset.FromUnixTimeMilliseconds(hour).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+            logWarning($"the archived hour {formattedHour} of {context.NodeId} can't be read and is left out: {e.Message}");
+        }
+
+        return runs;
+    }
+
+    /// <summary>Returns, for each requested column, whether the run contains that column.</summary>
+    private IEnumerable<bool> GetColumnPresence(RawRun run) =>
+        FindSchema(run.SchemaHash) is { } schema ? GetColumns(schema).Select(run.Columns.Contains) : [false];
+
+    private RawHour? ReadRow(ArchiveTier tier, long hourMs, long fromMs, long toMs) =>
+        session.ReadHour(context.NodeId, tier, hourMs, fromMs, toMs);
+
+    private MetricSchema? FindSchema(ulong hash) => context.Schemas.TryGetValue(hash, out var schema) ? schema : session.FindSchema(hash);
+
+    private int[] GetColumns(MetricSchema schema)
+    {
+        if (!_columnsBySchema.TryGetValue(schema.Hash, out var columns))
+        {
+            _columnsBySchema.Add(schema.Hash, columns = selectColumns(schema));
+        }
+
+        return columns;
+    }
+}

@@ -1,0 +1,189 @@
+namespace ClusterMonitor.Seed.Metrics.Query;
+
+/// <summary>The exception that is thrown when a query is invalid or cannot be executed.</summary>
+internal sealed class QueryRefusedException(QueryRefused refusal) : Exception(refusal.Text)
+{
+    /// <summary>The error response to send to the client.</summary>
+    public QueryRefused Refusal { get; } = refusal;
+
+    public static QueryRefusedException Create(QueryRefusal reason, string text) => new(new QueryRefused { Reason = reason, Text = text });
+}
+
+/// <summary>
+/// Resolves a metric selector to the schema columns to sum. Omitted attributes use conventional defaults: total busy time for CPU, the used
+/// portion for utilization, and the sum over all devices for I/O.
+/// </summary>
+internal static class SelectorResolver
+{
+    private const string CpuMetricName = "system.cpu.utilization";
+
+    private static readonly string[] AdditiveMetricPrefixes =
+    [
+        "system.network.", "system.disk.io", "system.disk.operations", "system.disk.merged", "system.paging.operations",
+        "system.paging.faults", "container.disk.io", "systemd.unit.disk.io",
+    ];
+
+    /// <summary>
+    /// Attributes that identify a transient resource. A selector must specify them even if only one such resource currently exists.
+    /// </summary>
+    private static readonly string[] OwnerAttributes = ["container", "unit"];
+
+    /// <summary>Returns the columns to sum for a selector, or an empty array if the schema has no match.</summary>
+    /// <exception cref="QueryRefusedException">Multiple series match and cannot be summed meaningfully.</exception>
+    public static int[] ResolveColumns(MetricSchema schema, MetricSelector selector)
+    {
+        var matches = Enumerable.Range(0, schema.Count)
+            .Where(i => Matches(schema.Descriptors[i], selector) && !IsReplaced(schema, i))
+            .ToList();
+        return TryNarrow(schema, key => !selector.Attributes.ContainsKey(key), ref matches)
+            ? [.. matches]
+            : throw CreateAmbiguityException(schema, selector, matches);
+    }
+
+    /// <summary>Returns true if multiple columns of the metric can be summed by a selector.</summary>
+    public static bool CanBeSummed(MetricDescriptor metric) => metric.Name == CpuMetricName || IsAdditive(metric);
+
+    /// <summary>Applies the defaults for omitted attributes to the matching columns. Returns false if the selector is ambiguous.</summary>
+    /// <param name="isOmitted">Returns true if the selector omits the specified attribute.</param>
+    /// <param name="matches">On return, the columns to sum, or the candidates if the selector is ambiguous.</param>
+    public static bool TryNarrow(MetricSchema schema, Func<string, bool> isOmitted, ref List<int> matches)
+    {
+        string? GetAttribute(int column, string key) => schema.Descriptors[column].Attribute(key);
+
+        if (matches is [var first, ..] && OwnerAttributes.Any(owner => isOmitted(owner) && GetAttribute(first, owner) is not null))
+        {
+            return false;
+        }
+
+        if (matches.Count <= 1)
+        {
+            return true;
+        }
+
+        if (schema.Descriptors[matches[0]].Name == CpuMetricName)
+        {
+            matches = isOmitted("cpu") && matches.Any(i => GetAttribute(i, "cpu") is null) ? [.. matches.Where(i => GetAttribute(i, "cpu") is null)] : matches;
+            if (!isOmitted("state") || matches.Select(i => GetAttribute(i, "cpu")).Distinct().Count() != 1)
+            {
+                return matches.Count == 1;
+            }
+
+            matches = [.. matches.Where(i => GetAttribute(i, "state") is not ("idle" or "iowait"))];
+            return true;
+        }
+
+        if (isOmitted("state") && matches.Any(i => GetAttribute(i, "state") == "used"))
+        {
+            matches = [.. matches.Where(i => GetAttribute(i, "state") == "used")];
+        }
+
+        if (!IsAdditive(schema.Descriptors[matches[0]]))
+        {
+            return matches.Count == 1;
+        }
+
+        // Exclude loopback traffic from totals.
+        var nonLoopback = isOmitted("device") ? matches.Where(i => GetAttribute(i, "device") != "lo").ToList() : matches;
+        matches = nonLoopback.Count > 0 ? nonLoopback : matches;
+        return true;
+    }
+
+    /// <summary>Returns the unit of the query result. Counters are reported as per-second rates.</summary>
+    public static string GetDisplayUnit(MetricDescriptor metric) =>
+        metric.Kind != MetricKind.Counter ? metric.Unit : metric.Unit == "s" ? "1" : metric.Unit + "/s";
+
+    /// <summary>Returns the first metric in any of the schemas that matches the selector.</summary>
+    /// <exception cref="QueryRefusedException">No metric matches the name and attributes.</exception>
+    public static MetricDescriptor GetFirstMatch(IReadOnlyCollection<MetricSchema> schemas, MetricSelector selector)
+    {
+        var descriptors = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !IsReplaced(s, column))).ToList();
+        if (descriptors.FirstOrDefault(d => Matches(d, selector)) is { } match)
+        {
+            return match;
+        }
+
+        var sameName = descriptors.Where(d => d.Name == selector.Metric).Distinct().ToList();
+        if (sameName.Count > 0)
+        {
+            var refusal = CreateError(QueryRefusal.UnknownMetric, $"no {selector.Metric} with {FormatAttributes(selector)} on this node", sameName);
+            throw new QueryRefusedException(refusal);
+        }
+
+        var suggestions = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.Rates.IsRate(column)))
+            .Select(d => d.Name).Distinct().Where(n => IsSimilar(n, selector.Metric)).Order(StringComparer.Ordinal).Take(5).ToList();
+        var hint = suggestions.Count > 0 ? $"; it has {string.Join(", ", suggestions)}" : "";
+        throw QueryRefusedException.Create(QueryRefusal.UnknownMetric, $"this node has no metric '{Sanitize(selector.Metric)}'{hint}");
+    }
+
+    private static QueryRefusedException CreateAmbiguityException(MetricSchema schema, MetricSelector selector, List<int> matches)
+    {
+        var text = matches.Count == 1
+            ? $"{selector.Metric} needs its attribute: choose it with --attr"
+            : $"{selector.Metric} has {matches.Count} sets of attributes that fit, and their sum means nothing: choose one with --attr";
+        return new QueryRefusedException(CreateError(QueryRefusal.Ambiguous, text, matches.Select(i => schema.Descriptors[i])));
+    }
+
+    private static QueryRefused CreateError(QueryRefusal reason, string text, IEnumerable<MetricDescriptor> choices)
+    {
+        var refusal = new QueryRefused { Reason = reason, Text = text };
+        foreach (var choice in choices.Take(200))
+        {
+            var selector = new MetricSelector { Metric = choice.Name };
+            foreach (var (key, value) in choice.Attributes)
+            {
+                selector.Attributes[key] = value;
+            }
+
+            refusal.Choices.Add(selector);
+        }
+
+        return refusal;
+    }
+
+    // When a custom metric changes its type or unit, older agents keep the old column for an hour, immediately before the new one.
+    private static bool IsReplaced(MetricSchema schema, int column) => column + 1 < schema.Count
+        && schema.Descriptors[column].Name == schema.Descriptors[column + 1].Name
+        && schema.Descriptors[column].Attributes.AsSpan().SequenceEqual(schema.Descriptors[column + 1].Attributes.AsSpan());
+
+    // Treat the Windows system drive as the root so that a query for "/" works on every platform.
+    private static bool IsWindowsRoot(string key, string requestedValue, string? mountpoint) =>
+        key == "mountpoint" && requestedValue == "/" && mountpoint == @"C:\";
+
+    private static bool Matches(MetricDescriptor metric, MetricSelector selector)
+    {
+        if (metric.Name != selector.Metric)
+        {
+            return false;
+        }
+
+        foreach (var (key, value) in selector.Attributes)
+        {
+            if (metric.Attribute(key) is var actualValue && actualValue != value && !IsWindowsRoot(key, value, actualValue))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    // Disk busy time is a fraction of elapsed time per disk, so it cannot be summed across disks.
+    private static bool IsAdditive(MetricDescriptor metric) =>
+        metric.Kind == MetricKind.Counter && metric.Name != "system.disk.io_time"
+            && AdditiveMetricPrefixes.Any(p => metric.Name.StartsWith(p, StringComparison.Ordinal));
+
+    private static bool IsSimilar(string name, string requestedName)
+    {
+        var parts = requestedName.Split('.', StringSplitOptions.RemoveEmptyEntries);
+        return parts.Length > 0 && parts.Any(p => p.Length > 2 && p != "system" && name.Contains(p, StringComparison.OrdinalIgnoreCase));
+    }
+
+    private static string FormatAttributes(MetricSelector selector) =>
+        string.Join(", ", selector.Attributes.Select(a => $"{Sanitize(a.Key)}={Sanitize(a.Value)}"));
+
+    private static string Sanitize(string text)
+    {
+        var sanitized = new string([.. text.Take(80).Select(c => char.IsControl(c) ? '?' : c)]);
+        return text.Length > 80 ? sanitized + "…" : sanitized;
+    }
+}

@@ -1,0 +1,43 @@
+using ClusterMonitor.Seed.Metrics.Archive;
+
+namespace ClusterMonitor.Seed.Metrics.Query;
+
+/// <summary>The archive tier and step used to execute a query.</summary>
+/// <param name="Tier">The rollup tier, or <see cref="ArchiveTier.Rest"/> for raw samples.</param>
+/// <param name="StepMs">The requested step, or a larger step if finer data is not retained for the range.</param>
+internal readonly record struct TierChoice(ArchiveTier Tier, long StepMs)
+{
+    /// <summary>Selects the tier for a query based on its step and the available data.</summary>
+    /// <param name="rawFromMs">The timestamp of the oldest raw sample, or <see cref="long.MaxValue"/> if there is none.</param>
+    /// <param name="minutesFromMs">The start of the oldest minute rollup row.</param>
+    /// <param name="hoursFromMs">The start of the oldest hourly rollup row.</param>
+    public static TierChoice ForQuery(HistoryQuery query, long rawFromMs, long minutesFromMs, long hoursFromMs)
+    {
+        var step = query.StepMs;
+        var tier = step > 0 && step % ArchiveTimes.HourMs == 0 ? ArchiveTier.Hours
+            : step > 0 && step % ArchiveTimes.MinuteMs == 0 ? ArchiveTier.Minutes
+            : ArchiveTier.Rest;
+
+        // A row can start before its first bucket, so only fall back if the coarser tier reaches back at least one full row further.
+        if (tier == ArchiveTier.Rest && query.FromMs < rawFromMs
+            && HasOlderData(rawFromMs, Math.Min(minutesFromMs, hoursFromMs), ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)))
+        {
+            tier = ArchiveTier.Minutes;
+        }
+
+        if (tier == ArchiveTier.Minutes && query.FromMs < minutesFromMs
+            && HasOlderData(minutesFromMs, hoursFromMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)))
+        {
+            tier = ArchiveTier.Hours;
+        }
+
+        return tier == ArchiveTier.Rest || step < 0
+            ? new TierChoice(ArchiveTier.Rest, step)
+            : new TierChoice(tier, RoundUpToBucket(step, ArchiveTimes.GetBucketDurationMs(tier)));
+    }
+
+    private static bool HasOlderData(long finerFromMs, long coarserFromMs, long rowMs) => coarserFromMs < long.MaxValue - rowMs && coarserFromMs + rowMs <= finerFromMs;
+
+    private static long RoundUpToBucket(long step, long bucketMs) =>
+        step > long.MaxValue / 4 ? long.MaxValue / 4 / bucketMs * bucketMs : Math.Max(1, (step + bucketMs - 1) / bucketMs) * bucketMs;
+}

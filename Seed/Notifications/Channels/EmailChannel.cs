@@ -1,0 +1,108 @@
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications.Channels;
+
+internal enum MailTls
+{
+    /// <summary>No encryption. Intended for a local relay.</summary>
+    None,
+
+    /// <summary>Upgrades the connection with STARTTLS and fails if the server does not support it (ports 587 and 25).</summary>
+    StartTls,
+
+    /// <summary>Uses TLS from the start of the connection (port 465).</summary>
+    Implicit,
+}
+
+/// <summary>
+/// Sends notifications by SMTP. The Message-ID is derived from the notification key so that duplicates can be detected. A rejected
+/// recipient does not prevent delivery to the others.
+/// </summary>
+internal sealed partial record EmailChannel(
+    HostPort Server,
+    MailTls Tls,
+    TlsTrust Trust,
+    string? User,
+    Secret? Password,
+    string From,
+    Recipients To,
+    MailSubject Subject,
+    TimeSpan StepTimeout,
+    TimeProvider Clock) : IChannel
+{
+    /// <summary>
+    /// The timeout that RFC 5321 specifies for most SMTP steps. MailKit is loaded lazily, so its types must not be referenced here.
+    /// </summary>
+    public static readonly TimeSpan DefaultStepTimeout = TimeSpan.FromMinutes(5);
+
+    public bool HandlesTimeouts => true;
+
+    /// <summary>Restricts the server addresses that may be contacted, or null for no restriction.</summary>
+    public EgressPolicy? EgressPolicy { get; init; }
+
+    public string Destination => $"mail to {string.Join(", ", To.All)} by {Server}";
+
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
+    {
+        var tls = fields.GetChoice("tls", "starttls", "starttls", "implicit", "none") switch
+        {
+            "starttls" => MailTls.StartTls,
+            "implicit" => MailTls.Implicit,
+            _ => MailTls.None,
+        };
+        var user = fields.GetOptionalString("user");
+        var password = user is null ? fields.OptionalSecret("password") : fields.Secret("password");
+        if (user is null && password is not null)
+        {
+            throw fields.InvalidValueError("user", "set, as there is a password");
+        }
+
+        return user is not null && tls == MailTls.None
+            ? throw fields.InvalidValueError("tls", "starttls or implicit: a password does not go over an open line")
+            : new EmailChannel(
+                fields.GetEndpoint("server", tls == MailTls.Implicit ? 465 : 587),
+                tls,
+                TlsTrust.Read(fields),
+                user,
+                password,
+                fields.Text("from", ValidateAddress),
+                new Recipients(fields.Texts("to", ValidateAddress)),
+                fields.GetChoice("subject", "title", "title", "incident") == "title" ? MailSubject.Title : MailSubject.Incident,
+                fields.GetDuration("timeout", DefaultStepTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
+                dependencies.Clock)
+            {
+                EgressPolicy = dependencies.ActiveEgressPolicy,
+            };
+    }
+
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        var password = Password is null ? null : redactor.Resolve(Password);
+        using var timeouts = new SmtpTimeouts(StepTimeout, Clock);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeouts.Token);
+        using var session = new SmtpSession(Trust, timeouts);
+        try
+        {
+            var mail = MailMessage.Create(notification, From, To.All, Subject);
+            var delivery = await session.DeliverAsync(this, password, mail, To.GetPending(notification), redactor, linkedSource.Token)
+                .ConfigureAwait(false);
+            To.MarkCompleted(notification, session.DeliveredRecipients);
+            await session.QuitAsync(Clock).ConfigureAwait(false);
+            return delivery;
+        }
+        catch (OperationCanceledException) when (timeouts.Token.IsCancellationRequested)
+        {
+            return DeliveryResult.Retry(timeouts.TimeoutMessage);
+        }
+    }
+
+    private static string? ValidateAddress(string address) =>
+        EmailAddressRegex().IsMatch(address) && address.Length <= 254 ? null : "must be a plain mail address, such as ops@example.org";
+
+    /// <summary>Matches plain ASCII addresses only. Comments and quoted strings are rejected to prevent SMTP command injection.</summary>
+    [GeneratedRegex(
+        @"^[A-Za-z0-9!#$%&'*+/=?^_`{|}~-]+(\.[A-Za-z0-9!#$%&'*+/=?^_`{|}~-]+)*@[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*$")]
+    private static partial Regex EmailAddressRegex();
+}

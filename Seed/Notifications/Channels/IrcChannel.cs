@@ -1,0 +1,133 @@
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications.Channels;
+
+/// <summary>
+/// Sends notifications to an IRC channel or user over a connection cached by <see cref="IrcConnectionCache"/>. IRC has no deduplication, so
+/// a retry after an unconfirmed delivery can produce a duplicate.
+/// </summary>
+internal sealed partial record IrcChannel(
+    HostPort Server,
+    TlsTrust? Tls,
+    string Nick,
+    string Target,
+    Secret? Password,
+    string SaslUser,
+    Secret? SaslPassword,
+    Secret? NickServPassword,
+    Secret? ChannelKey,
+    int MaxLines,
+    IrcConnectionCache ConnectionCache,
+    TimeProvider Clock) : IChannel
+{
+    /// <summary>Leaves room for the server's prefix within the 512-byte line limit (RFC 2812, section 2.3).</summary>
+    private const int MaxLineBytes = 400;
+
+    public string Destination => $"IRC {Target} at {Server}";
+
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
+    {
+        var useTls = fields.GetBoolean("tls", true);
+        var trust = TlsTrust.Read(fields);
+        var nick = fields.GetOptionalString("nick") is null
+            ? "monitor"
+            : fields.Text("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a nickname: a letter and up to 15 letters, digits, - or _");
+        var user = fields.GetOptionalString("sasl-user");
+        var saslPassword = user is null ? fields.OptionalSecret("sasl-password") : fields.Secret("sasl-password");
+        if (saslPassword is not null && !useTls)
+        {
+            throw fields.InvalidValueError("tls", "on: a password does not go over an open line");
+        }
+
+        return new IrcChannel(
+            fields.GetEndpoint("server", useTls ? 6697 : 6667),
+            useTls ? trust : null,
+            nick,
+            fields.Text("to", t => ChannelNameRegex().IsMatch(t) || NicknameRegex().IsMatch(t) ? null : "must be a channel such as #ops, or a nickname"),
+            fields.OptionalSecret("password"),
+            user ?? nick,
+            saslPassword,
+            fields.OptionalSecret("nickserv-password"),
+            fields.OptionalSecret("channel-key"),
+            fields.GetInt32("lines", 8, 1, 30),
+            new IrcConnectionCache(fields.GetDuration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
+            dependencies.Clock);
+    }
+
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ConnectionCache.SendAsync(
+                () => ConnectAsync(redactor, cancellationToken), session => session.SendLinesAsync(Target, FormatLines(notification), "said", cancellationToken), cancellationToken)
+                    .ConfigureAwait(false);
+            return DeliveryResult.Delivered();
+        }
+        catch (IrcException e)
+        {
+            // Bans, wrong channel keys and nickname conflicts can be fixed by configuration, so retry.
+            return DeliveryResult.Retry(e.Message);
+        }
+    }
+
+    public Task DisconnectAsync() => ConnectionCache.DisconnectAsync();
+
+    public IReadOnlyList<string> FormatLines(Notification notification)
+    {
+        var totalCount = notification.Alerts.Length + notification.TruncatedAlerts;
+        var listedCount = totalCount + 1 <= MaxLines ? notification.Alerts.Length : Math.Max(0, MaxLines - 2);
+        var subject = NotificationText.FormatSubject(notification)
+            + (NotificationText.FormatAcknowledgeCommand(notification) is { } command ? $" ({command})" : "");
+        if (NotificationText.SubjectContainsAlertText(notification))
+        {
+            // The subject already describes all alerts.
+            listedCount = 0;
+            totalCount = 0;
+        }
+
+        var lines = notification.Alerts.Take(listedCount).Select(NotificationText.FormatAlertLine).Prepend(subject);
+        if (totalCount > listedCount && MaxLines > 1 && NotificationText.FormatOmittedCount(notification, listedCount) is { } overflowLine)
+        {
+            lines = lines.Append(overflowLine);
+        }
+
+        return [.. lines.Select(l => TextSanitizer.TruncateUtf8(l, MaxLineBytes))];
+    }
+
+    private async Task<IrcSession> ConnectAsync(SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        var session = await IrcSession.OpenAsync(Server, Tls, Clock, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var credentials = ResolveSecret(SaslPassword, redactor) is { } secret ? IrcSession.EncodeSaslPlain(SaslUser, secret) : null;
+            redactor.Register(credentials ?? "");
+            await session.RegisterAsync(Nick, ResolveSecret(Password, redactor), credentials, cancellationToken).ConfigureAwait(false);
+            if (ResolveSecret(NickServPassword, redactor) is { } password)
+            {
+                await session.IdentifyAsync(password, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (ChannelNameRegex().IsMatch(Target))
+            {
+                await session.JoinAsync(Target, ResolveSecret(ChannelKey, redactor), cancellationToken).ConfigureAwait(false);
+            }
+
+            return session;
+        }
+        catch
+        {
+            session.Dispose();
+            throw;
+        }
+    }
+
+    private static string? ResolveSecret(Secret? secret, SecretRedactor redactor) => secret is null ? null : redactor.Resolve(secret);
+
+    [GeneratedRegex("^[A-Za-z][A-Za-z0-9_-]{0,15}$")]
+    private static partial Regex NicknameRegex();
+
+    [GeneratedRegex(@"^[#&+!][A-Za-z0-9_.#-]{1,49}$")]
+    private static partial Regex ChannelNameRegex();
+}

@@ -1,0 +1,67 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications.Channels;
+
+/// <summary>
+/// Sends notifications to a Matrix room (spec.matrix.org, client-server API, "Sending events to a room"). The notification key is used as
+/// the transaction ID, so retries are idempotent. Follow-ups are sent as replies to the alert group's first message.
+/// </summary>
+internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Room, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+{
+    /// <summary>Events are limited to 65,536 bytes and contain the text twice, as plain text and as HTML.</summary>
+    private const int MaxMessageLength = 4_000;
+
+    private static readonly HttpService Service = new("Matrix", (status, responseBody) =>
+        status == HttpStatusCode.RequestEntityTooLarge
+        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "errcode", code => code is "M_BAD_JSON" or "M_NOT_JSON")))
+    {
+        MessageIdPath = "event_id",
+        ErrorMessagePath = "error",
+    };
+
+    public string Destination => $"Matrix room {Room} by {Server.DisplayText}";
+
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new MatrixChannel(
+        fields.Address("url"),
+        fields.Secret("token"),
+        fields.Text("room", r => r.StartsWith('!') ? null : "must be the id of a room, such as !abc:example.org; its settings show it"),
+        TlsTrust.Read(fields),
+        dependencies);
+
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        var transactionId = Uri.EscapeDataString(notification.Key.Replace('/', '-'));
+        var uri = Server.Resolve(redactor, $"_matrix/client/v3/rooms/{Uri.EscapeDataString(Room)}/send/m.room.message/{transactionId}");
+        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpPost.CreateRequest(uri, notification, content);
+        request.Method = HttpMethod.Put;
+        request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {redactor.Resolve(Token)}");
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static JsonObject CreatePayload(Notification notification)
+    {
+        // Code formatting prevents untrusted text from being rendered as links or mentions.
+        var text = ChatText.Format(notification with { Link = "" }, MaxMessageLength);
+        var html = string.Join("<br>", text.Split('\n').Select(line => $"<code>{WebUtility.HtmlEncode(line)}</code>"));
+        var link = WebUtility.HtmlEncode(notification.Link);
+        var body = new JsonObject
+        {
+            ["msgtype"] = "m.text",
+            ["body"] = notification.Link.Length == 0 ? text : $"{text}\n{notification.Link}",
+            ["format"] = "org.matrix.custom.html",
+            ["formatted_body"] = link.Length == 0 ? html : $"{html}<br><a href=\"{link}\">{NotificationText.GetLinkLabel(notification)}</a>",
+
+            // An empty m.mentions object disables legacy mention matching in the message text.
+            ["m.mentions"] = new JsonObject(),
+        };
+        if (notification.FirstMessageId.Length > 0)
+        {
+            body["m.relates_to"] = new JsonObject { ["m.in_reply_to"] = new JsonObject { ["event_id"] = notification.FirstMessageId } };
+        }
+
+        return body;
+    }
+}

@@ -1,0 +1,85 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications.Channels;
+
+/// <summary>
+/// Sends events to the PagerDuty Events API v2 (developer.pagerduty.com). A trigger with an existing <c>dedup_key</c> only adds a log
+/// entry, so a new key is used whenever the severity rises. All keys are resolved when the alert group resolves.
+/// </summary>
+internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+{
+    private const int MaxSummaryLength = 1_024;
+    private const int MaxDetailsLength = 8_000;
+
+    /// <summary>An invalid routing key also returns 400, but is a configuration error and is retried.</summary>
+    private static readonly HttpService Service = new("PagerDuty", (status, responseBody) =>
+        status == HttpStatusCode.RequestEntityTooLarge
+        || (status == HttpStatusCode.BadRequest && !responseBody.Contains("routing", StringComparison.OrdinalIgnoreCase)));
+
+    public string Destination => $"PagerDuty by {Server.DisplayText}";
+
+    public bool TracksIncidents => true;
+
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PagerDutyChannel(
+        fields.Address("url", "https://events.pagerduty.com"), fields.Secret("key"), TlsTrust.Read(fields), dependencies);
+
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        var delivery = DeliveryResult.Delivered();
+        foreach (var dedupKey in GetDedupKeys(notification))
+        {
+            using var content = HttpPost.CreateJsonContent(CreatePayload(notification, redactor.Resolve(Key), dedupKey));
+            using var request = HttpPost.CreateRequest(Server.Resolve(redactor, "v2/enqueue"), notification, content);
+            delivery = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+            if (delivery.Outcome != DeliveryOutcome.Delivered)
+            {
+                break;
+            }
+        }
+
+        return delivery;
+    }
+
+    private static string[] GetDedupKeys(Notification notification)
+    {
+        var previousSeverities = notification.PreviousSeverities;
+        string[] openKeys = [notification.ThreadId, .. previousSeverities.Skip(1).Select(GetSeverityKey)];
+        return notification.Kind == NotificationKind.Resolved ? openKeys
+            : previousSeverities is [.., var highest] && notification.Severity > highest ? [GetSeverityKey(notification.Severity)]
+            : [openKeys[^1]];
+
+        string GetSeverityKey(Severity severity) => $"{notification.ThreadId}-{severity.Word()}";
+    }
+
+    private static JsonObject CreatePayload(Notification notification, string routingKey, string dedupKey)
+    {
+        var isResolved = notification.Kind == NotificationKind.Resolved;
+        var node = notification.Alerts is [var firstAlert, ..] ? NotificationText.FormatNodeName(firstAlert) : "";
+        var body = new JsonObject
+        {
+            ["routing_key"] = routingKey,
+            ["event_action"] = isResolved ? "resolve" : "trigger",
+            ["dedup_key"] = dedupKey,
+            ["payload"] = new JsonObject
+            {
+                ["summary"] = TextSanitizer.Truncate(NotificationText.FormatTitle(notification), MaxSummaryLength),
+                ["source"] = node.Length == 0 ? "ClusterMonitor" : node,
+                ["severity"] = notification.Severity.Word(),
+                ["timestamp"] = notification.Timestamp.ToString("O", CultureInfo.InvariantCulture),
+                ["custom_details"] = new JsonObject { ["alerts"] = ChatText.FormatWithoutSubject(notification, MaxDetailsLength) },
+            },
+        };
+        if (notification.Link.Length > 0)
+        {
+            body["links"] = new JsonArray(new JsonObject
+            {
+                ["href"] = notification.Link,
+                ["text"] = NotificationText.GetLinkLabel(notification),
+            });
+        }
+
+        return body;
+    }
+}

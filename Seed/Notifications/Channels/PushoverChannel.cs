@@ -1,0 +1,88 @@
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications.Channels;
+
+/// <summary>
+/// Sends push notifications through Pushover (pushover.net/api). Emergency notifications repeat every minute until they are acknowledged in
+/// Pushover or the alerts resolve.
+/// </summary>
+internal sealed record PushoverChannel(
+    WebAddress Server, Secret Token, Secret User, string? Device, bool UseEmergencyPriority, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+{
+    private const int MaxMessageLength = 1_024;
+    private const int MaxTitleLength = 250;
+    private const int MaxUrlLength = 512;
+
+    /// <summary>
+    /// A 400 response lists the invalid fields as keys. All fields except the message are configuration errors and are retried.
+    /// </summary>
+    private static readonly HttpService Service = new("Pushover", (status, responseBody) =>
+        status == HttpStatusCode.RequestEntityTooLarge
+        || (status == HttpStatusCode.BadRequest && HttpService.GetJsonValue(responseBody, "message") is not null));
+
+    public string Destination => $"Pushover by {Server.DisplayText}";
+
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PushoverChannel(
+        fields.Address("url", "https://api.pushover.net"),
+        fields.Secret("token"),
+        fields.Secret("user"),
+        fields.GetOptionalString("device"),
+        fields.GetBoolean("emergency", defaultValue: false),
+        TlsTrust.Read(fields),
+        dependencies);
+
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        var apiToken = redactor.Resolve(Token);
+        if (UseEmergencyPriority && notification.Kind == NotificationKind.Resolved)
+        {
+            var cancelResult = await PostAsync($"receipts/cancel_by_tag/{notification.ThreadId}.json", []).ConfigureAwait(false);
+            if (cancelResult.Outcome == DeliveryOutcome.Retry)
+            {
+                return cancelResult;
+            }
+        }
+
+        return await PostAsync("messages.json", CreateForm(notification, redactor.Resolve(User))).ConfigureAwait(false);
+
+        async Task<DeliveryResult> PostAsync(string path, IEnumerable<KeyValuePair<string, string>> form)
+        {
+            using var content = new FormUrlEncodedContent(form.Prepend(new("token", apiToken)));
+            using var request = HttpPost.CreateRequest(Server.Resolve(redactor, $"1/{path}"), notification, content);
+            return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private Dictionary<string, string> CreateForm(Notification notification, string user)
+    {
+        var form = new Dictionary<string, string>
+        {
+            ["user"] = user,
+            ["title"] = TextSanitizer.Truncate(NotificationText.FormatSubject(notification), MaxTitleLength),
+            ["message"] = ChatText.FormatWithoutSubject(notification with { Link = "" }, MaxMessageLength),
+            ["timestamp"] = notification.Timestamp.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
+            ["priority"] = "0",
+        };
+        if (Device is not null)
+        {
+            form["device"] = Device;
+        }
+
+        if (notification.Link.Length is > 0 and <= MaxUrlLength)
+        {
+            form["url"] = notification.Link;
+            form["url_title"] = NotificationText.GetLinkLabel(notification);
+        }
+
+        if (notification is { Severity: Severity.Critical, Kind: not (NotificationKind.Resolved or NotificationKind.Test) })
+        {
+            form["priority"] = UseEmergencyPriority ? "2" : "1";
+            form["retry"] = "60"; // Seconds.
+            form["expire"] = "10800"; // Seconds; the API maximum.
+            form["tags"] = notification.ThreadId;
+        }
+
+        return form;
+    }
+}

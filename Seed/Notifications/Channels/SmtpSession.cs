@@ -1,0 +1,229 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Outbound;
+using MailKit;
+using MailKit.Net.Smtp;
+using MailKit.Security;
+using MimeKit;
+
+namespace ClusterMonitor.Seed.Notifications.Channels;
+
+/// <summary>
+/// A single SMTP session based on MailKit. Continues with the remaining recipients when one is rejected, and maps MailKit exceptions to
+/// delivery results.
+/// </summary>
+internal sealed partial class SmtpSession : SmtpClient
+{
+    private static readonly TimeSpan QuitTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly TlsTrust _trust;
+    private readonly List<(string Recipient, SmtpResponse Reply)> _rejected = [];
+    private readonly List<string> _accepted = [];
+    private string? _certificateError;
+    private bool _connected;
+
+    /// <param name="timeouts">The per-step timeouts. The session takes ownership of this instance.</param>
+    public SmtpSession(TlsTrust trust, SmtpTimeouts timeouts)
+        : base(timeouts)
+    {
+        _trust = trust;
+        Timeout = System.Threading.Timeout.Infinite; // Enforced by SmtpTimeouts.
+        ServerCertificateValidationCallback = (_, _, chain, errors) =>
+        {
+            _certificateError = errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain);
+            return _certificateError is null;
+        };
+    }
+
+    /// <summary>The recipients that accepted the message. Empty until delivery completes.</summary>
+    public IReadOnlyList<string> DeliveredRecipients { get; private set; } = [];
+
+    /// <summary>Connects, authenticates and sends the message.</summary>
+    public async Task<DeliveryResult> DeliverAsync(
+        EmailChannel channel, string? password, MimeMessage mail, IEnumerable<string> recipients, SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        var failureDescription = "does not want to talk";
+        try
+        {
+            var socket = await OpenSocketAsync(channel.Server, channel.EgressPolicy, cancellationToken).ConfigureAwait(false);
+            await ConnectAsync(socket, channel.Server.Host, channel.Server.Port, ToSocketOptions(channel.Tls), cancellationToken).ConfigureAwait(false);
+            _connected = true;
+            if (channel.User is not null)
+            {
+                await AuthenticateAsync(CreateSaslMechanism(channel.User, password!, redactor), cancellationToken).ConfigureAwait(false);
+            }
+
+            failureDescription = "refused the message";
+            await SendAsync(mail, ToMailbox(channel.From), recipients.Select(ToMailbox), cancellationToken).ConfigureAwait(false);
+            DeliveredRecipients = _accepted;
+        }
+        catch (SmtpCommandException e) when (_accepted.Count == 0 && _rejected.Count > 0 && e.ErrorCode != SmtpErrorCode.SenderNotAccepted)
+        {
+            // All recipients were rejected, which is reported below.
+        }
+        catch (SmtpCommandException e)
+        {
+            var reason = $"{(int)e.StatusCode} {e.Message}";
+            // A rejected sender is a configuration error, so retry.
+            return e.ErrorCode == SmtpErrorCode.SenderNotAccepted ? DeliveryResult.Retry($"the server refused the sender {channel.From}: {reason}")
+                : failureDescription == "refused the message" && IsPermanentFailure(e.StatusCode, e.Message) ? DeliveryResult.Rejected($"the server {failureDescription}: {reason}")
+                : DeliveryResult.Retry($"the server {failureDescription}: {reason}");
+        }
+        catch (ProtocolException e)
+        {
+            return DeliveryResult.Retry(_connected ? e.Message : $"this is no mail server: {e.Message}");
+        }
+        catch (AuthenticationException e)
+        {
+            return DeliveryResult.Retry($"the server refused the login: {e.Message}");
+        }
+        catch (ServiceNotAuthenticatedException e)
+        {
+            return DeliveryResult.Retry($"the server wants a login first: {e.Message}");
+        }
+        catch (SslHandshakeException) when (_certificateError is not null && channel is { Tls: MailTls.StartTls, User: null })
+        {
+            // Only suggest tls = none here, because it is not valid with authentication or on an implicit TLS port.
+            return DeliveryResult.Retry(
+                $"{_certificateError}; for a local relay with a self-signed certificate, set tls = none (Seed notify add: --tls none)");
+        }
+        catch (SslHandshakeException e)
+        {
+            return DeliveryResult.Retry(_certificateError
+                ?? $"no TLS with the server ({e.InnerException?.Message ?? e.Message}); "
+                    + "port 465 wants tls = implicit, the others tls = starttls");
+        }
+        catch (NotSupportedException) when (channel.Tls == MailTls.StartTls && !IsSecure)
+        {
+            // Never fall back to plaintext, because a man-in-the-middle could have stripped the STARTTLS capability.
+            return DeliveryResult.Retry(
+                "the server offers no STARTTLS; for a local relay without encryption, set tls = none (Seed notify add: --tls none)");
+        }
+
+        return GetDeliveryResult();
+    }
+
+    /// <summary>Sends QUIT and closes the connection. Called after the delivery result has been determined.</summary>
+    public async Task QuitAsync(TimeProvider clock)
+    {
+        using var quitTimeout = new CancellationTokenSource(QuitTimeout, clock);
+        await DisconnectAsync(quit: true, quitTimeout.Token).ConfigureAwait(false);
+    }
+
+    protected override SslClientAuthenticationOptions GetSslClientAuthenticationOptions(
+        string host, RemoteCertificateValidationCallback remoteCertificateValidationCallback)
+    {
+        var options = _trust.CreateClientOptions(host);
+        options.RemoteCertificateValidationCallback = remoteCertificateValidationCallback;
+        return options;
+    }
+
+    protected override void OnRecipientAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response) =>
+        _accepted.Add(mailbox.Address);
+
+    protected override void OnRecipientNotAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response) =>
+        _rejected.Add((mailbox.Address, response));
+
+    /// <summary>
+    /// Opens the socket and uses its local IP address in the greeting, because servers often reject unresolvable host names but accept
+    /// address literals (RFC 5321, section 4.1.3).
+    /// </summary>
+    private async Task<Socket> OpenSocketAsync(HostPort server, EgressPolicy? egressPolicy, CancellationToken cancellationToken)
+    {
+        var socket = egressPolicy is null
+            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
+            : await RestrictedConnector.ConnectAsync(server.Host, server.Port, egressPolicy, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (!socket.Connected)
+            {
+                await socket.ConnectAsync(server.Host, server.Port, cancellationToken).ConfigureAwait(false);
+            }
+
+            var localAddress = ((IPEndPoint)socket.LocalEndPoint!).Address;
+            LocalDomain = (localAddress.IsIPv4MappedToIPv6 ? localAddress.MapToIPv4() : localAddress).ToString().Split('%')[0];
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    private static string DescribeCertificateError(SslPolicyErrors errors, X509Chain? chain)
+    {
+        var reason = (chain?.ChainStatus ?? [])
+            .Select(s => s.StatusInformation.Trim().TrimEnd('.'))
+            .Where(s => s.Length > 0)
+            .Distinct()
+            .ToList();
+        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "the server shows no certificate"
+            : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+                ? "the certificate of the server is for another name; write the name that it is for in server"
+            : $"the certificate of the server is not trusted ({string.Join("; ", reason)}); for a server of your own, tls-ca names its "
+                + "authority";
+    }
+
+    private static MailboxAddress ToMailbox(string address) => new("", address);
+
+    private static SecureSocketOptions ToSocketOptions(MailTls tls) => tls switch
+    {
+        MailTls.StartTls => SecureSocketOptions.StartTls,
+        MailTls.Implicit => SecureSocketOptions.SslOnConnect,
+        _ => SecureSocketOptions.None,
+    };
+
+    /// <summary>
+    /// Selects PLAIN or LOGIN, both of which are safe over TLS. Only one mechanism is tried because repeated failures may be treated as an
+    /// attack.
+    /// </summary>
+    private SaslMechanism CreateSaslMechanism(string user, string password, SecretRedactor redactor)
+    {
+        redactor.Register(ToBase64(user));
+        redactor.Register(ToBase64(password));
+        redactor.Register(ToBase64($"\0{user}\0{password}"));
+        return AuthenticationMechanisms.Contains("PLAIN") ? new SaslMechanismPlain(user, password)
+            : AuthenticationMechanisms.Contains("LOGIN") ? new SaslMechanismLogin(user, password)
+            : throw new AuthenticationException("it offers none that is known here (PLAIN, LOGIN)");
+    }
+
+    private static string ToBase64(string text) => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(text));
+
+    /// <summary>
+    /// Returns true for a 5xx reply, unless its enhanced status code (RFC 3463, section 3) indicates a fixable problem: policy (X.7), a
+    /// full mailbox (X.2.2), the mail system (X.3, except X.3.4, message too big) or the network (X.4). For servers without enhanced codes,
+    /// such as Exim, relay and authentication errors are detected from the text.
+    /// </summary>
+    private static bool IsPermanentFailure(SmtpStatusCode status, string responseText) => (int)status >= 500 && EnhancedStatusCodeRegex().Match(responseText) switch
+    {
+        { Success: false } => !RelayOrAuthErrorRegex().IsMatch(responseText),
+        { Groups: var code } => (code[1].Value, code[2].Value) is not (("7" or "4", _) or ("2", "2") or ("3", not "4")),
+    };
+
+    /// <summary>
+    /// Retries if any recipient failed temporarily. Permanent failures are reported, but only reject the notification if no recipient
+    /// accepted it.
+    /// </summary>
+    private DeliveryResult GetDeliveryResult()
+    {
+        if (_rejected.Count == 0)
+        {
+            return DeliveryResult.Delivered();
+        }
+
+        var reason = string.Join("; ", _rejected.Select(r => $"{r.Recipient}: {(int)r.Reply.StatusCode} {r.Reply.Response}"));
+        return _rejected.Any(r => !IsPermanentFailure(r.Reply.StatusCode, r.Reply.Response))
+            ? DeliveryResult.Retry($"the server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "put off" : "refused")} {reason}")
+            : _accepted.Count > 0 ? DeliveryResult.Delivered($"but not to {reason}")
+            : DeliveryResult.Rejected($"the server refused {reason}");
+    }
+
+    [GeneratedRegex(@"(?<![.\d])5\.(\d{1,3})\.(\d{1,3})(?![.\d])")]
+    private static partial Regex EnhancedStatusCodeRegex();
+
+    [GeneratedRegex(@"\b(relay|authenticat|log ?in\b)", RegexOptions.IgnoreCase)]
+    private static partial Regex RelayOrAuthErrorRegex();
+}

@@ -1,0 +1,105 @@
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Notifications.Formatting;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications.Channels;
+
+/// <summary>
+/// Sends SMS messages through the Twilio REST API (www.twilio.com/docs/messaging/api/message-resource). Each recipient requires a separate
+/// form POST to /2010-04-01/Accounts/SID/Messages.json with basic authentication.
+/// </summary>
+internal sealed partial record TwilioChannel(
+    WebAddress Address,
+    string Account,
+    string User,
+    Secret Token,
+    string From,
+    Recipients To,
+    int MaxLength,
+    TlsTrust Tls,
+    ChannelDependencies Dependencies) : IChannel
+{
+    /// <summary>
+    /// Twilio also returns 400 for configuration errors, such as a sender from another account or a disabled country. The listed codes
+    /// indicate a problem with the text (empty or too long) or the recipient (invalid, unsubscribed or not a mobile number). See
+    /// twilio.com/docs/api/errors.
+    /// </summary>
+    private static readonly HttpService Service = new("Twilio", (status, responseBody) =>
+        status == HttpStatusCode.BadRequest
+        && HttpService.JsonValueMatches(responseBody, "code", code => code is "21602" or "21617" or "21211" or "21610" or "21614"))
+    {
+        ErrorMessagePath = "message",
+    };
+
+    public string Destination => $"SMS to {string.Join(", ", To.All)} by {Address.DisplayText}";
+
+    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
+    {
+        var account = fields.Text("account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID: AC and 32 hexadecimal digits");
+        return new TwilioChannel(
+            fields.Address("url", "https://api.twilio.com"),
+            account,
+            fields.GetOptionalString("key") ?? account,
+            fields.Secret("token"),
+            fields.Text(
+                "from",
+                f => SenderRegex().IsMatch(f)
+                    ? null
+                    : "must be a number such as +4930123456, a sender's name of up to 11 letters, or a messaging service SID"),
+            new Recipients(fields.Texts(
+                "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a number in international form, such as +4930123456")),
+            fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),
+            TlsTrust.Read(fields),
+            dependencies);
+    }
+
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
+    {
+        var authorization = HttpPost.CreateBasicAuthHeader(User, redactor.Resolve(Token), redactor);
+        var uri = new Uri(Address.Resolve(redactor), $"/2010-04-01/Accounts/{Account}/Messages.json");
+        var delivery = DeliveryResult.Delivered();
+        var firstRetry = (DeliveryResult?)null;
+        foreach (var number in To.GetPending(notification))
+        {
+            using var content = new FormUrlEncodedContent(CreateFormFields(notification, number));
+            using var request = HttpPost.CreateRequest(uri, notification with { Key = $"{notification.Key}:{number}" }, content);
+            request.Headers.TryAddWithoutValidation("Authorization", authorization);
+            var result = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
+            result = result.Outcome == DeliveryOutcome.Delivered ? result : result with { Reason = $"{number}: {result.Reason}" };
+            if (result.Outcome != DeliveryOutcome.Retry)
+            {
+                To.MarkCompleted(notification, [number]);
+                delivery = result.Outcome == DeliveryOutcome.Rejected ? result : delivery;
+                continue;
+            }
+
+            // The error may affect only this number, so continue with the remaining numbers unless Twilio requested a delay.
+            firstRetry ??= result;
+            if (result.RetryAfter is not null)
+            {
+                return result;
+            }
+        }
+
+        return firstRetry ?? delivery;
+    }
+
+    public IEnumerable<KeyValuePair<string, string>> CreateFormFields(Notification notification, string number) =>
+    [
+        new("To", number),
+        new(MessagingServiceSidRegex().IsMatch(From) ? "MessagingServiceSid" : "From", From),
+        new("Body", SmsFormatter.Format(notification, MaxLength)),
+    ];
+
+    [GeneratedRegex("^AC[0-9a-fA-F]{32}$")]
+    private static partial Regex AccountSidRegex();
+
+    [GeneratedRegex("^MG[0-9a-fA-F]{32}$")]
+    private static partial Regex MessagingServiceSidRegex();
+
+    [GeneratedRegex(@"^(\+[1-9][0-9]{4,14}|MG[0-9a-fA-F]{32}|[A-Za-z0-9 ]{1,11})$")]
+    private static partial Regex SenderRegex();
+
+    [GeneratedRegex(@"^\+[1-9][0-9]{4,14}$")]
+    private static partial Regex PhoneNumberRegex();
+}

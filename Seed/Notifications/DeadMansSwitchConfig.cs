@@ -1,0 +1,58 @@
+using ClusterMonitor.Seed.Notifications.Channels;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications;
+
+/// <summary>Configures the heartbeat sent to an external monitoring service, which raises an alert when the heartbeats stop.</summary>
+internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, TlsTrust Tls, ChannelDependencies Dependencies)
+{
+    public const string Key = "sign-of-life";
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Parses the <c>heartbeat { url = …, every = 1m }</c> block. Returns null if the block is absent.</summary>
+    /// <exception cref="HoconException">The block is malformed.</exception>
+    public static DeadMansSwitchConfig? Read(HoconValue? block, ChannelDependencies dependencies)
+    {
+        if (block is null or HoconScalar { IsNull: true })
+        {
+            return null;
+        }
+
+        if (block is not HoconObject keys)
+        {
+            throw new HoconException(block.Origin, $"{Key} is {block.Kind}; write {Key} {{ url = \"https://…\" }}");
+        }
+
+        var fields = new ReceiverFields(Key, keys, Key);
+        var config = new DeadMansSwitchConfig(
+            fields.Address("url"),
+            fields.GetDuration("every", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(5), TimeSpan.FromDays(1)),
+            TlsTrust.Read(fields),
+            dependencies);
+        fields.RejectUnknownKeys();
+        return config;
+    }
+
+    /// <summary>Sends one heartbeat. Returns null on success, or the error message with secrets redacted.</summary>
+    public async Task<string?> SendAsync()
+    {
+        var redactor = new SecretRedactor(Dependencies.GetEnvironmentVariable);
+        using var timeout = new CancellationTokenSource(RequestTimeout, Dependencies.Clock);
+        try
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, Url.Resolve(redactor));
+            request.Headers.UserAgent.ParseAdd("ClusterMonitor");
+            var delivery = await HttpPost.SendAsync(request, HttpService.Generic, Tls, Dependencies, redactor, timeout.Token).ConfigureAwait(false);
+            return delivery.Outcome == DeliveryOutcome.Delivered ? null : Words.TextSanitizer.ToSingleLine(redactor.Scrub(delivery.Reason), 300);
+        }
+        catch (OperationCanceledException)
+        {
+            return $"no answer within {RequestTimeout.TotalSeconds} s";
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or SecretException)
+        {
+            return Words.TextSanitizer.ToSingleLine(redactor.Scrub(e.GetBaseException().Message), 300);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+namespace ClusterMonitor.Seed.Notifications.Delivery;
+
+internal sealed record Attempt(Receiver Receiver, Notification Notification);
+
+/// <summary>
+/// Holds the pending notifications of this process in one queue per receiver, along with recent delivery results. The instance outlives the
+/// sender actor, so an actor restart does not cause duplicates. The caller supplies monotonic timestamps and random numbers.
+/// </summary>
+internal sealed class NotificationQueue(RetryPolicy retryPolicy)
+{
+    /// <summary>The maximum number of completed notifications retained for deduplication.</summary>
+    public const int MaxCompletedEntries = 20_000;
+
+    private readonly Dictionary<string, ReceiverQueue> _receiverQueues = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _pendingKeys = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NotificationEnded> _completed = new(StringComparer.Ordinal);
+    private readonly Queue<string> _completionOrder = new();
+    private readonly Dictionary<string, string> _firstMessageIds = new(StringComparer.Ordinal); // Keyed by thread.
+    private List<DeliveryEvent> _events = [];
+    private ReceiverSet _receivers = ReceiverSet.Empty;
+    private bool _isSending;
+
+    public bool IsEmpty => _pendingKeys.Count == 0;
+
+    public IReadOnlyList<DeliveryEvent> DrainEvents()
+    {
+        var events = _events;
+        _events = [];
+        return events;
+    }
+
+    /// <summary>
+    /// Enqueues a notification. If the notification has already completed, the completion event is raised again because the original event
+    /// may have been lost.
+    /// </summary>
+    public void Add(Notification notification, TimeSpan now)
+    {
+        if (_completed.TryGetValue(notification.Key, out var completion))
+        {
+            _events.Add(completion);
+        }
+        else if (_pendingKeys.Add(notification.Key) && GetOrCreateQueue(notification.Receiver).Add(notification, now) is { } oldest)
+        {
+            Complete(new NotificationEnded(
+                oldest.Key, oldest.Receiver, false, $"more than {ReceiverQueue.MaxPendingNotifications} messages wait for {oldest.Receiver}"));
+        }
+    }
+
+    /// <summary>Applies a reloaded receiver configuration. Unchanged receivers are reused so that their connections stay open.</summary>
+    /// <returns>The receivers that are no longer in use.</returns>
+    public IReadOnlyList<Receiver> UpdateReceivers(ReceiverSet receivers)
+    {
+        var previous = _receivers.ByName;
+        _isSending = true;
+        _receivers = new ReceiverSet(receivers.ByName.ToImmutableSortedDictionary(
+            r => r.Key,
+            r => previous.GetValueOrDefault(r.Key) is { } old && old.Definition == r.Value.Definition ? old : r.Value,
+            StringComparer.Ordinal));
+        foreach (var (name, queue) in _receiverQueues)
+        {
+            var current = _receivers.ByName.GetValueOrDefault(name);
+            if (current is null)
+            {
+                AddEvent(queue.ClearFailure(name));
+            }
+            else if (current != previous.GetValueOrDefault(name))
+            {
+                queue.ResetBackoff();
+            }
+        }
+
+        return [.. previous.Values.Except(_receivers.ByName.Values)];
+    }
+
+    /// <summary>
+    /// Stops sending and drops pending notifications so that another seed can deliver them. Attempts in progress are not retried.
+    /// </summary>
+    /// <returns>The number of dropped notifications.</returns>
+    public int Stop()
+    {
+        _isSending = false;
+        var dropped = _receiverQueues.Values.SelectMany(queue => queue.Clear()).ToList();
+        dropped.ForEach(notification => _pendingKeys.Remove(notification.Key));
+        return dropped.Count;
+    }
+
+    /// <summary>Returns the attempts that are due. Each attempt remains in progress until <see cref="CompleteAttempt"/> is called.</summary>
+    public IReadOnlyList<Attempt> StartDueAttempts(TimeSpan now)
+    {
+        var attempts = new List<Attempt>();
+        foreach (var (name, queue) in _isSending ? _receiverQueues.ToList() : [])
+        {
+            if (!_receivers.ByName.TryGetValue(name, out var receiver))
+            {
+                foreach (var notification in queue.Clear())
+                {
+                    Complete(new NotificationEnded(notification.Key, name, false, $"there is no receiver {name}"));
+                }
+            }
+            else if (queue.StartNextAttempt(now) is { } notification)
+            {
+                attempts.Add(new Attempt(receiver, WithReplyTarget(notification)));
+            }
+
+            if (queue.IsEmpty && queue.Failure is null)
+            {
+                _receiverQueues.Remove(name);
+            }
+        }
+
+        return attempts;
+    }
+
+    /// <returns>True if the notification will be retried.</returns>
+    public bool CompleteAttempt(string receiver, DeliveryResult delivery, TimeSpan now, DateTimeOffset utcNow, double jitter)
+    {
+        var result = _receiverQueues[receiver].CompleteAttempt(delivery, now, utcNow, jitter);
+        AddEvent(result.Event);
+        if (result.Completed is { } notification)
+        {
+            Complete(new NotificationEnded(notification.Key, receiver, result.Delivered, result.Reason) { MessageId = delivery.MessageId });
+            return false;
+        }
+
+        if (!_isSending)
+        {
+            Stop();
+        }
+
+        return _isSending;
+    }
+
+    private void Complete(NotificationEnded completion)
+    {
+        _pendingKeys.Remove(completion.Key);
+        _events.Add(completion);
+        _completed[completion.Key] = completion;
+        _completionOrder.Enqueue(completion.Key);
+        _ = completion.MessageId.Length > 0 && _firstMessageIds.TryAdd(Notification.GetThreadId(completion.Key), completion.MessageId);
+        if (_completionOrder.Count > MaxCompletedEntries)
+        {
+            var oldest = _completionOrder.Dequeue();
+            _completed.Remove(oldest);
+            _firstMessageIds.Remove(Notification.GetThreadId(oldest));
+        }
+    }
+
+    /// <summary>
+    /// Fills in the message ID to reply to for notifications that were created before the first message of the thread was delivered.
+    /// </summary>
+    private Notification WithReplyTarget(Notification notification) =>
+        notification.FirstMessageId.Length == 0 && _firstMessageIds.TryGetValue(notification.ThreadId, out var firstMessageId)
+            ? notification with { FirstMessageId = firstMessageId }
+            : notification;
+
+    private void AddEvent(DeliveryEvent? deliveryEvent)
+    {
+        if (deliveryEvent is not null)
+        {
+            _events.Add(deliveryEvent);
+        }
+    }
+
+    private ReceiverQueue GetOrCreateQueue(string receiver)
+    {
+        if (!_receiverQueues.TryGetValue(receiver, out var queue))
+        {
+            _receiverQueues.Add(receiver, queue = new ReceiverQueue(retryPolicy));
+        }
+
+        return queue;
+    }
+}

@@ -1,0 +1,114 @@
+namespace ClusterMonitor.Seed.Notifications.Delivery;
+
+/// <param name="Channels">The channel dependencies, which also provide the sender's clock.</param>
+/// <param name="Random">The source of retry jitter. Must not be shared with other components.</param>
+internal sealed record NotificationSenderDependencies(ICanTell Alerts, ChannelDependencies Channels, Random Random)
+{
+    /// <summary>The interval at which pending notifications are checked for expired retry delays.</summary>
+    public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+}
+
+/// <summary>
+/// Delivers notifications with retries and reports each result to the alerts actor. This actor persists nothing. Undelivered notifications
+/// remain in the alert state and are resubmitted after a process restart.
+/// </summary>
+internal sealed class NotificationSender : ReceiveActor, IWithTimers
+{
+    private readonly NotificationQueue _queue;
+    private readonly NotificationSenderDependencies _dependencies;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    /// <param name="queue">The notification queue. The same instance is reused across actor restarts.</param>
+    public NotificationSender(NotificationQueue queue, NotificationSenderDependencies dependencies)
+    {
+        _queue = queue;
+        _dependencies = dependencies;
+        Receive<SendNotification>(send =>
+        {
+            _queue.Add(send.Notification, Now);
+            ProcessQueue();
+        });
+        Receive<UseReceivers>(use =>
+        {
+            foreach (var removed in _queue.UpdateReceivers(use.Receivers))
+            {
+                _ = removed.Channel.DisconnectAsync();
+            }
+
+            ProcessQueue();
+        });
+        Receive<StopSending>(_ =>
+        {
+            if (_queue.Stop() is > 0 and var droppedCount)
+            {
+                _log.Info("Left to the seed that speaks to people now: {Count} messages", droppedCount);
+            }
+        });
+        Receive<AttemptEnded>(HandleAttemptEnded);
+        Receive<Tick>(_ => ProcessQueue());
+    }
+
+    private enum Tick
+    {
+        Instance,
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private TimeProvider Clock => _dependencies.Channels.Clock;
+
+    private TimeSpan Now => Clock.GetElapsedTime(0);
+
+    protected override void PreStart() => ProcessQueue();
+
+    private void HandleAttemptEnded(AttemptEnded ended)
+    {
+        if (_queue.CompleteAttempt(ended.Receiver, ended.Delivery, Now, Clock.GetUtcNow(), _dependencies.Random.NextDouble()))
+        {
+            _log.Info("{Receiver} could not be reached, will be tried again: {Why}", ended.Receiver, ended.Delivery.Reason);
+        }
+
+        ProcessQueue();
+    }
+
+    private void ProcessQueue()
+    {
+        foreach (var (receiver, notification) in _queue.StartDueAttempts(Now))
+        {
+            receiver.TrySendAsync(notification, _dependencies.Channels).PipeTo(
+                Self,
+                Self,
+                delivery => new AttemptEnded(receiver.Name, delivery),
+                e => new AttemptEnded(receiver.Name, DeliveryResult.Retry(e.Message)));
+        }
+
+        foreach (var deliveryEvent in _queue.DrainEvents())
+        {
+            LogDeliveryEvent(deliveryEvent);
+            _dependencies.Alerts.Tell(deliveryEvent, Self);
+        }
+
+        if (_queue.IsEmpty)
+        {
+            Timers.Cancel(Tick.Instance);
+        }
+        else if (!Timers.IsTimerActive(Tick.Instance))
+        {
+            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _dependencies.TickInterval);
+        }
+    }
+
+    private void LogDeliveryEvent(DeliveryEvent deliveryEvent)
+    {
+        if (deliveryEvent is NotificationEnded { Delivered: false } failed)
+        {
+            _log.Error("Message {Key} to {Receiver} was not delivered: {Why}", failed.Key, failed.Receiver, failed.Detail);
+        }
+        else if (deliveryEvent is NotificationEnded { Detail.Length: > 0 } delivered)
+        {
+            _log.Warning("Message {Key} to {Receiver} was delivered, {Remark}", delivered.Key, delivered.Receiver, delivered.Detail);
+        }
+    }
+
+    private sealed record AttemptEnded(string Receiver, DeliveryResult Delivery);
+}

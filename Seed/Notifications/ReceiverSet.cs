@@ -1,0 +1,69 @@
+using ClusterMonitor.Seed.Notifications.Channels;
+
+namespace ClusterMonitor.Seed.Notifications;
+
+/// <summary>An immutable set of the receivers defined in the rules file.</summary>
+internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> ByName)
+{
+    public const string TypeKey = "type";
+
+    public static ReceiverSet Empty { get; } = new(ImmutableSortedDictionary.Create<string, Receiver>(StringComparer.Ordinal));
+
+    /// <summary>
+    /// The key of the quiet hours block. The rule reader parses this block because quiet hours apply before a notification is created.
+    /// </summary>
+    public const string QuietKey = "quiet";
+
+    /// <summary>The key of the report schedule block, which is parsed by the rule reader.</summary>
+    public const string ReportKey = "report";
+
+    public const string ZoneKey = "zone";
+
+    /// <summary>
+    /// Marks a receiver that was created remotely. Such a receiver is subject to the check egress policy and its server responses are
+    /// hidden, which prevents server-side request forgery.
+    /// </summary>
+    public const string RestrictedKey = "restricted";
+
+    /// <summary>Parses the <c>receivers</c> block.</summary>
+    /// <exception cref="HoconException">A receiver is invalid. The message includes the location, the key and a suggested fix.</exception>
+    public static ReceiverSet Read(HoconValue? receivers, ChannelDependencies dependencies) =>
+        new((receivers as HoconObject ?? HoconObject.Empty).Fields
+            .Where(f => f.Value is not HoconScalar { IsNull: true }) // null removes an inherited receiver.
+            .ToImmutableSortedDictionary(f => f.Key, f => ReadReceiver(f.Key, f.Value, dependencies), StringComparer.Ordinal));
+
+    private static Receiver ReadReceiver(string name, HoconValue value, ChannelDependencies dependencies)
+    {
+        var block = value as HoconObject
+            ?? throw new HoconException(value.Origin, $"receivers.{name} is {value.Kind}; write {name} {{ {TypeKey} = email … }}");
+        if (!NodeName.IsValid(name))
+        {
+            throw new HoconException(block.Origin, $"\"{name}\" can't name a receiver: a name is {NodeName.Hint}");
+        }
+
+        var fields = new ReceiverFields(name, block) { UnsavedSecrets = dependencies.UnsavedSecrets };
+        var type = fields.GetString(TypeKey);
+        if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))
+        {
+            throw fields.InvalidValueError(
+                TypeKey, $"one of {string.Join(", ", ChannelCatalog.Types.Keys)}{DidYouMean.FormatHint(type, ChannelCatalog.Types.Keys)}");
+        }
+
+        var timeout = fields.GetDuration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
+        var isRestricted = fields.GetBoolean(RestrictedKey, defaultValue: false);
+        var channel = channelType.Read(fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
+        _ = fields.Contains(QuietKey) | fields.Contains(ZoneKey); // Parsed by RuleSetReader.
+        if (fields.Contains(ReportKey) && channel is not EmailChannel)
+        {
+            throw fields.CreateError(ReportKey, "is for receivers of type email: others take no reports");
+        }
+
+        fields.RejectUnknownKeys();
+        var definition = string.Join('\n', fields.SecretFiles.Select(f => $"{f}: {FileStamp.FromPath(f)}").Prepend(block.ToHocon()));
+        return new Receiver(name, definition, channel, channel.HandlesTimeouts ? Timeout.InfiniteTimeSpan : timeout)
+        {
+            SecretFiles = fields.SecretFiles,
+            IsRestricted = isRestricted,
+        };
+    }
+}

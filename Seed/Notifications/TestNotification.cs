@@ -1,0 +1,24 @@
+namespace ClusterMonitor.Seed.Notifications;
+
+internal static class TestNotification
+{
+    public static Notification Create(string receiver, TimeProvider time, Random random, string externalUrl = "")
+    {
+        var now = time.GetUtcNow();
+        var alert = new AlertInfo
+        {
+            Id = "test",
+            Rule = "test",
+            Node = Environment.MachineName,
+            Severity = Severity.Info,
+            Text = "this is how an alert would look; nothing is wrong",
+            Attributes = { ["mountpoint"] = "/example" },
+            SinceMs = now.ToUnixTimeMilliseconds(),
+        };
+        var key = $"test-{now.ToUnixTimeMilliseconds()}-{random.Next():x}";
+        return new Notification(key, receiver, NotificationKind.Test, Severity.Info, $"a test of receiver {receiver}", [alert], now)
+        {
+            Link = externalUrl.Length == 0 ? "" : externalUrl + "alerts",
+        };
+    }
+}

@@ -1,0 +1,51 @@
+namespace ClusterMonitor.Seed.Outbound;
+
+/// <summary>
+/// A reference to a secret, in the form <c>env:NAME</c> or <c>file:/PATH</c>. The reference is safe to print. The value is resolved on each
+/// attempt, so rotating a secret does not require a restart.
+/// </summary>
+internal sealed record Secret(string Reference)
+{
+    public const string Hint = "env:NAME or file:/PATH, so that the secret itself is in no file that people copy";
+    private const string EnvPrefix = "env:";
+    private const string FilePrefix = "file:";
+    private const int MaxLength = 65_536;
+
+    /// <summary>The path of the secret file, or null if the secret is not stored in a file.</summary>
+    public string? FilePath => Reference.StartsWith(FilePrefix, StringComparison.Ordinal) ? Reference[FilePrefix.Length..] : null;
+
+    public static Secret? TryParse(string text) =>
+        (text.StartsWith(EnvPrefix, StringComparison.Ordinal) && text.Length > EnvPrefix.Length)
+        || (text.StartsWith(FilePrefix, StringComparison.Ordinal) && Path.IsPathFullyQualified(text[FilePrefix.Length..]))
+            ? new Secret(text)
+            : null;
+
+    /// <summary>Resolves the secret and trims trailing line breaks.</summary>
+    /// <exception cref="SecretException">The secret is missing, empty or unreadable.</exception>
+    public string Read(Func<string, string?> environment)
+    {
+        var value = FilePath is { } path ? ReadFile(path)
+            : environment(Reference.StartsWith(EnvPrefix, StringComparison.Ordinal) ? Reference[EnvPrefix.Length..] : Reference);
+        value = value?.TrimEnd('\r', '\n');
+        return string.IsNullOrEmpty(value)
+            ? throw new SecretException($"{Reference} holds no secret: set it where the seed runs")
+            : value;
+    }
+
+    private string ReadFile(string path)
+    {
+        try
+        {
+            var text = TextFile.Read(path, MaxLength) ?? throw new SecretException($"{Reference} is too long to be a secret");
+            return text.Contains(TextFile.Unreadable, StringComparison.Ordinal)
+                ? throw new SecretException($"{Reference} holds letters that are not in UTF-8")
+                : text;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new SecretException($"{Reference} can't be read: {(e is UnauthorizedAccessException ? "permission denied" : e.Message)}");
+        }
+    }
+}
+
+internal sealed class SecretException(string message) : Exception(message);

@@ -1,0 +1,39 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ClusterMonitor.Seed.Outputs.Exporters;
+
+/// <summary>Validates server certificates for client libraries that do not report why validation failed.</summary>
+internal static class CertificateValidator
+{
+    /// <summary>Returns the validation error, or an empty string if the certificate is trusted.</summary>
+    /// <param name="presentedChain">The chain that contains the intermediate certificates sent by the server.</param>
+    /// <param name="policy">The policy with the CAs from <c>tls-ca</c>, or null to use the result of system validation.</param>
+    public static string Validate(X509Certificate2? certificate, X509Chain? presentedChain, SslPolicyErrors errors, X509ChainPolicy? policy)
+    {
+        if (certificate is null || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
+        {
+            return "it has no certificate";
+        }
+
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
+        {
+            return $"its certificate is for another name: {certificate.Subject}";
+        }
+
+        if (policy is null)
+        {
+            return errors == SslPolicyErrors.None ? "" : $"{FormatChainErrors(presentedChain)}; tls-ca can name the file of its authority";
+        }
+
+        using var chain = new X509Chain { ChainPolicy = policy.Clone() };
+        chain.ChainPolicy.ExtraStore.AddRange(presentedChain?.ChainPolicy.ExtraStore ?? []);
+        return chain.Build(certificate) ? "" : FormatChainErrors(chain);
+    }
+
+    private static string FormatChainErrors(X509Chain? chain)
+    {
+        var reasons = (chain?.ChainStatus ?? []).Select(s => s.StatusInformation.Trim()).Distinct();
+        return $"its certificate is not trusted: {string.Join(", ", reasons)}";
+    }
+}

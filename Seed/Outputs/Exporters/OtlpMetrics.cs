@@ -1,0 +1,144 @@
+using ClusterMonitor.Seed.Outputs.Exporters.Otlp;
+using static ClusterMonitor.Seed.Outputs.Exporters.Otlp.AggregationTemporality;
+
+namespace ClusterMonitor.Seed.Outputs.Exporters;
+
+/// <summary>Converts samples to OTLP metrics, with one resource per node.</summary>
+internal static class OtlpMetrics
+{
+    /// <summary>Limits a request to about 2 MB, one tenth of the size that receivers are required to accept.</summary>
+    private const int MaxPointsPerRequest = 20_000;
+
+    /// <summary>Splits a batch of samples into export requests.</summary>
+    public static IEnumerable<ExportMetricsServiceRequest> CreateRequests(IEnumerable<OutputSample> batch)
+    {
+        var request = new ExportMetricsServiceRequest();
+        var points = 0;
+        foreach (var sample in batch)
+        {
+            if (points > 0 && points + sample.Latest.Schema.Count > MaxPointsPerRequest)
+            {
+                yield return request;
+                request = new ExportMetricsServiceRequest();
+                points = 0;
+            }
+
+            request.ResourceMetrics.Add(CreateResourceMetrics(sample));
+            points += sample.Latest.Schema.Count;
+        }
+
+        if (points > 0)
+        {
+            yield return request;
+        }
+    }
+
+    private static ResourceMetrics CreateResourceMetrics(OutputSample sample)
+    {
+        var node = sample.Node;
+        var scope = new ScopeMetrics { Scope = new InstrumentationScope { Name = "clustermonitor", Version = node.AgentVersion } };
+        scope.Metrics.Add(CreateMetrics(sample));
+        return new ResourceMetrics
+        {
+            Resource = new Resource
+            {
+                Attributes =
+                {
+                    CreateStringAttribute("service.name", "clustermonitor"),
+                    CreateStringAttribute("service.instance.id", node.Name),
+                    CreateStringAttribute("host.name", node.Name),
+                    CreateStringAttribute("host.id", sample.Latest.NodeId),
+                    CreateStringAttribute("os.description", node.Os),
+                    node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => CreateStringAttribute("clustermonitor.label." + l.Key, l.Value)),
+                },
+            },
+            ScopeMetrics = { scope },
+        };
+    }
+
+    private static IEnumerable<Metric> CreateMetrics(OutputSample sample)
+    {
+        var columns = sample.Latest.Schema.Descriptors;
+        var values = sample.Latest.Sample.Values;
+
+        // Omit the all-core average when per-core series exist, because it would be double counted in sums over cores.
+        var hasPerCoreSeries = columns.Any(IsPerCoreSeries);
+        var rates = sample.Latest.Schema.Rates;
+        var metrics = new Dictionary<string, Metric>(StringComparer.Ordinal);
+        for (var i = 0; i < columns.Length; i++)
+        {
+            var column = columns[i];
+            if (values[i] == MetricValue.Missing || rates.IsRate(i) || (hasPerCoreSeries && column.Name == CpuMetricName && !IsPerCoreSeries(column)))
+            {
+                continue;
+            }
+
+            if (!metrics.TryGetValue(column.Name, out var metric))
+            {
+                metrics.Add(column.Name, metric = CreateMetric(column));
+            }
+
+            var points = metric.Sum?.DataPoints ?? metric.Gauge.DataPoints;
+            points.Add(CreateDataPoint(sample, column, values[i], hasStartTime: metric.Sum is not null));
+            if (OtlpNames.GetLegacyGaugeName(column.Name) is { } legacyName)
+            {
+                metrics.TryAdd(legacyName, new Metric { Name = legacyName, Unit = column.Unit, Gauge = new Gauge() });
+                metrics[legacyName].Gauge.DataPoints.Add(CreateDataPoint(sample, column, values[i], hasStartTime: false));
+            }
+        }
+
+        return metrics.Values;
+    }
+
+    private const string CpuMetricName = "system.cpu.utilization";
+
+    private static bool IsPerCoreSeries(MetricDescriptor column) => column.Name == CpuMetricName && column.Attribute("cpu") is not null;
+
+    private static Metric CreateMetric(MetricDescriptor column)
+    {
+        var metric = new Metric { Name = OtlpNames.MapMetricName(column.Name), Unit = column.Unit };
+        var isCounter = column.Kind == MetricKind.Counter;
+        if (isCounter || OtlpNames.IsUpDownCounter(metric.Name))
+        {
+            metric.Sum = new Sum { AggregationTemporality = Cumulative, IsMonotonic = isCounter };
+        }
+        else
+        {
+            metric.Gauge = new Gauge();
+        }
+
+        return metric;
+    }
+
+    private static NumberDataPoint CreateDataPoint(OutputSample sample, MetricDescriptor column, long value, bool hasStartTime)
+    {
+        var node = sample.Node;
+
+        // Agent counters start with the agent process; all other counters start at or after boot.
+        var useAgentStartTime = column.Name.StartsWith("actor.", StringComparison.Ordinal) || node.BootedMs == 0;
+        var startMs = useAgentStartTime ? node.StartedMs : node.BootedMs;
+        var point = new NumberDataPoint
+        {
+            StartTimeUnixNano = hasStartTime ? ToNanoseconds(Math.Min(startMs, sample.Latest.Sample.TimeMs)) : 0,
+            TimeUnixNano = ToNanoseconds(sample.Latest.Sample.TimeMs),
+            AsDouble = column.ToDouble(value),
+        };
+        foreach (var (key, text) in column.Attributes)
+        {
+            var name = OtlpNames.MapAttributeName(column.Name, key);
+            point.Attributes.Add(name == "cpu.logical_number" && long.TryParse(text, CultureInfo.InvariantCulture, out var number)
+                ? new KeyValue { Key = name, Value = new AnyValue { IntValue = number } }
+                : CreateStringAttribute(name, OtlpNames.MapAttributeValue(name, text)));
+            if (OtlpNames.GetAttributeAlias(column.Name, key) is { } alias && column.Attribute(alias) is null)
+            {
+                point.Attributes.Add(CreateStringAttribute(alias, text));
+            }
+        }
+
+        return point;
+    }
+
+    private static KeyValue CreateStringAttribute(string key, string value) => new() { Key = key, Value = new AnyValue { StringValue = value } };
+
+    private static ulong ToNanoseconds(long ms) => (ulong)Math.Max(0, ms) * 1_000_000;
+}

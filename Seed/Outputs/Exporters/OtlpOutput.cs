@@ -1,0 +1,228 @@
+using System.IO.Compression;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Notifications.Channels;
+using ClusterMonitor.Seed.Outbound;
+using ClusterMonitor.Seed.Outputs.Exporters.Otlp;
+
+namespace ClusterMonitor.Seed.Outputs.Exporters;
+
+/// <summary>Exports samples to an OpenTelemetry collector using OTLP over HTTP.</summary>
+/// <param name="Headers">Additional request headers. Each value is either a literal or a secret reference.</param>
+internal sealed record OtlpOutput(
+    WebAddress Address,
+    ImmutableSortedDictionary<string, string> Headers,
+    TlsTrust Tls,
+    TimeSpan? SampleInterval,
+    ChannelDependencies Dependencies) : IOutput
+{
+    private const string MetricsPath = "v1/metrics";
+
+    /// <summary>Header values may be credentials. Values shorter than this, such as a tenant ID, are not redacted.</summary>
+    private const int MinSecretLength = 8;
+
+    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_maxRetryAfter = TimeSpan.FromMinutes(10);
+
+    private enum GzipSupport
+    {
+        Unknown,
+        Supported,
+        Unsupported,
+    }
+
+    public string Description => $"OTLP to {Address.DisplayText}";
+
+    public static IOutput FromConfig(ReceiverFields fields, ChannelDependencies dependencies)
+    {
+        var headers = fields.GetDictionary("headers");
+        if (headers.Keys.FirstOrDefault(name => !IsValidHeaderName(name)) is { } invalidName)
+        {
+            throw fields.CreateError("headers", $"has \"{invalidName}\", which can't name a header of HTTP");
+        }
+
+        return new OtlpOutput(
+            fields.Address("url"),
+            headers,
+            TlsTrust.Read(fields),
+            SampleIntervalSetting.Read(fields) ?? throw fields.InvalidValueError("samples", "an interval such as 10s: nothing else is sent there"),
+            dependencies);
+    }
+
+    public async Task RunAsync(OutputRun run, CancellationToken cancellationToken)
+    {
+        using var http = CreateHttpClient(run.Redactor);
+        var gzip = GzipSupport.Unknown;
+        while (true)
+        {
+            var batch = await run.Samples.PeekBatchAsync(cancellationToken).ConfigureAwait(false);
+            var errors = new List<string>();
+            foreach (var request in OtlpMetrics.CreateRequests(batch))
+            {
+                (var error, gzip) = await SendAsync(http, request, gzip, run, cancellationToken).ConfigureAwait(false);
+                errors.Add(error);
+            }
+
+            run.Samples.CompleteBatch(isSent: errors.Any(d => d.Length == 0));
+            if (errors.Find(d => d.Length > 0) is { } firstError)
+            {
+                run.ReportError(firstError);
+            }
+            else
+            {
+                run.ReportSuccess();
+            }
+        }
+    }
+
+    /// <summary>Sends an empty export request, which OTLP receivers are required to accept.</summary>
+    public async Task TestAsync(SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        using var http = CreateHttpClient(redactor);
+        using var response = await PostAsync(http, [], compress: false, redactor, cancellationToken).ConfigureAwait(false);
+        if (!response.IsSuccessStatusCode)
+        {
+            throw new OutputException(await FormatErrorAsync(response, cancellationToken).ConfigureAwait(false));
+        }
+    }
+
+    /// <returns>
+    /// An error message if any data was permanently rejected, or an empty string otherwise, along with the detected gzip support.
+    /// </returns>
+    /// <exception cref="OutputException">A transient failure occurred.</exception>
+    private async Task<(string Doubt, GzipSupport Gzip)> SendAsync(
+        HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRun run, CancellationToken cancellationToken)
+    {
+        var compress = gzip != GzipSupport.Unsupported;
+        var body = request.ToByteArray();
+        using var response = await PostAsync(http, body, compress, run.Redactor, cancellationToken).ConfigureAwait(false);
+        if (response.IsSuccessStatusCode)
+        {
+            return (await ReadPartialSuccessAsync(response, cancellationToken).ConfigureAwait(false), compress ? GzipSupport.Supported : gzip);
+        }
+
+        var errorMessage = await FormatErrorAsync(response, cancellationToken).ConfigureAwait(false);
+        if (response.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable
+            or HttpStatusCode.GatewayTimeout)
+        {
+            if (HttpPost.GetRetryAfter(response.Headers, run.Time) is { } retryAfter)
+            {
+                run.ReportError($"{Description}: {errorMessage}; it asks for a pause of {retryAfter.TotalSeconds:0} s");
+                await Task.Delay(retryAfter < s_maxRetryAfter ? retryAfter : s_maxRetryAfter, run.Time, cancellationToken).ConfigureAwait(false);
+            }
+
+            throw new OutputException(errorMessage);
+        }
+
+        if (gzip == GzipSupport.Unknown)
+        {
+            // OTLP forbids retrying these status codes, but receivers without gzip support return a variety of errors, so retry once
+            // without compression.
+            using var uncompressedResponse = await PostAsync(http, body, compress: false, run.Redactor, cancellationToken).ConfigureAwait(false);
+            if (uncompressedResponse.IsSuccessStatusCode)
+            {
+                return (await ReadPartialSuccessAsync(uncompressedResponse, cancellationToken).ConfigureAwait(false), GzipSupport.Unsupported);
+            }
+        }
+
+        return ($"{Description}: {errorMessage}", gzip);
+    }
+
+    private async Task<HttpResponseMessage> PostAsync(HttpClient http, byte[] body, bool compress, SecretRedactor redactor, CancellationToken cancellationToken)
+    {
+        var uri = Address.Resolve(redactor);
+        using var content = new ByteArrayContent(compress ? Compress(body) : body);
+        content.Headers.ContentType = new("application/x-protobuf");
+        if (compress)
+        {
+            content.Headers.ContentEncoding.Add("gzip");
+        }
+
+        if (!uri.AbsolutePath.EndsWith(MetricsPath, StringComparison.Ordinal))
+        {
+            uri = new UriBuilder(uri) { Path = $"{uri.AbsolutePath.TrimEnd('/')}/{MetricsPath}" }.Uri;
+        }
+
+        using var request = new HttpRequestMessage(HttpMethod.Post, uri) { Content = content };
+        foreach (var (name, value) in Headers)
+        {
+            var text = Secret.TryParse(value) is { } secret ? redactor.Resolve(secret) : value;
+            if (text.Length >= MinSecretLength || name.Equals("Authorization", StringComparison.OrdinalIgnoreCase))
+            {
+                redactor.Register(text);
+            }
+
+            if (!request.Headers.TryAddWithoutValidation(name, text))
+            {
+                throw new OutputException($"headers.{name} can't be sent");
+            }
+        }
+
+        try
+        {
+            return await http.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new OutputException($"no answer within {s_requestTimeout.TotalSeconds} s", e);
+        }
+    }
+
+    private HttpClient CreateHttpClient(SecretRedactor redactor) => new(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        SslOptions = Tls.CreateClientOptions(Address.Resolve(redactor).Host),
+        Proxy = new WebProxies(Dependencies.GetEnvironmentVariable),
+    })
+    {
+        Timeout = s_requestTimeout,
+        MaxResponseContentBufferSize = 1 << 20,
+    };
+
+    /// <summary>Returns a message that describes the rejected data points, or an empty string if all were accepted.</summary>
+    private async Task<string> ReadPartialSuccessAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        var partialSuccess = ParseOrDefault(ExportMetricsServiceResponse.Parser, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
+            ?.PartialSuccess;
+        return partialSuccess is { RejectedDataPoints: > 0 } ? $"{Description}: it refused {partialSuccess.RejectedDataPoints} values: {partialSuccess.ErrorMessage}" : "";
+    }
+
+    private static async Task<string> FormatErrorAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+        var detail = ParseOrDefault(Otlp.Status.Parser, body)?.Message is { Length: > 0 } message ? message : Encoding.UTF8.GetString(body);
+        return response.Headers.Location is { } location
+            ? $"the server answered {(int)response.StatusCode}, a redirect to {location.OriginalString.Split('?')[0]}: "
+                + "write the new address into url"
+            : $"the server answered {(int)response.StatusCode}: {(detail.Length > 0 ? detail : response.ReasonPhrase)}";
+    }
+
+    /// <summary>Returns null if the body is not the expected message, for example if it is an error page from a proxy.</summary>
+    private static T? ParseOrDefault<T>(MessageParser<T> parser, byte[] body)
+        where T : class, IMessage<T>
+    {
+        try
+        {
+            return parser.ParseFrom(body);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    private static byte[] Compress(byte[] body)
+    {
+        using var buffer = new MemoryStream();
+        using (var gzip = new GZipStream(buffer, CompressionLevel.Fastest))
+        {
+            gzip.Write(body);
+        }
+
+        return buffer.ToArray();
+    }
+
+    /// <summary>Returns true if the name is a token as defined in RFC 9110, section 5.6.2.</summary>
+    private static bool IsValidHeaderName(string name) =>
+        name.Length > 0 && name.All(c => char.IsAsciiLetterOrDigit(c) || "!#$%&'*+-.^_`|~".Contains(c, StringComparison.Ordinal));
+}

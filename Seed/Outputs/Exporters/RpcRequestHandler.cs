@@ -1,0 +1,42 @@
+using System.Text.Json;
+
+namespace ClusterMonitor.Seed.Outputs.Exporters;
+
+/// <summary>
+/// Handles RPC requests: <c>{"node": "web-1"}</c> returns the metrics of a node, and <c>{}</c> lists all nodes. Responses use the same
+/// format as the HTTP API.
+/// </summary>
+internal static class RpcRequestHandler
+{
+    public static async Task<byte[]> HandleAsync(ReadOnlyMemory<byte> requestBody, OutputRun run, CancellationToken cancellationToken)
+    {
+        string? node;
+        try
+        {
+            using var json = JsonDocument.Parse(requestBody);
+            node = json.RootElement.TryGetProperty("node", out var name) ? name.GetString() : null;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return Serialize(new ErrorDto("a question is {\"node\": \"web-1\"} for a node, or {} for the list of all"));
+        }
+
+        IMessage query = node is null ? new FleetPull() : new NodeQuery { Node = node };
+        try
+        {
+            return await run.QueryAsync(query, cancellationToken).ConfigureAwait(false) switch
+            {
+                NodeDetail detail => Serialize(new NodeDetailDto(detail)),
+                FleetFrame fleet => Serialize(new FleetDto(FleetState.From(fleet))),
+                QueryRefused error => Serialize(new ErrorDto(error.Text)),
+                var other => throw new InvalidOperationException($"{query.GetType().Name} was answered by {other.GetType().Name}"),
+            };
+        }
+        catch (AskTimeoutException)
+        {
+            return Serialize(new ErrorDto("the seed is busy; ask again"));
+        }
+    }
+
+    private static byte[] Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Client.Json.GetTypeInfo<T>());
+}

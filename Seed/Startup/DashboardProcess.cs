@@ -1,0 +1,93 @@
+using System.Diagnostics;
+using System.IO.Pipes;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>
+/// Runs the dashboard of an interactive seed in a child process, so that terminal failures cannot affect the seed.
+/// <see cref="EmbeddedDashboard"/> implements the child side.
+/// </summary>
+/// <remarks>
+/// The child receives the seed address once the seed is listening. Before stopping the seed, the child sends the viewer name and receives
+/// the confirmation prompt, each as one line.
+/// </remarks>
+internal sealed class DashboardProcess : IDisposable
+{
+    public const string PipesEnvironmentVariable = "CLUSTERMONITOR_DASHBOARD_PIPES";
+
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly AnonymousPipeServerStream _responsePipe = new(PipeDirection.Out, HandleInheritability.Inheritable);
+    private readonly AnonymousPipeServerStream _requestPipe = new(PipeDirection.In, HandleInheritability.Inheritable);
+    private readonly Process _process;
+    private readonly StreamWriter _writer;
+
+    /// <summary>Starts the process in parallel with the seed. Rendering begins when <see cref="ShowAsync"/> sends the address.</summary>
+    public DashboardProcess(MonitorSettings settings)
+    {
+        _process = Process.Start(CreateStartInfo(settings, $"{_responsePipe.GetClientHandleAsString()},{_requestPipe.GetClientHandleAsString()}"))!;
+        _responsePipe.DisposeLocalCopyOfClientHandle();
+        _requestPipe.DisposeLocalCopyOfClientHandle();
+        _writer = new StreamWriter(_responsePipe) { AutoFlush = true };
+    }
+
+    /// <summary>Shows the dashboard until the user quits or the terminal is closed.</summary>
+    /// <param name="getQuitPrompt">Returns the confirmation prompt for the given user, or null if no confirmation is needed.</param>
+    /// <returns>True if the user requested that the seed stop.</returns>
+    public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string?>> getQuitPrompt)
+    {
+        try
+        {
+            await _writer.WriteLineAsync(seed.ToString()).ConfigureAwait(false);
+            using var reader = new StreamReader(_requestPipe);
+            while (await reader.ReadLineAsync().ConfigureAwait(false) is { } userName)
+            {
+                await _writer.WriteLineAsync(await getQuitPrompt(userName).ConfigureAwait(false) ?? "").ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        {
+            // The dashboard process has exited or is being stopped.
+        }
+
+        await _process.WaitForExitAsync().ConfigureAwait(false);
+        return _process.ExitCode == ExitCodes.Success;
+    }
+
+    /// <summary>Stops the process and waits for it to restore the terminal.</summary>
+    public void Stop()
+    {
+        // The dashboard exits when this pipe closes, which also covers a seed crash.
+        _responsePipe.Dispose();
+        if (!_process.WaitForExit(ExitTimeout))
+        {
+            _process.Kill();
+        }
+    }
+
+    public void Dispose()
+    {
+        Stop();
+        _requestPipe.Dispose();
+        _process.Dispose();
+    }
+
+    /// <summary>Creates the start info that relaunches the current executable with the settings required by the dashboard.</summary>
+    private static ProcessStartInfo CreateStartInfo(MonitorSettings settings, string pipes)
+    {
+        var startInfo = new ProcessStartInfo(Environment.ProcessPath!);
+        if (Path.GetFileNameWithoutExtension(startInfo.FileName) == "dotnet")
+        {
+            startInfo.ArgumentList.Add(Environment.GetCommandLineArgs()[0]);
+        }
+
+        startInfo.Environment[PipesEnvironmentVariable] = pipes;
+        startInfo.Environment["MONITOR_DATA"] = Path.GetFullPath(settings.GetString("monitor.data"));
+        if (settings.GetString(SettingsLoader.ConfigKey) is { Length: > 0 } file)
+        {
+            startInfo.Environment["MONITOR_CONFIG"] = file;
+        }
+
+        return startInfo;
+    }
+}

@@ -1,0 +1,61 @@
+using System.Data.Common;
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Determines when a seed with a shared database reports an outage through the <see cref="OutageNotifier"/>.</summary>
+internal static class OutageMonitor
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Reports a startup failure as an outage, but only if the seed has used the database before, so that initial setup errors do not
+    /// trigger notifications.
+    /// </summary>
+    public static Task OnStartupFailedAsync(SeedOptions options, UserError error, Action<string> logWarning) =>
+        error.InnerException is DbException && SeedStorage.FromSettings(options.Settings).IsShared && File.Exists(options.Folder.StoreMarkerFile)
+            ? new OutageNotifier(options, logWarning).ReportAsync()
+            : Task.CompletedTask;
+
+    /// <summary>Runs until the actor system shuts down.</summary>
+    public static async Task RunAsync(ActorSystem system, SeedOptions options, SeedHealth health, HistoryDatabase database)
+    {
+        var notifier = new OutageNotifier(options, text => system.Log.Warning("{Text}", text));
+        var cluster = Cluster.Get(system);
+        var shutdown = ProgramShutdown.Get(system);
+        while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)
+        {
+            if (health.IsEvaluating)
+            {
+                await notifier.ResolveAsync().ConfigureAwait(false);
+            }
+            else if (health.IsAlertingBlockedByDatabase && cluster.SelfAddress.Equals(cluster.State.Leader))
+            {
+                await notifier.ReportAsync().ConfigureAwait(false);
+            }
+
+            await Task.WhenAny(Task.Delay(s_interval, options.Time, shutdown.ShutdownStarted), system.WhenTerminated).ConfigureAwait(false);
+        }
+
+        // The last seed downs itself when it has neither a database connection nor a majority.
+        if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason && !IsReachable(database))
+        {
+            await notifier.ReportAsync(isShuttingDown: true).ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsReachable(HistoryDatabase database)
+    {
+        try
+        {
+            using var connection = database.Open();
+            HistoryDatabase.Execute(connection, "SELECT 1");
+            return true;
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,189 @@
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>
+/// Notifies receivers that alerts are not being evaluated because the shared database is unavailable. Does not depend on the journal or on
+/// actors. State is stored in a file, so that a seed in a restart loop notifies only once. This type is not thread-safe.
+/// </summary>
+internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarning)
+{
+    /// <summary>
+    /// The default rule that supplies the delay, severity, labels and routes. Disabling the rule disables these notifications.
+    /// </summary>
+    private const string RuleName = "seed-database";
+
+    private const long RetryIntervalMs = 30_000;
+
+    private readonly string _file = Path.Combine(options.Folder.SeedDirectory, "outage");
+    private OutageState? _outage;
+    private bool _isLoaded;
+
+    private long NowMs => options.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>
+    /// Sends a notification once the outage has lasted for the rule's <c>for</c> duration, and retries failed deliveries. Must be called
+    /// periodically during an outage.
+    /// </summary>
+    /// <param name="isShuttingDown">True to skip the delay because the process is exiting and may not be restarted.</param>
+    public async Task ReportAsync(bool isShuttingDown = false)
+    {
+        if (Load() is not { IsResolved: false } outage)
+        {
+            Save(outage = new OutageState(NowMs, 0, IsResolved: false, []));
+        }
+
+        if ((IsRetryPending(outage) && !isShuttingDown) || ReadRules(outage) is not { } rules || rules.Find(RuleName) is not { } rule
+            || (NowMs - outage.SinceMs < rule.ForMs && !isShuttingDown))
+        {
+            return;
+        }
+
+        var text = $"seed {options.Name} cannot use the database and evaluates no alerts: "
+            + "the monitor is blind unless another seed does";
+        var alert = CreateAlert(outage, rule, AlertState.Firing, text);
+        var receivers = AlertRouter.GetDestinations(alert, rules)
+            .SelectMany(destination => destination.Steps[0].Receivers)
+            .Except(outage.Notified)
+            .Where(name => rules.Quiet.GetValueOrDefault(name)?.ShouldHold(alert.Severity, NowMs) != true);
+        var completed = await SendAsync(NotificationKind.Firing, alert, receivers, rules).ConfigureAwait(false);
+        Save(outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = [.. outage.Notified, .. completed] });
+    }
+
+    /// <summary>
+    /// Sends a resolved notification to the receivers that were notified of the outage. Must be called periodically while alerts are being
+    /// evaluated.
+    /// </summary>
+    public async Task ResolveAsync()
+    {
+        if (Load() is not { } outage || (outage.IsResolved && IsRetryPending(outage)))
+        {
+            return;
+        }
+
+        outage = outage with { IsResolved = true };
+        if (!outage.Notified.IsEmpty)
+        {
+            if (ReadRules(outage) is not { } rules)
+            {
+                return;
+            }
+
+            var text = $"seed {options.Name} can use the database again, and alerts are evaluated";
+            var alert = CreateAlert(outage, rules.Find(RuleName), AlertState.Resolved, text);
+            var completed = await SendAsync(NotificationKind.Resolved, alert, outage.Notified, rules).ConfigureAwait(false);
+            outage = outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = outage.Notified.RemoveRange(completed) };
+        }
+
+        Save(outage.Notified.IsEmpty ? null : outage);
+    }
+
+    private ChannelDependencies CreateChannelDependencies() => new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
+
+    // The upper bound guards against the clock moving backward.
+    private bool IsRetryPending(OutageState outage) => outage.RetryAtMs - NowMs is > 0 and <= RetryIntervalMs;
+
+    private RuleSet? ReadRules(OutageState outage)
+    {
+        try
+        {
+            var file = new RulesFile(options.RulesFile, options.GetEnvironmentVariable, CreateChannelDependencies());
+            return File.Exists(options.RulesFile) ? file.Read() : file.Default;
+        }
+        catch (HoconException e)
+        {
+            logWarning($"Cannot send notifications about the database outage: {e.Message}");
+            Save(outage with { RetryAtMs = NowMs + RetryIntervalMs });
+            return null;
+        }
+    }
+
+    private AlertInfo CreateAlert(OutageState outage, Rule? rule, AlertState state, string text) => new()
+    {
+        Id = $"outage-{outage.SinceMs:x}",
+        Rule = RuleName,
+        NodeId = AlertKey.SeedNode,
+        Node = AlertKey.SeedNode,
+        Severity = rule?.Severity ?? Severity.Critical,
+        State = state,
+        Text = text,
+        Value = double.NaN,
+        Labels = { rule?.Labels ?? ImmutableSortedDictionary<string, string>.Empty },
+        SinceMs = outage.SinceMs,
+        FiredMs = outage.SinceMs,
+        ResolvedMs = state == AlertState.Resolved ? NowMs : 0,
+    };
+
+    /// <returns>The receivers that do not need a retry.</returns>
+    private async Task<IEnumerable<string>> SendAsync(NotificationKind kind, AlertInfo alert, IEnumerable<string> receivers, RuleSet rules)
+    {
+        var title = NotificationBuilder.FormatTitle(kind, alert.Severity, [alert]);
+        var results = await Task.WhenAll(receivers.Select(async name =>
+        {
+            if (!rules.Channels.ByName.TryGetValue(name, out var receiver))
+            {
+                return name;
+            }
+
+            var key = $"{alert.Id}/{name}/{(int)kind}";
+            var notification = new Notification(key, name, kind, alert.Severity, title, [alert], options.Time.GetUtcNow());
+            var delivery = await receiver.TrySendAsync(notification, CreateChannelDependencies()).ConfigureAwait(false);
+            await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
+            if (delivery.Outcome != DeliveryOutcome.Delivered)
+            {
+                logWarning($"Failed to notify {name} about the database outage: {delivery.Reason}");
+            }
+
+            return delivery.Outcome == DeliveryOutcome.Retry ? null : name;
+        })).ConfigureAwait(false);
+        return results.OfType<string>();
+    }
+
+    private OutageState? Load()
+    {
+        if (!_isLoaded)
+        {
+            _isLoaded = true;
+            TryAccessFile(() => _outage = File.Exists(_file) ? OutageState.Parse(File.ReadAllText(_file)) : null);
+        }
+
+        return _outage;
+    }
+
+    private void Save(OutageState? outage)
+    {
+        _outage = outage;
+        TryAccessFile(outage is null
+            ? () => File.Delete(_file)
+            : () => FileModes.WriteAtomically(_file, Encoding.UTF8.GetBytes(outage.Format()), FileModes.OwnerFile));
+    }
+
+    private void TryAccessFile(Action access)
+    {
+        try
+        {
+            access();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            logWarning(DataFolder.CreateIOError(_file, "use", e).Message);
+        }
+    }
+
+    /// <param name="Notified">The receivers that were notified of the outage but not yet of its resolution.</param>
+    private sealed record OutageState(long SinceMs, long RetryAtMs, bool IsResolved, ImmutableArray<string> Notified)
+    {
+        public static OutageState? Parse(string text) =>
+            text.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries) is [var since, var retry, var state, .. var notified]
+            && long.TryParse(since, CultureInfo.InvariantCulture, out var sinceMs)
+            && long.TryParse(retry, CultureInfo.InvariantCulture, out var retryAtMs)
+                ? new OutageState(sinceMs, retryAtMs, state == "resolved", [.. notified])
+                : null;
+
+        public string Format() => string.Create(
+            CultureInfo.InvariantCulture, $"{SinceMs} {RetryAtMs} {(IsResolved ? "resolved" : "firing")} {string.Join(' ', Notified)}\n");
+    }
+}

@@ -1,0 +1,204 @@
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Storage.Journal;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Sent by the singleton manager before it hands over to another seed.</summary>
+internal sealed record SingletonStopping;
+
+/// <summary>
+/// Hosts the actors that run once per shared database: availability history, alerts, notifications, checks and the fleet projection. Akka
+/// runs this cluster singleton on the oldest seed.
+/// </summary>
+internal sealed class SeedSingleton : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConflictRestartDelay = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long requests are held while the journals load. Dashboard requests time out after about the same duration.</summary>
+    private static readonly TimeSpan s_holdTimeout = TimeSpan.FromSeconds(4);
+
+    private readonly ClusterLinkEvidence _linkEvidence;
+    private readonly SeedActors _actors;
+    private readonly string _name;
+    private readonly SeedList _seeds;
+    private readonly StartupGate _gate;
+    private SeedsKnown _knownSeeds = new();
+    private HistorySizeReport _history = new(0, 0);
+    private string _warnings = "";
+    private string _fileMismatchWarning = "";
+
+    /// <param name="name">The name that identifies the group of seeds to agents.</param>
+    /// <param name="sinceMs">The time at which this seed joined the group, in Unix milliseconds.</param>
+    public SeedSingleton(
+        SeedOptions options, string name, long sinceMs, HostPort address, SqlHistory database, IActorRef region, IActorRef configHandler)
+    {
+        var log = Context.GetLogger();
+        var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
+        _name = name;
+        _linkEvidence = new ClusterLinkEvidence(options.Time);
+        var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), name, region, _linkEvidence) { JoinedAtMs = sinceMs };
+        _seeds = options.Seeds;
+
+        // Subscribe before starting the actors that publish this event.
+        Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
+        _actors = SeedActors.Start(Context.System, options, address, database, _ => { }, configHandler, ActorRefs.Nobody, dependencies);
+        _gate = new StartupGate(_actors.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
+        log.Info("This seed judges, shows and notifies for all seeds of the database");
+
+        Receive<NodeHello>(hello =>
+        {
+            _linkEvidence.RecordLink(hello.NodeId, Address.Parse(hello.Address), Sender.Path.Address);
+            _actors.Nodes.Forward(hello);
+        });
+        Receive<SeedSight>(report =>
+        {
+            _linkEvidence.RecordReport(Sender, report);
+            Sender.Tell(
+                new SingletonHere { Incarnation = incarnation, Loading = _gate.IsLoading, JournalFailing = _actors.Journal.IsFailing },
+                Self);
+            PublishSeedList();
+            CheckConfigConsistency(address.ToString());
+            PublishSeedReports();
+        });
+        Receive<JournalLoaded>(loaded => _gate.MarkLoaded(loaded.PersistenceId));
+        Receive<HoldTimeout>(_ => _gate.StopBuffering());
+        Receive<SampleBatch>(batch => Context.Child(SingletonDependencies.SampleReceiverName).Forward(batch));
+        Receive<AgentNews>(agentEvent =>
+        {
+            var membershipEvent = ToMembershipEvent(agentEvent);
+            _linkEvidence.RecordMemberEvent(membershipEvent, Sender.Path.Address);
+            if (membershipEvent is not LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect || _linkEvidence.RecordLinkFailure(disconnect.Address))
+            {
+                _actors.Membership.Tell(membershipEvent, Self);
+            }
+        });
+        Receive<SingletonStopping>(_ => ShutdownAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
+        Receive<Stopped>(_ => Context.Stop(Self));
+
+        // A network partition can briefly produce two singletons. The losing one is notified within a second, and the surviving one then
+        // reloads the journal.
+        Receive<JournalWriteConflict>(conflict =>
+        {
+            _ = _actors.Outputs.StopAsync();
+            foreach (var child in Context.GetChildren())
+            {
+                Context.Stop(child);
+            }
+
+            Timers.StartSingleTimer(nameof(RestartAfterConflict), new RestartAfterConflict(conflict.PersistenceId), ConflictRestartDelay);
+        });
+        Receive<RestartAfterConflict>(restart =>
+        {
+            // Shutdown takes several seconds. Restarting during that time would reclaim the journal and evaluate nodes that are no longer
+            // connected to this seed.
+            if (ProgramShutdown.Get(Context.System).Reason is null)
+            {
+                throw new InvalidOperationException($"another seed wrote the journal of {restart.PersistenceId}");
+            }
+
+            Context.Stop(Self);
+        });
+        ReceiveAny(request => _gate.Handle(request, Sender));
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    /// <inheritdoc/>
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(JournalWriteConflict));
+        Timers.StartSingleTimer(nameof(HoldTimeout), new HoldTimeout(), s_holdTimeout);
+    }
+
+    /// <inheritdoc/>
+    protected override void PostStop()
+    {
+        Context.System.EventStream.Unsubscribe(Self);
+        _ = _actors.Outputs.StopAsync();
+    }
+
+    private async Task ShutdownAsync()
+    {
+        await _actors.Outputs.StopAsync().WaitAsync(ShutdownTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _actors.Membership.Ask<object>(new SeedStopping(), ShutdownTimeout).ConfigureAwait(false);
+    }
+
+    /// <summary>Advertises all seeds to agents as alternative addresses of a single logical seed.</summary>
+    private void PublishSeedList()
+    {
+        var roster = _seeds.Current;
+        var inUse = roster.Seeds.Select(s => s.Addresses[^1]);
+        var revoked = roster.Removed
+            .SelectMany(s => s.Addresses.Except(inUse).Select(a => new SeedPlace { Name = s.Name, Address = a.ToString() }))
+            .ToList();
+        var addresses = _linkEvidence.SeedAddresses.Except(revoked.Select(r => r.Address)).ToList();
+        var knownSeeds = new SeedsKnown
+        {
+            Together = addresses.Count > 1,
+            Others = { addresses.Select(p => new SeedPlace { Name = _name, Address = p }) },
+            Revoked = { revoked },
+
+            // Agents may still list a standby seed from before the database migration. The group name is excluded because it stays in use
+            // after that seed is revoked.
+            Gone = { roster.Removed.Select(s => s.Name).Where(name => name != _name) },
+        };
+        if (!knownSeeds.Equals(_knownSeeds))
+        {
+            _knownSeeds = knownSeeds;
+            _actors.Nodes.Tell(knownSeeds, Self);
+            _actors.RequestRouter.Tell(knownSeeds, Self);
+        }
+    }
+
+    private void PublishSeedReports()
+    {
+        if (_linkEvidence.Warnings is var warnings && warnings != _warnings)
+        {
+            _warnings = warnings;
+            _actors.Fleet.Tell(new WarningRaised("seeds", warnings), Self);
+        }
+
+        if (_linkEvidence.History is var history && history != _history)
+        {
+            _history = history;
+            _actors.Fleet.Tell(history, Self);
+        }
+    }
+
+    /// <summary>Warns when configuration files differ between seeds, because each seed has its own copy.</summary>
+    private void CheckConfigConsistency(string localAddress)
+    {
+        var mismatches = _linkEvidence.GetConfigMismatches(localAddress);
+        var text = mismatches.Count == 0 ? ""
+            : string.Join("; ", mismatches.Select(u => $"seed {u.Place} has another {u.File}"))
+                + $": copy that of {localAddress}, which counts now, or another one may count when a seed ends";
+        if (text != _fileMismatchWarning)
+        {
+            _fileMismatchWarning = text;
+            _actors.Fleet.Tell(new WarningRaised("files of seeds", text), Self);
+        }
+    }
+
+    private static object ToMembershipEvent(AgentNews agentEvent)
+    {
+        var address = Address.Parse(agentEvent.Address);
+        return agentEvent.NewsCase switch
+        {
+            AgentNews.NewsOneofCase.Status => new MemberStatusChanged(address, (MemberStatus)agentEvent.Status, IsSeed: false),
+            AgentNews.NewsOneofCase.Reachable => new ReachabilityChanged(address, agentEvent.Reachable),
+            AgentNews.NewsOneofCase.Linked => new LinkStateChanged(address, IsOpen: true, ""),
+            _ => new LinkStateChanged(address, IsOpen: false, agentEvent.Unlinked, agentEvent.Left),
+        };
+    }
+
+    private sealed record Stopped;
+
+    private sealed record HoldTimeout;
+
+    private sealed record RestartAfterConflict(string PersistenceId);
+}

@@ -1,0 +1,317 @@
+using System.Security.Cryptography;
+using Microsoft.Data.Sqlite;
+
+namespace ClusterMonitor.Seed.Storage.Backup;
+
+/// <summary>
+/// Reads and writes backups. A backup is a single SQLite file with a database snapshot and the <see cref="FolderFiles"/> in the
+/// <c>backup_file</c> table. For a seed that uses PostgreSQL, the backup contains only that table. The file is written under a temporary
+/// name and renamed when complete.
+/// </summary>
+internal static class BackupFile
+{
+    private const string FilesTable = "backup_file";
+    private const string IncrementalVacuum = "2";
+
+    /// <summary>Writes a backup. Can be called while the seed is running.</summary>
+    /// <param name="database">The SQLite file, or null if the history is stored in PostgreSQL.</param>
+    /// <returns>The included and skipped files.</returns>
+    /// <exception cref="UserError">There is nothing to back up, or the backup cannot be written.</exception>
+    public static FolderFiles Write(DataFolder folder, string? database, string file, ProgramContext context)
+    {
+        if (database is null && !File.Exists(folder.SeedCertificate.CaCertificate))
+        {
+            throw new UserError($"no seed has run on {folder.Path}: give --data the folder of a seed");
+        }
+
+        if (database is not null && !File.Exists(database))
+        {
+            throw new UserError($"there is no database {database}: give --data the folder of a seed");
+        }
+
+        if (File.Exists(file) || Directory.Exists(file))
+        {
+            throw new UserError($"{file} exists: name a file that does not");
+        }
+
+        if (Path.GetDirectoryName(file) is { } parentDirectory && !Directory.Exists(parentDirectory))
+        {
+            throw new UserError($"there is no folder {parentDirectory}: make it, or name a file in another one");
+        }
+
+        // Reading requires SQLite's shared-memory file, which does not exist while the seed is stopped. Release the disk reserve so that
+        // the file can be created.
+        var reserve = new DiskReserve(folder.SeedDirectory);
+        var usesReserve = database is not null && FileStamp.FromPath(database + "-shm").Length <= 0 && reserve.ReleaseIfNeeded();
+        var tempPath = GetTempPath(file);
+        try
+        {
+            using var progress = new ProgressLine(context, "Backup");
+            using var connection = Open(database ?? ":memory:", SqliteOpenMode.ReadWrite);
+            progress.Track(() => database is null ? 0 : GetCopyProgress(tempPath, database));
+            var files = FolderFiles.Read(folder, database ?? folder.SeedDatabaseFile);
+            Write(connection, files.Files, file);
+            return files;
+        }
+        catch (SqliteException e) when (e.SqliteExtendedErrorCode == SQLitePCL.raw.SQLITE_IOERR_SHMSIZE)
+        {
+            throw new UserError($"can't read {database} because its disk is full: free 1 MiB on that disk and run the backup again", e);
+        }
+        catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
+        {
+            throw new UserError($"can't back up {database ?? folder.Path} to {file}: {e.Message}; make room, or name another file", e);
+        }
+        finally
+        {
+            if (usesReserve)
+            {
+                reserve.Refill();
+            }
+        }
+    }
+
+    /// <summary>Writes a backup of the connection's database and the given files, replacing any existing backup.</summary>
+    /// <exception cref="SqliteException">
+    /// The backup cannot be written. <see cref="IOException"/> and <see cref="UnauthorizedAccessException"/> can also be thrown.
+    /// </exception>
+    public static void Write(SqliteConnection connection, IEnumerable<BackupEntry> files, string file)
+    {
+        var tempPath = GetTempPath(file);
+        try
+        {
+            File.Delete(tempPath);
+
+            // The backup contains private keys, so create the file with owner-only permissions before writing to it.
+            FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
+
+            // The copy inherits this mode. Setting the mode when it is already enabled writes to the source, which fails on a full disk.
+            if (QueryScalar(connection, "PRAGMA auto_vacuum") != IncrementalVacuum)
+            {
+                HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
+            }
+
+            using (var command = connection.CreateCommand())
+            {
+                command.CommandText = "VACUUM INTO @file";
+                command.Parameters.AddWithValue("@file", tempPath);
+                command.CommandTimeout = 0;
+                command.ExecuteNonQuery();
+            }
+
+            AddFiles(files, tempPath);
+            using (var stream = new FileStream(tempPath, FileMode.Open, FileAccess.ReadWrite))
+            {
+                stream.Flush(flushToDisk: true);
+            }
+
+            File.Move(tempPath, file, overwrite: true);
+        }
+        finally
+        {
+            DeleteIfExists(tempPath); // Frees space if the disk is full.
+        }
+    }
+
+    /// <summary>
+    /// Restores the files and database, and returns the messages to display. Replaced files are kept under a different name.
+    /// </summary>
+    /// <param name="database">
+    /// The SQLite file, or null if the history is stored in PostgreSQL. If null, only the files are restored.
+    /// </param>
+    /// <exception cref="UserError">
+    /// The file is not a backup, is corrupt, or was created by a newer version. Nothing is modified in these cases.
+    /// </exception>
+    public static IReadOnlyList<string> Restore(DataFolder folder, string? database, string file, ProgramContext context)
+    {
+        var hasHistory = Verify(file, context);
+        var target = database ?? folder.SeedDatabaseFile;
+        var tempPath = GetTempPath(target);
+        var timestamp = context.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
+        try
+        {
+            folder.Create(folder.SeedDirectory);
+            var files = new FolderRestore(folder, ReadFiles(file), timestamp);
+            var restoresHistory = hasHistory && database is not null;
+            if (restoresHistory)
+            {
+                CopyDatabase(file, tempPath, context);
+            }
+
+            var messages = files.Run(target).ToList();
+            if ((restoresHistory || files.IsOtherInstallation) && File.Exists(target))
+            {
+                // The old database may be corrupt, so move it without opening it. The write-ahead log must move with the database.
+                var preservedPath = $"{target}.{FolderFiles.PreRestorePrefix}{timestamp}";
+                foreach (var suffix in new[] { "-shm", "-wal", "" }.Where(suffix => File.Exists(target + suffix)))
+                {
+                    File.Move(target + suffix, preservedPath + suffix);
+                }
+
+                messages.Add($"The database that was there is {preservedPath}");
+            }
+
+            if (restoresHistory)
+            {
+                File.Move(tempPath, target);
+                return [.. messages, $"Restored {target}; start the seed"];
+            }
+
+            return
+            [
+                .. messages,
+                $"Restored the keys and settings in {folder.Path}",
+                hasHistory
+                    ? "The backup's history was not restored, because this seed uses PostgreSQL. Use pg_restore for that database"
+                    : "The history is in PostgreSQL and not in this backup. Start the seed with a config that names that database",
+            ];
+        }
+        catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
+        {
+            throw new UserError($"can't restore {target} from {file}: {e.Message}; the old database is unchanged or beside it", e);
+        }
+        finally
+        {
+            DeleteIfExists(tempPath);
+        }
+    }
+
+    public static SqliteConnection Open(string database, SqliteOpenMode mode)
+    {
+        var connection = new SqliteConnection(
+            new SqliteConnectionStringBuilder { DataSource = database, Mode = mode, Pooling = false, DefaultTimeout = 30 }.ToString());
+        try
+        {
+            connection.Open();
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    private static void DeleteIfExists(string path)
+    {
+        if (File.Exists(path))
+        {
+            File.Delete(path);
+        }
+    }
+
+    /// <returns>True if the backup contains a database.</returns>
+    private static bool Verify(string file, ProgramContext context)
+    {
+        if (!File.Exists(file))
+        {
+            throw new UserError($"there is no file {file}: name one that Seed backup wrote");
+        }
+
+        try
+        {
+            using var progress = new ProgressLine(context, "Verify");
+            using var connection = Open(file, SqliteOpenMode.ReadOnly);
+            var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
+            if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
+            {
+                throw new UserError($"{file} is no backup of a seed: name one that Seed backup wrote");
+            }
+
+            if (QueryScalar(connection, "PRAGMA quick_check(1)") is var checkResult and not "ok")
+            {
+                throw new UserError($"{file} is damaged ({checkResult}): restore another backup");
+            }
+
+            // SQLite reads the missing part of a truncated page as zeros, so compare the file size explicitly.
+            if (QueryScalar(connection, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size") is { } size
+                && FileStamp.FromPath(file).Length < long.Parse(size, CultureInfo.InvariantCulture))
+            {
+                throw new UserError($"{file} is damaged (it is truncated): copy it again, or restore another backup");
+            }
+
+            HistoryDatabase.CreateSqlite(connection.ConnectionString).GetSchemaVersion(connection);
+            return hasHistory;
+        }
+        catch (Exception e) when (e is SqliteException or InvalidDataException)
+        {
+            throw new UserError($"{file} can't be restored: {e.Message}", e);
+        }
+    }
+
+    private static string GetTempPath(string file) => file + ".part";
+
+    private static void AddFiles(IEnumerable<BackupEntry> files, string tempPath)
+    {
+        using var connection = Open(tempPath, SqliteOpenMode.ReadWrite);
+        HistoryDatabase.Execute(connection, "PRAGMA journal_mode = DELETE");
+        using var transaction = connection.BeginTransaction();
+        HistoryDatabase.Execute(
+            connection, $"CREATE TABLE {FilesTable}(path TEXT NOT NULL PRIMARY KEY, mode INTEGER NOT NULL, data BLOB NOT NULL, sha256 BLOB)");
+        foreach (var file in files)
+        {
+            using var insert = connection.CreateCommand();
+            insert.CommandText = $"INSERT INTO {FilesTable}(path, mode, data, sha256) VALUES (@path, @mode, @data, @sha256)";
+            insert.Parameters.AddWithValue("@path", file.Path);
+            insert.Parameters.AddWithValue("@mode", file.Mode);
+            insert.Parameters.AddWithValue("@data", file.Data);
+            insert.Parameters.AddWithValue("@sha256", SHA256.HashData(file.Data));
+            insert.ExecuteNonQuery();
+        }
+
+        transaction.Commit();
+    }
+
+    private static List<BackupEntry> ReadFiles(string file)
+    {
+        using var connection = Open(file, SqliteOpenMode.ReadOnly);
+        using var command = connection.CreateCommand();
+        command.CommandText = $"SELECT * FROM {FilesTable} ORDER BY path";
+        using var reader = command.ExecuteReader();
+        var files = new List<BackupEntry>();
+        while (reader.Read())
+        {
+            var entry = new BackupEntry(reader.GetString(0), reader.GetInt32(1), (byte[])reader.GetValue(2));
+
+            // Verify the checksum so that a corrupt key cannot replace a valid one. Backups from earlier versions have no checksums.
+            if (reader.FieldCount > 3 && reader.GetValue(3) is byte[] checksum && !checksum.SequenceEqual(SHA256.HashData(entry.Data)))
+            {
+                throw new UserError($"{file} is damaged (wrong checksum of {entry.Path}): restore another backup");
+            }
+
+            files.Add(entry);
+        }
+
+        return files;
+    }
+
+    private static void CopyDatabase(string file, string tempPath, ProgramContext context)
+    {
+        File.Delete(tempPath);
+        using (var progress = new ProgressLine(context, "Restore"))
+        {
+            progress.Track(() => GetCopyProgress(tempPath, file));
+
+            // File.Copy would preserve the backup's permissions, which may be read-only or world-readable.
+            FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
+            using var source = File.OpenRead(file);
+            using var copy = File.OpenWrite(tempPath);
+            source.CopyTo(copy);
+            copy.Flush(flushToDisk: true);
+        }
+
+        using var connection = Open(tempPath, SqliteOpenMode.ReadWrite);
+        HistoryDatabase.Execute(connection, "PRAGMA secure_delete = ON"); // Erases keys from free pages.
+        HistoryDatabase.Execute(connection, $"DROP TABLE {FilesTable}");
+    }
+
+    private static double GetCopyProgress(string copy, string source) =>
+        FileStamp.FromPath(copy).Length / (double)Math.Max(1, FileStamp.FromPath(source).Length);
+
+    public static string? QueryScalar(SqliteConnection connection, string sql)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        command.CommandTimeout = 0;
+        return Convert.ToString(command.ExecuteScalar(), CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,141 @@
+using System.Data.Common;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Certificates.Enrollment;
+using ClusterMonitor.Seed.Clustering.Sharding;
+
+namespace ClusterMonitor.Seed.Storage.Backup;
+
+/// <summary>
+/// Binds a data directory to a shared database by storing the CA fingerprint in both. The database copy rejects seeds from other clusters,
+/// and the directory copy prevents the seed from starting without the database.
+/// </summary>
+internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, TimeProvider time)
+{
+    /// <summary>
+    /// Creates the error for an unusable database. The message includes the source of the address setting, which may be a generated file.
+    /// </summary>
+    public static UserError CreateDatabaseError(MonitorSettings settings, Exception innerException) => new(
+        $"can't use the PostgreSQL database of {SeedStorage.StoreKey}: {DatabaseErrors.Describe(innerException)} "
+            + $"(the address is set in {settings.GetOrigin(SeedStorage.StoreKey)})",
+        innerException);
+
+    /// <summary>
+    /// Validates the data directory against the database. Must run before the seed creates a CA, so that a rejected directory can still be
+    /// used with <c>Seed join</c>.
+    /// </summary>
+    /// <exception cref="UserError">The directory and database belong to different clusters, or the database is unusable.</exception>
+    public void Validate(string seedName)
+    {
+        var storage = SeedStorage.FromSettings(settings);
+        if (!storage.IsPostgres)
+        {
+            EnsureNotMigrated(storage);
+            return;
+        }
+
+        try
+        {
+            var database = HistoryDatabase.CreatePostgres(storage.ConnectionString ?? "");
+            var metadata = new StoreMetadata(database);
+            var isSameCluster = metadata.Get(StoreMetadata.CAFingerprint) is { } storedFingerprint
+                ? storedFingerprint == ComputeCaFingerprint() || CanReplaceCa(storedFingerprint, database)
+                : metadata.Get(StoreMetadata.MonitorName) is not { } clusterName || BelongsToCluster(clusterName, seedName);
+            if (!isSameCluster)
+            {
+                throw CreateClusterMismatchError();
+            }
+        }
+        catch (DbException e) when (storage.IsShared)
+        {
+            throw CreateDatabaseError(settings, e);
+        }
+        catch (DbException)
+        {
+            // For a non-shared database, opening the journal reports the same error next.
+        }
+    }
+
+    /// <summary>Records the CA fingerprint in the database and the data directory. The journal tables must already exist.</summary>
+    /// <param name="warn">Called if the directory is not writable. A full disk must not prevent the seed from starting.</param>
+    /// <exception cref="UserError">The database belongs to another cluster.</exception>
+    public void Register(HistoryDatabase database, Action<string> warn)
+    {
+        var metadata = new StoreMetadata(database);
+        if (ComputeCaFingerprint() is not { } fingerprint)
+        {
+            // `Seed move` can run on a directory without a CA. In that case, the first start creates the CA and records the fingerprint.
+            return;
+        }
+
+        if (metadata.GetOrAdd(StoreMetadata.CAFingerprint, fingerprint) is var storedFingerprint && storedFingerprint != fingerprint)
+        {
+            metadata.Set(StoreMetadata.CAFingerprint, CanReplaceCa(storedFingerprint, database) ? fingerprint : throw CreateClusterMismatchError());
+        }
+
+        try
+        {
+            if (ReadMarker() != fingerprint)
+            {
+                var text = $"# The history of this seed is in the database of {SeedStorage.StoreKey}. Fingerprint of the CA:\n{fingerprint}\n";
+                FileModes.WriteAtomically(folder.StoreMarkerFile, Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            warn(DataFolder.CreateIOError(folder.StoreMarkerFile, "write", e).Message);
+        }
+    }
+
+    private void EnsureNotMigrated(SeedStorage storage)
+    {
+        // Earlier releases did not write a marker, so also check for the renamed database file.
+        var movedPath = folder.SeedDatabaseFile + ".moved";
+        var markerPath = File.Exists(folder.StoreMarkerFile) ? folder.StoreMarkerFile
+            : storage.ConnectionString is null && File.Exists(movedPath) && !File.Exists(folder.SeedDatabaseFile) ? movedPath
+            : null;
+        if (markerPath is not null)
+        {
+            throw new UserError(
+                $"the history of {folder.Path} was moved to a PostgreSQL database, but {SeedStorage.StoreKey} is not set: set it "
+                    + $"(is --config missing?), or remove {markerPath} to start without that history")
+            {
+                ExitCode = ExitCodes.Usage,
+            };
+        }
+    }
+
+    /// <summary>Allows the first seed to replace a compromised CA while no other seed is running.</summary>
+    private bool CanReplaceCa(string storedFingerprint, HistoryDatabase database) =>
+        !SeedTrust.IsJoinedSeed(folder) && ReadMarker() == storedFingerprint && !new SeedTable(database).IsInUse();
+
+    /// <summary>Checks ownership of a database from an earlier release, which stores a name but no fingerprint.</summary>
+    private bool BelongsToCluster(string clusterName, string name) => File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (name == clusterName
+        || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));
+
+    private UserError CreateClusterMismatchError() => new(
+        $"the PostgreSQL database belongs to another monitor: its seeds have a different CA than {folder.Path}. To add this seed to that "
+            + "monitor, use Seed join with an empty data folder; "
+            + $"for a separate monitor, set {SeedStorage.StoreKey} to an empty database")
+    {
+        ExitCode = ExitCodes.Usage,
+    };
+
+    private string? ReadMarker() => File.Exists(folder.StoreMarkerFile) ? File.ReadLines(folder.StoreMarkerFile).LastOrDefault() : null;
+
+    /// <summary>Hashes the public key rather than the certificate, because a lost CA certificate is reissued from the same key.</summary>
+    /// <returns>The fingerprint, or null if the directory has no CA.</returns>
+    private string? ComputeCaFingerprint()
+    {
+        var file = SeedTrust.IsJoinedSeed(folder) ? folder.SeedCertificate.CaCertificate : Path.Combine(folder.CaDirectory, "ca.crt");
+        file = folder.HasCaKey && !File.Exists(file) ? folder.SeedCertificate.CaCertificate : file;
+        if (!File.Exists(file))
+        {
+            return null;
+        }
+
+        using var certificate = KeyFiles.Read(file, "restore it from a backup", X509CertificateLoader.LoadCertificateFromFile);
+        return Convert.ToHexStringLower(SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo()));
+    }
+}

@@ -1,0 +1,312 @@
+using System.Data.Common;
+using Microsoft.Data.Sqlite;
+using Npgsql;
+
+namespace ClusterMonitor.Seed.Storage;
+
+/// <summary>Provides connections to the database that stores the journal and the archive, and manages the archive schema.</summary>
+internal sealed class HistoryDatabase
+{
+    /// <summary>The current version of the archive schema.</summary>
+    public const int SchemaVersion = 1;
+
+    private const string JournalPluginPath = "akka.persistence.journal.sql";
+    private const string SchemaVersionKey = "schema_version";
+
+    // Migration n upgrades the schema from version n to n + 1. Released migrations must never be modified.
+    private static readonly string[] Migrations =
+    [
+        """
+        CREATE TABLE history_node(node_id VARCHAR(255) NOT NULL PRIMARY KEY, compacted_to BIGINT NOT NULL);
+        CREATE TABLE history_schema(hash BIGINT NOT NULL PRIMARY KEY, data {BLOB} NOT NULL);
+        CREATE TABLE history_node_schema(node_id VARCHAR(255) NOT NULL, hash BIGINT NOT NULL, last_ms BIGINT NOT NULL, PRIMARY KEY(node_id, hash));
+        CREATE TABLE history_row(node_id VARCHAR(255) NOT NULL, tier INTEGER NOT NULL, start_ms BIGINT NOT NULL, samples BIGINT NOT NULL, data {BLOB} NOT NULL, PRIMARY KEY(node_id, tier, start_ms));
+        """,
+    ];
+
+    // Lists tables and views, excluding those owned by extensions such as pg_stat_statements and PostGIS. The public schema implies the
+    // whole database; any other schema is assumed to be dedicated to this application.
+    private const string ListPostgresTablesSql =
+        """
+        SELECT CASE WHEN n.nspname = current_schema() THEN '' ELSE n.nspname || '.' END || c.relname
+        FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+        WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f')
+          AND n.nspname NOT LIKE 'pg\_%' AND n.nspname <> 'information_schema'
+          AND (n.nspname = current_schema() OR current_schema() = 'public')
+          AND NOT EXISTS (
+            SELECT FROM pg_catalog.pg_depend d
+            WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.objid = c.oid AND d.deptype = 'e')
+        ORDER BY n.nspname <> current_schema(), c.relname
+        """;
+
+    // The columns required by the journal plugin, as defined in its journal.sql.default configuration.
+    private static readonly string[] _journalColumns =
+        ["ordering", "created", "deleted", "persistence_id", "sequence_number", "message", "manifest", "identifier", "writer_uuid"];
+
+    // The plugin creates each table separately, so these tables may exist without the journal if the first startup was interrupted.
+    private static readonly string[] _auxiliaryTables = ["snapshot", "tags", "sqlite_sequence"];
+
+    private readonly Func<DbConnection> _connectionFactory;
+    private readonly Lock _lock = new();
+    private volatile bool _isInitialized;
+
+    private HistoryDatabase(string? filePath, Func<DbConnection> connectionFactory)
+    {
+        FilePath = filePath;
+        _connectionFactory = connectionFactory;
+    }
+
+    /// <summary>The path of the SQLite file, or null for PostgreSQL.</summary>
+    public string? FilePath { get; }
+
+    public bool IsSqlite => FilePath is not null;
+
+    /// <summary>The statement that starts a read-only transaction with snapshot isolation.</summary>
+    public string BeginReadSql => IsSqlite ? "BEGIN" : "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+
+    public string BeginWriteSql => IsSqlite ? "BEGIN IMMEDIATE" : "BEGIN";
+
+    /// <summary>Creates an instance from the Akka.Persistence journal configuration.</summary>
+    public static HistoryDatabase FromConfig(Config config)
+    {
+        var connectionString = config.GetString(JournalPluginPath + ".connection-string") ?? "";
+        var provider = config.GetString(JournalPluginPath + ".provider-name") ?? "";
+        return provider.StartsWith("PostgreSQL", StringComparison.OrdinalIgnoreCase) ? CreatePostgres(connectionString) : CreateSqlite(connectionString);
+    }
+
+    /// <summary>Creates an instance for a SQLite file. Opening a connection never creates the file.</summary>
+    public static HistoryDatabase CreateSqlite(string connectionString)
+    {
+        var builder = new SqliteConnectionStringBuilder(connectionString) { Mode = SqliteOpenMode.ReadWrite, DefaultTimeout = 5 };
+        var sqliteConnectionString = builder.ToString();
+        return new HistoryDatabase(builder.DataSource, () => new SqliteConnection(sqliteConnectionString));
+    }
+
+    public static HistoryDatabase CreatePostgres(string connectionString) => new(filePath: null, () => new NpgsqlConnection(connectionString));
+
+    /// <summary>
+    /// Verifies that the database is empty or belongs to this application, and initializes the SQLite file with <see cref="DatabaseFile"/>.
+    /// Must be called before the first write. The journal tables are created by the persistence plugin.
+    /// </summary>
+    /// <param name="log">Receives messages about long-running or skipped steps.</param>
+    /// <exception cref="InvalidDataException">
+    /// The database belongs to another application or a newer version. No changes were made.
+    /// </exception>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public void ValidateAndInitialize(Action<string> log)
+    {
+        if (FilePath is null || System.IO.File.Exists(FilePath))
+        {
+            using var connection = Open();
+            VerifyOwnership(connection);
+            GetSchemaVersion(connection);
+        }
+
+        if (FilePath is not null)
+        {
+            DatabaseFile.Initialize(FilePath, log);
+        }
+    }
+
+    /// <summary>
+    /// Serializes creation of the journal tables across seeds, because the plugin fails if two seeds create them concurrently.
+    /// </summary>
+    /// <returns>A lock that is held until disposed, or null if the tables already exist or the database is SQLite.</returns>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public IDisposable? AcquireSchemaLock()
+    {
+        if (IsSqlite)
+        {
+            return null;
+        }
+
+        var connection = Open();
+        var isHeld = false;
+        try
+        {
+            // Use a transaction-level lock, because a session-level lock would outlive this connection behind PgBouncer. Disposing the
+            // connection ends the transaction.
+            connection.BeginTransaction();
+            Execute(connection, "SELECT pg_advisory_xact_lock(4055)");
+            isHeld = !TableExists(connection, "journal");
+            return isHeld ? connection : null;
+        }
+        finally
+        {
+            if (!isHeld)
+            {
+                connection.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Returns true if the journal and snapshot tables exist.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public bool HasJournal()
+    {
+        using var connection = Open();
+        return TableExists(connection, "journal") && TableExists(connection, "snapshot");
+    }
+
+    /// <summary>Returns true if the journal contains no events.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public bool IsEmpty()
+    {
+        using var connection = Open();
+        return QueryInt64(connection, "SELECT COUNT(*) FROM (SELECT 1 FROM journal LIMIT 1) AS newest") == 0;
+    }
+
+    /// <summary>Opens a connection from the driver's pool.</summary>
+    /// <exception cref="DbException">The connection cannot be opened.</exception>
+    public DbConnection Open()
+    {
+        var connection = _connectionFactory();
+        try
+        {
+            connection.Open();
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Creates or migrates the archive tables in a single transaction. Returns false if the journal table does not exist yet, because a
+    /// database with other tables but no journal is treated as belonging to another application.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The schema is newer than this version supports. No changes were made.</exception>
+    public bool EnsureArchiveSchema(DbConnection connection)
+    {
+        if (_isInitialized)
+        {
+            return true;
+        }
+
+        lock (_lock)
+        {
+            if (_isInitialized || !TableExists(connection, "journal"))
+            {
+                return _isInitialized;
+            }
+
+            if (GetSchemaVersion(connection) < SchemaVersion)
+            {
+                Migrate(connection);
+            }
+
+            return _isInitialized = true;
+        }
+    }
+
+    /// <summary>Returns the archive schema version, or 0 if the archive tables do not exist.</summary>
+    /// <exception cref="InvalidDataException">The schema is newer than this version supports.</exception>
+    public int GetSchemaVersion(DbConnection connection)
+    {
+        if (!TableExists(connection, "history_meta"))
+        {
+            return 0;
+        }
+
+        var version = (int)QueryInt64(connection, $"SELECT value FROM history_meta WHERE name = '{SchemaVersionKey}'");
+        return version <= SchemaVersion
+            ? version
+            : throw new InvalidDataException(
+                $"its history is of version {version}, this program knows up to {SchemaVersion}: nothing was changed; start the newer program, "
+                    + "or restore a backup");
+    }
+
+    public static void Execute(DbConnection connection, string sql)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        command.ExecuteNonQuery();
+    }
+
+    /// <summary>Executes a scalar query and returns the result, or 0 if there is no numeric result.</summary>
+    public static long QueryInt64(DbConnection connection, string sql)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        var value = Convert.ToString(command.ExecuteScalar(), CultureInfo.InvariantCulture);
+        return long.TryParse(value, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    }
+
+    private void Migrate(DbConnection connection)
+    {
+        Execute(connection, BeginWriteSql);
+        try
+        {
+            if (!IsSqlite)
+            {
+                Execute(connection, "SELECT pg_advisory_xact_lock(4054)");
+            }
+
+            Execute(
+                connection, "CREATE TABLE IF NOT EXISTS history_meta(name VARCHAR(64) NOT NULL PRIMARY KEY, value VARCHAR(255) NOT NULL)");
+
+            // Read the version again under the lock, because another seed may have already migrated the schema.
+            for (var version = GetSchemaVersion(connection); version < SchemaVersion; version++)
+            {
+                Execute(connection, Migrations[version].Replace("{BLOB}", IsSqlite ? "BLOB" : "BYTEA", StringComparison.Ordinal));
+            }
+
+            Execute(
+                connection,
+                $"INSERT INTO history_meta(name, value) VALUES ('{SchemaVersionKey}', '{SchemaVersion}') ON CONFLICT(name) DO UPDATE SET value = "
+                    + "excluded.value");
+            Execute(connection, "COMMIT");
+        }
+        catch
+        {
+            Execute(connection, "ROLLBACK");
+            throw;
+        }
+    }
+
+    private void VerifyOwnership(DbConnection connection)
+    {
+        var tables = QueryStrings(connection, IsSqlite
+            ? "SELECT name FROM sqlite_master WHERE type = 'table'"
+            : ListPostgresTablesSql);
+        var conflict = tables.Contains("journal")
+            ? _journalColumns.Except(GetJournalColumns(connection)).Select(c => $"its table journal has no column {c}").FirstOrDefault()
+            : tables.Except(_auxiliaryTables).Select(t => $"it has a table {t} and no journal").FirstOrDefault();
+        if (conflict is null && tables.Count == 0 && IsSqlite && QueryInt64(connection, "PRAGMA application_id") != 0)
+        {
+            conflict = "its application_id is set";
+        }
+
+        if (conflict is not null)
+        {
+            throw new InvalidDataException(
+                $"it belongs to another program ({conflict}); nothing was written to it: "
+                    + (IsSqlite ? "name another one, or move it away"
+                        : "name another one, or add Search Path=SCHEMA to the connection string"));
+        }
+    }
+
+    private List<string> GetJournalColumns(DbConnection connection) => QueryStrings(connection, IsSqlite
+        ? "SELECT name FROM pragma_table_info('journal')"
+        : "SELECT column_name FROM information_schema.columns WHERE table_schema = current_schema() AND table_name = 'journal'");
+
+    private bool TableExists(DbConnection connection, string table) => QueryStrings(connection, IsSqlite
+        ? $"SELECT name FROM sqlite_master WHERE type = 'table' AND name = '{table}'"
+        : $"SELECT table_name FROM information_schema.tables WHERE table_schema = current_schema() AND table_name = '{table}'").Count > 0;
+
+    private static List<string> QueryStrings(DbConnection connection, string sql)
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        using var reader = command.ExecuteReader();
+        var names = new List<string>();
+        while (reader.Read())
+        {
+            names.Add(Convert.ToString(reader.GetValue(0), CultureInfo.InvariantCulture) ?? "");
+        }
+
+        return names;
+    }
+}

@@ -1,0 +1,230 @@
+namespace ClusterMonitor.Seed.Storage.Journal;
+
+internal sealed record PersistenceOptions
+{
+    /// <summary>The number of events after which a snapshot is saved and older events are deleted.</summary>
+    public int EventsPerSnapshot { get; init; } = 1_000;
+
+    /// <summary>
+    /// The maximum number of events buffered while the journal is unavailable. If the limit is exceeded, a full snapshot is written when
+    /// the journal recovers.
+    /// </summary>
+    public int MaxPendingEvents { get; init; } = 100_000;
+
+    /// <summary>The initial delay before a failed journal is retried. The delay doubles after each failure.</summary>
+    public TimeSpan InitialRetryDelay { get; init; } = TimeSpan.FromSeconds(0.5);
+
+    public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromSeconds(2);
+
+    public TimeSpan GetRetryDelay(int failures) => new ExponentialBackoff(InitialRetryDelay, MaxRetryDelay).GetDelay(failures);
+}
+
+/// <summary>
+/// A base class for actors that keep running while the journal is unavailable. Events are applied to the state immediately and persisted by
+/// a child actor. If the child fails, it is restarted and the unwritten events are resubmitted.
+/// </summary>
+/// <remarks>
+/// Akka.Persistence normally stores an event before applying it, but node failures must remain visible when the disk is full. If the
+/// process exits during a journal outage, the unwritten events are lost, and the time since the last persisted state is recorded as
+/// unknown. Operator commands are confirmed only after they are persisted.
+/// <para>
+/// Sample blocks use a separate writer, <c>BlockJournal</c>, because their requirements differ. Agents resend a block until it is
+/// committed, deletion depends on the archive, and corrupt snapshots are skipped. A shared writer would need an option for each of these
+/// behaviors.
+/// </para>
+/// </remarks>
+/// <param name="pendingEvents">
+/// The buffer of unwritten events. Pass an instance that outlives the actor to avoid losing events if the actor restarts during a journal
+/// outage.
+/// </param>
+internal abstract class WriteBehindActor<TState>(
+    string persistenceId, PersistenceOptions options, TimeProvider clock, PendingEvents? pendingEvents =
+        null) : ReceiveActor, IWithTimers, IWithUnboundedStash
+    where TState : class, IEventSourcedState, new()
+{
+    private readonly PendingEvents _pendingEvents = pendingEvents ?? new PendingEvents(options.MaxPendingEvents);
+    private IActorRef? _writer;
+    private bool _hasReportedStatus;
+    private int _failures;
+    private int _eventsSinceSnapshot;
+    private bool _isRequiredSnapshotPending;
+
+    private enum Retry
+    {
+        Instance,
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+    public IStash Stash { get; set; } = null!;
+    protected TState State { get; private set; } = new();
+
+    /// <summary>The current journal error, or null if the journal is writable or has not been used yet.</summary>
+    protected string? JournalError { get; private set; }
+
+    /// <summary>
+    /// Gets a value indicating whether a writer is available. While <see cref="JournalError"/> is set, the writer has not yet completed a write.
+    /// </summary>
+    protected bool HasWriter => _writer is not null;
+
+    protected ClockReading Now => ClockReading.From(clock);
+
+    protected override void PreStart()
+    {
+        _pendingEvents.ResetAfterRestart();
+        StartWriter();
+    }
+
+    /// <summary>Called once after <see cref="State"/> has been recovered from the journal.</summary>
+    protected abstract void OnRecovered();
+
+    /// <summary>Called when the journal status is first determined and whenever it changes.</summary>
+    /// <param name="error">The error, or null if the journal is writable.</param>
+    protected abstract void OnJournalStatusChanged(string? error);
+
+    /// <summary>Called after a failed writer has been replaced and the pending events have been resubmitted.</summary>
+    protected virtual void OnWriterRestarted()
+    {
+    }
+
+    /// <summary>Registers the handlers that are active until the state has been recovered from the journal.</summary>
+    protected void AwaitRecovery(Action<object> handleDuringRecovery)
+    {
+        RegisterJournalHandlers(recovered =>
+        {
+            State = recovered.State;
+            foreach (var e in _pendingEvents.All)
+            {
+                State.Apply(e, Now);
+            }
+
+            ResubmitPendingEvents();
+            OnRecovered();
+            Stash.UnstashAll();
+            Context.System.EventStream.Publish(new JournalLoaded(persistenceId));
+        });
+        ReceiveAny(handleDuringRecovery);
+    }
+
+    /// <summary>
+    /// Registers the handlers for writer messages. Every behavior that is active after <see cref="OnRecovered"/> must call this method.
+    /// </summary>
+    protected void RegisterJournalHandlers() => RegisterJournalHandlers(_ =>
+    {
+        if (_pendingEvents.HasOverflowed)
+        {
+            Context.GetLogger().Warning(
+                "The journal of {Book} was unavailable for too long: the current state is written, without the steps in between",
+                persistenceId);
+            _pendingEvents.ClearOverflow();
+            _isRequiredSnapshotPending = true;
+            _writer!.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: true), Self);
+        }
+
+        ResubmitPendingEvents();
+        OnWriterRestarted();
+    });
+
+    /// <summary>Persists events that have already been applied to the state.</summary>
+    protected void Commit(IReadOnlyList<IMessage> events, Action? onCommitted = null)
+    {
+        if (events.Count == 0)
+        {
+            onCommitted?.Invoke();
+            return;
+        }
+
+        var firstSequenceNr = _pendingEvents.Add(events, onCommitted);
+        _eventsSinceSnapshot += events.Count;
+        if (!_pendingEvents.HasOverflowed)
+        {
+            _writer?.Tell(new WriteEvents(firstSequenceNr, events), Self);
+        }
+        else if (_writer is { } stalledWriter)
+        {
+            // Stop the writer so that its replacement starts with a full snapshot.
+            ReportJournalStatus($"{options.MaxPendingEvents} events wait to be written");
+            Context.Stop(stalledWriter);
+        }
+    }
+
+    /// <summary>Replaces the state. A snapshot is written as soon as no events are pending.</summary>
+    protected void ReplaceState(TState state)
+    {
+        State = state;
+        _eventsSinceSnapshot = options.EventsPerSnapshot;
+        SaveSnapshotIfDue();
+    }
+
+    /// <summary>Sends the unconfirmed events to the new writer.</summary>
+    private void ResubmitPendingEvents()
+    {
+        if (!_pendingEvents.IsEmpty)
+        {
+            _writer!.Tell(new WriteEvents(_pendingEvents.FirstSequenceNr, _pendingEvents.All), Self);
+        }
+    }
+
+    private void StartWriter()
+    {
+        var id = persistenceId;
+        var time = clock;
+        Context.Watch(Context.ActorOf(Props.Create(() => new EventWriter<TState>(id, time)), "journal"));
+    }
+
+    private void RegisterJournalHandlers(Action<StateRecovered<TState>> onRecovered)
+    {
+        Receive<StateRecovered<TState>>(r =>
+        {
+            _writer = Sender;
+            _pendingEvents.MarkCommitted(r.SequenceNr);
+            _eventsSinceSnapshot = r.EventsSinceSnapshot;
+            onRecovered(r);
+        });
+        Receive<EventsWritten>(written =>
+        {
+            _pendingEvents.MarkCommitted(written.SequenceNr);
+            _failures = 0;
+            ReportJournalStatus(null);
+            SaveSnapshotIfDue();
+        });
+        Receive<StateWritten>(_ => _isRequiredSnapshotPending = false);
+        Receive<JournalFailed>(failed => ReportJournalStatus(failed.Error));
+        Receive<Terminated>(_ =>
+        {
+            if (_isRequiredSnapshotPending)
+            {
+                _pendingEvents.MarkOverflowed();
+            }
+
+            ReportJournalStatus(JournalError ?? "its writer ended");
+            Timers.StartSingleTimer(Retry.Instance, Retry.Instance, options.GetRetryDelay(++_failures));
+        });
+        Receive<Retry>(_ => StartWriter());
+    }
+
+    /// <summary>Reports only status changes, so that retries do not repeat the same error.</summary>
+    private void ReportJournalStatus(string? error)
+    {
+        if (error is not null)
+        {
+            _writer = null;
+        }
+
+        if (!_hasReportedStatus || JournalError != error)
+        {
+            _hasReportedStatus = true;
+            JournalError = error;
+            OnJournalStatusChanged(error);
+        }
+    }
+
+    private void SaveSnapshotIfDue()
+    {
+        // The state is ahead of the journal while events are pending, and a snapshot must not include uncommitted events.
+        if (_writer is { } journal && _pendingEvents.IsEmpty && _eventsSinceSnapshot >= options.EventsPerSnapshot)
+        {
+            _eventsSinceSnapshot = 0;
+            journal.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: false), Self);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace ClusterMonitor.Seed.Storage;
+
+internal interface IVersionedDocument
+{
+    /// <summary>The format version. Documents with a different version are rejected.</summary>
+    int Version { get; }
+}
+
+/// <summary>Stores a single document with atomic updates.</summary>
+internal interface IDocumentStore<T>
+{
+    T Read();
+
+    /// <summary>Updates the document under an exclusive lock.</summary>
+    /// <param name="update">Returns the updated document and a result for the caller.</param>
+    TResult Update<TResult>(Func<T, (T Book, TResult Result)> update);
+}
+
+/// <summary>
+/// Stores a document in a JSON file that is shared between CLI commands and the running seed. Updates are serialized by a file lock and
+/// written atomically. The file is readable only by its owner.
+/// </summary>
+/// <param name="recoveryHint">The recovery instructions appended to errors about a corrupt file.</param>
+internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T empty, string recoveryHint) : IDocumentStore<T>
+    where T : class, IVersionedDocument
+{
+    /// <summary>Other processes normally hold the lock for only a few milliseconds.</summary>
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private FileStamp _stamp;
+    private T? _cached;
+
+    public string LockFile { get; init; } = path + ".lock";
+
+    public FileStamp Stamp => FileStamp.FromPath(path);
+
+    /// <exception cref="UserError">The file is corrupt or cannot be read.</exception>
+    public T Read()
+    {
+        var stamp = Stamp;
+        lock (_lock)
+        {
+            if (_cached is null || stamp != _stamp)
+            {
+                _cached = Load();
+                _stamp = stamp;
+            }
+
+            return _cached;
+        }
+    }
+
+    /// <summary>Updates the document. The file is written only if the content has changed.</summary>
+    /// <param name="update">Returns the updated document and a result for the caller.</param>
+    /// <exception cref="UserError">The file cannot be written, or acquiring the lock timed out.</exception>
+    public TResult Update<TResult>(Func<T, (T Book, TResult Result)> update)
+    {
+        try
+        {
+            using var fileLock = AcquireLock();
+
+            // Bypass the cache, because two writes of equal length within the file system's timestamp resolution have the same stamp.
+            var current = Load();
+            var (document, result) = update(current);
+            if (!document.Equals(current))
+            {
+                Write(JsonSerializer.SerializeToUtf8Bytes(document, typeInfo));
+                lock (_lock)
+                {
+                    _cached = null;
+                }
+            }
+
+            return result;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(path, "write", e);
+        }
+    }
+
+    // Use the disk reserve so that access can be revoked even when the disk is full.
+    private void Write(byte[] content)
+    {
+        var reserve = new DiskReserve(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        var usesReserve = reserve.ReleaseIfNeeded(content.Length);
+        FileModes.WriteAtomically(path, content, FileModes.OwnerFile);
+        if (usesReserve)
+        {
+            reserve.Refill();
+        }
+    }
+
+    private FileStream AcquireLock()
+    {
+        try
+        {
+            return FileModes.AcquireLock(LockFile, LockTimeout);
+        }
+        catch (IOException e) when (e is not DirectoryNotFoundException)
+        {
+            throw new UserError($"can't lock {LockFile}: {e.Message.TrimEnd('.')}; does another Seed command hang?", e);
+        }
+    }
+
+    private T Load()
+    {
+        try
+        {
+            return !File.Exists(path) ? empty
+                : JsonSerializer.Deserialize(File.ReadAllBytes(path), typeInfo) is not { } document
+                    ? throw new UserError($"{path} is damaged (it is empty); {recoveryHint}")
+                : document.Version == empty.Version ? document
+                : throw new UserError($"{path} has version {document.Version}, and this program reads {empty.Version}; {recoveryHint}");
+        }
+        catch (JsonException e)
+        {
+            throw new UserError($"{path} is damaged (line {e.LineNumber + 1}: {e.Message.TrimEnd('.')}); {recoveryHint}", e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(path, "read", e);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.Text.Json;
+
+namespace ClusterMonitor.Seed.Storage.Legacy;
+
+/// <summary>
+/// Reads the status page history in <c>DATA/seed/services.json</c>, written by versions that kept only one month of availability history.
+/// The file is never modified. Remove this type 90 days after the last upgrade from those versions.
+/// </summary>
+/// <param name="UntilMs">The end of the legacy history, in Unix milliseconds.</param>
+internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<string, ServicePast> Components)
+{
+    public static LegacyComponentHistory Read(string folder)
+    {
+        var path = Path.Combine(folder, "services.json");
+        if (!File.Exists(path))
+        {
+            return new LegacyComponentHistory(0, ImmutableDictionary<string, ServicePast>.Empty);
+        }
+
+        try
+        {
+            using var document = JsonDocument.Parse(File.ReadAllBytes(path));
+            return new LegacyComponentHistory(
+                GetInt64(document.RootElement, "until_ms"),
+                document.RootElement.GetProperty("services").EnumerateArray().ToDictionary(s => s.GetProperty("name").GetString()!, ParseHistory));
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or ArgumentException)
+        {
+            throw new UserError(
+                $"{path} is damaged: {e.Message}; move it away, and the page shows what the seed's ledgers have of the last 90 days");
+        }
+    }
+
+    /// <summary>Returns the history of a component with its legacy history prepended.</summary>
+    /// <param name="current">The history calculated from the current availability data.</param>
+    public ServicePast MergeWith(string name, ServicePast current)
+    {
+        if (Components.GetValueOrDefault(name) is not { } legacy)
+        {
+            return current;
+        }
+
+        var merged = legacy.Clone();
+        var laterPeriods = new List<ServiceSpell>();
+        if (current.SinceMs > UntilMs)
+        {
+            laterPeriods.Add(new ServiceSpell { State = ServiceState.Unknown, FromMs = UntilMs, ToMs = current.SinceMs });
+        }
+
+        laterPeriods.AddRange(current.Spells
+            .Where(s => s.ToMs == 0 || s.ToMs > UntilMs)
+            .Select(s => new ServiceSpell(s) { FromMs = Math.Max(s.FromMs, UntilMs) }));
+        if (merged.Spells is [.., { ToMs: 0 } last])
+        {
+            last.ToMs = UntilMs;
+            if (laterPeriods is [var next, ..] && next.State == last.State && next.FromMs == UntilMs)
+            {
+                last.ToMs = next.ToMs;
+                laterPeriods.RemoveAt(0);
+            }
+        }
+
+        merged.Spells.Add(laterPeriods);
+        return merged;
+    }
+
+    private static ServicePast ParseHistory(JsonElement component) => new()
+    {
+        SinceMs = GetInt64(component, "since_ms"),
+        Spells =
+        {
+            component.GetProperty("spells").EnumerateArray().Select(period => new ServiceSpell
+            {
+                State = Enum.Parse<ServiceState>(period.GetProperty("state").GetString()!),
+                FromMs = GetInt64(period, "from_ms"),
+                ToMs = GetInt64(period, "to_ms"),
+            }),
+        },
+    };
+
+    private static long GetInt64(JsonElement json, string name) => json.GetProperty(name).GetInt64();
+}

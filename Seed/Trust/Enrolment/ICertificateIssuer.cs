@@ -1,7 +1,0 @@
-namespace ClusterMonitor.Seed.Trust.Enrolment;
-
-internal interface ICertificateIssuer : IEnrollmentHandler
-{
-    /// <summary>Issues a new certificate to an authenticated peer. A seed can also request certificates for its local programs.</summary>
-    Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request);
-}

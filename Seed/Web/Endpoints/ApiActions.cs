@@ -1,0 +1,55 @@
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps the endpoints that let operators run allowed actions and read logs on a node.</summary>
+internal static class ApiActions
+{
+    public static void Map(ApiRoutes routes)
+    {
+        routes.Get(
+            "/nodes/{name}/actions",
+            "What the owner of a machine allows operators to do on it, with a ticket for one action",
+            async request => new ActionsDto(await QueryAsOperatorAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
+                .ConfigureAwait(false)));
+        routes.Post<RunActionRequest, OutputDto>(
+            "/nodes/{name}/actions", "Begins an action, or reads a log; the ticket is from the list, and good for 30 s", StartActionAsync);
+        routes.Get(
+            "/nodes/{name}/actions/{id}",
+            "What it has printed since, and how it ended; waits for news for 2 s",
+            async request => new OutputDto(await QueryAsOperatorAsync<ActionOutput>(
+                request, new ActionNext { Node = request.Name, Id = ParseUInt64OrZero(request.Id), After = (long)ParseUInt64OrZero(request.GetQueryValue("after")) })
+                .ConfigureAwait(false)),
+            ("after", "next of the answer before"));
+    }
+
+    private static async Task<OutputDto> StartActionAsync(ApiRequest request, RunActionRequest body)
+    {
+        if (ParseUInt64OrZero(body.Ticket) is var ticket && (ticket == 0 || body.Verb is null))
+        {
+            throw new UserError("set ticket and verb, as GET of the same address lists them");
+        }
+
+        return new OutputDto(await QueryAsOperatorAsync<ActionOutput>(request, new DoAction
+        {
+            Node = request.Name,
+            Ticket = ticket,
+            Verb = body.Verb,
+            Target = body.Target ?? "",
+            Who = request.User.Name,
+            Why = body.Why ?? "",
+            Alert = body.Alert ?? "",
+            Filter = body.Filter ?? "",
+            Lines = body.Lines ?? 0,
+            Follow = body.Follow ?? false,
+        }).ConfigureAwait(false));
+    }
+
+    /// <summary>Requires the operator role, because logs can contain information that viewers must not see.</summary>
+    private static Task<T> QueryAsOperatorAsync<T>(ApiRequest request, object query) => request.User.IsOperator
+        ? request.AskAsync<T>(query, ActionSession.RequestTimeout)
+        : throw new BadHttpRequestException(request.Router.DenyViewer(request.User), StatusCodes.Status403Forbidden);
+
+    private static ulong ParseUInt64OrZero(string? text) =>
+        ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+}

@@ -1,0 +1,103 @@
+using System.Text.Json;
+using ClusterMonitor.Seed.Auth;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>
+/// Wraps an API request. A <see cref="UserError"/> caused by its parameters or body is returned to the client as an error response.
+/// </summary>
+internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProvider time)
+{
+    public IActorRef Router => router;
+    public WebUser User => (WebUser)context.Items[nameof(WebUser)]!;
+
+    /// <summary>Gets a token that is canceled when the client disconnects.</summary>
+    public CancellationToken RequestAborted => context.RequestAborted;
+
+    /// <summary>Gets the first route value, which identifies a node, alert, silence or incident.</summary>
+    public string Name => context.Request.RouteValues.Values.OfType<string>().FirstOrDefault("");
+
+    /// <summary>Gets the <c>id</c> route value, or an empty string if the route has none.</summary>
+    public string Id => context.Request.RouteValues["id"] as string ?? "";
+
+    /// <summary>Gets the requested point in time in Unix milliseconds, or null for the current time.</summary>
+    public long? AtMs => context.Request.Query["at"].Count == 0 ? null : ParseTimeMs("at", GetQueryValue("at"));
+
+    public static long ParseDurationMs(string? text) => HoconUnits.TryDuration(text ?? "", out var duration) && duration >= TimeSpan.Zero
+        ? (long)duration.TotalMilliseconds
+        : throw new UserError("for must be a time such as 30m or 2h");
+
+    /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
+    public string GetQueryValue(string name) => context.Request.Query[name].ToString();
+
+    /// <summary>
+    /// Parses the <c>metric</c> parameters, which may include attributes, for example <c>system.network.io{direction=receive}</c>.
+    /// </summary>
+    public IEnumerable<MetricSelector> GetMetricSelectors(int maxCount) =>
+        context.Request.Query["metric"].OfType<string>().Where(m => m.Length > 0).Take(maxCount).Select(m => MetricSelectors.Parse(m, []));
+
+    /// <summary>Parses the <c>since</c> and <c>until</c> parameters, each of which is an absolute time or a duration before now.</summary>
+    /// <param name="defaultSince">The value to use if <c>since</c> is absent.</param>
+    public (long FromMs, long ToMs) GetTimeRange(string defaultSince)
+    {
+        var since = GetQueryValue("since");
+        var until = GetQueryValue("until");
+        return (ParseTimeMs("since and until", since.Length > 0 ? since : defaultSince), ParseTimeMs("since and until", until.Length > 0 ? until : "now"));
+    }
+
+    public void SetNextLink(string url) => context.Response.Headers.Link = $"<{url}>; rel=\"next\"";
+
+    /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
+    public Task<T> AskAsync<T>(object query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
+        ? throw new BadHttpRequestException("this seed is drained or stopping; use another seed", StatusCodes.Status503ServiceUnavailable)
+        : router.AskAsync<T>(query, RequestAborted, timeout);
+
+    /// <summary>Deserializes the body as JSON regardless of the Content-Type header.</summary>
+    public async Task<T> ReadBodyAsync<T>()
+    {
+        try
+        {
+            return await JsonSerializer.DeserializeAsync(context.Request.Body, Json.GetTypeInfo<T>(), RequestAborted).ConfigureAwait(false)
+                ?? throw new JsonException();
+        }
+        catch (JsonException e)
+        {
+            throw new UserError("the body must be a JSON object, such as {\"for\": \"2h\", \"why\": \"moving the rack\"}", e);
+        }
+    }
+
+    private long ParseTimeMs(string name, string text) => TimeParser.TryParse(text, time, out var timestamp)
+        ? timestamp.ToUnixTimeMilliseconds()
+        : throw new UsageError($"{name} must be {TimeParser.Hint}");
+}
+
+internal static class SeedApiExtensions
+{
+    private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Records an event for a viewer who attempted an operator-only request.</summary>
+    /// <returns>The error message for the viewer.</returns>
+    public static string DenyViewer(this IActorRef router, WebUser viewer)
+    {
+        var refused = new RefusedPeer { Name = viewer.Name, Who = "viewer of the pages", Reason = "only operators may change anything" };
+        router.Tell(refused, ActorRefs.NoSender);
+        return "Only operators may do that: Seed web invite NAME --role operator.";
+    }
+
+    /// <exception cref="BadHttpRequestException">The seed rejected the query.</exception>
+    public static async Task<T> AskAsync<T>(this IActorRef router, object query, CancellationToken cancellationToken, TimeSpan? timeout = null) =>
+        await router.Ask<object>(query, timeout ?? s_defaultTimeout, cancellationToken).ConfigureAwait(false) switch
+        {
+            T response => response,
+            QueryRefused refusal => throw new BadHttpRequestException(
+                refusal.Text,
+                refusal.Reason switch
+                {
+                    QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric => StatusCodes.Status404NotFound,
+                    QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
+                    _ => StatusCodes.Status400BadRequest,
+                }),
+            var other => throw new InvalidOperationException($"{query.GetType().Name} was answered by {other.GetType().Name}"),
+        };
+}

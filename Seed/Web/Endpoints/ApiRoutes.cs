@@ -1,0 +1,49 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <param name="QueryParameters">The query parameters and their descriptions.</param>
+/// <param name="RequestBodyType">The type of the request body, or null if the request has no body.</param>
+internal sealed record ApiRoute(string Method, string Path, string Summary, (string Name, string About)[] QueryParameters, Type ResponseType, Type? RequestBodyType);
+
+/// <summary>Registers API routes whose handler results are serialized as JSON.</summary>
+internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvider time)
+{
+    private const string RoutePrefix = "/api/v1";
+
+    private readonly List<ApiRoute> _routes = [];
+
+    public void Get<T>(string path, string summary, Func<ApiRequest, Task<T>> handler, params (string Name, string About)[] queryParameters) =>
+        MapRoute(new ApiRoute(HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
+
+    public void Post<TBody, T>(string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) => MapRoute(
+        new ApiRoute(HttpMethods.Post, RoutePrefix + path, summary, [], typeof(T), typeof(TBody)),
+        async request => await handler(request, await request.ReadBodyAsync<TBody>().ConfigureAwait(false)).ConfigureAwait(false));
+
+    /// <param name="basePath">The path prefix under which a reverse proxy serves the API, or an empty string if there is none.</param>
+    public void MapOpenApi(string basePath) => app.MapGet(RoutePrefix + "/openapi.json", context =>
+    {
+        // Add the base path explicitly because a reverse proxy may have stripped it from the request.
+        var serverUrl = new Uri(new Uri($"{context.Request.Scheme}://{context.Request.Host}"), basePath).ToString().TrimEnd('/');
+        return new CompressedResponse(CompressedResponse.JsonContentType, JsonSerializer.SerializeToUtf8Bytes(OpenApiDocumentBuilder.Build(_routes, serverUrl))).SendAsync(context);
+    });
+
+    private void MapRoute<T>(ApiRoute route, Func<ApiRequest, Task<T>> handler)
+    {
+        _routes.Add(route);
+        app.MapMethods(route.Path, [route.Method], async context =>
+        {
+            try
+            {
+                await CompressedResponse.FromJson(await handler(new ApiRequest(context, router, time)).ConfigureAwait(false)).SendAsync(context).ConfigureAwait(false);
+            }
+            catch (UserError e) when (e is UsageError || route.RequestBodyType is not null)
+            {
+                // Any other UserError indicates a corrupt file on the seed and is not a client error.
+                throw new BadHttpRequestException(e.Message, e);
+            }
+        });
+    }
+}

@@ -1,0 +1,31 @@
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Reconstructs the state and metrics of a node at a point in time. Process data is only available for the current time.</summary>
+internal static class HistoricalNodeReader
+{
+    /// <exception cref="BadHttpRequestException">The node is unknown or did not exist at the requested time.</exception>
+    public static async Task<NodeDetail> ReadAsync(IActorRef router, string name, long atMs, CancellationToken cancellationToken)
+    {
+        var detail = await router.AskAsync<NodeDetail>(new NodeQuery { Node = name }, cancellationToken).ConfigureAwait(false);
+        var snapshot = await router.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }, cancellationToken).ConfigureAwait(false);
+        var node = snapshot.Nodes.FirstOrDefault(n => n.NodeId == detail.Node.NodeId)
+            ?? throw new BadHttpRequestException("this node was not known then", StatusCodes.Status404NotFound);
+        var metrics = HistoryRequests.SelectMetrics(detail.Metrics);
+        var responses = new List<object>();
+        foreach (var batch in metrics.Chunk(HistoryRequests.MaxSeriesPerQuery))
+        {
+            responses.Add(await router.AskAsync<object>(HistoryRequests.CreateValuesQuery(detail.Node.NodeId, batch, atMs), cancellationToken).ConfigureAwait(false));
+        }
+
+        var result = HistoryRequests.CreateNodeDetail(metrics, responses);
+        result.Node = node;
+        result.TimeMs = atMs;
+        result.FirstSeenMs = detail.FirstSeenMs;
+        result.Outages.Add(detail.Outages
+            .Where(o => o.FromMs <= atMs)
+            .Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = Math.Min(o.ToMs, atMs), Reason = o.Reason }));
+        return result;
+    }
+}

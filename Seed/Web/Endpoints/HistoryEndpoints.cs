@@ -1,0 +1,118 @@
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Handles API requests for current state, point-in-time state and time ranges.</summary>
+internal sealed class HistoryEndpoints
+{
+    private const int MaxMetrics = 20;
+    private const int MaxEvents = 1_000;
+
+    /// <summary>The seed treats all web clients as one dashboard, and allows only one top query per dashboard at a time.</summary>
+    private readonly SemaphoreSlim _topQueryLock = new(1, 1);
+
+    public async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.AtMs is { } atMs
+        ? FleetState.From(await request.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }).ConfigureAwait(false))
+        : FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false)));
+
+    public async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.AtMs is { } atMs
+        ? await HistoricalNodeReader.ReadAsync(request.Router, request.Name, atMs, request.RequestAborted).ConfigureAwait(false)
+        : await request.AskAsync<NodeDetail>(new NodeQuery { Node = request.Name }).ConfigureAwait(false));
+
+    /// <summary>
+    /// Returns one series per requested metric. Example query: <c>?metric=system.cpu.utilization&amp;since=1h&amp;step=10s</c>.
+    /// </summary>
+    public async Task<IEnumerable<SeriesDto>> GetHistoryAsync(ApiRequest request)
+    {
+        var (from, to) = request.GetTimeRange("1h");
+        var step = TimeSpan.Zero;
+        var metrics = request.GetMetricSelectors(MaxMetrics).ToList();
+        if (metrics.Count == 0 || (request.GetQueryValue("step") is { Length: > 0 } text && !HoconUnits.TryDuration(text, out step)))
+        {
+            throw new UsageError("give metric=NAME; step is a time such as 10s");
+        }
+
+        var query = new HistoryQuery { Node = request.Name, FromMs = from, ToMs = to, StepMs = (long)step.TotalMilliseconds };
+        query.Selectors.Add(metrics);
+        var response = await request.AskAsync<HistoryAnswer>(query).ConfigureAwait(false);
+        return response.Series.Select(series => new SeriesDto(response, series));
+    }
+
+    /// <summary>
+    /// Ranks nodes by a metric. Example query: <c>?metric=system.cpu.utilization&amp;since=24h&amp;by=max&amp;count=20&amp;lowest=true</c>.
+    /// </summary>
+    public async Task<TopDto> GetTopNodesAsync(ApiRequest request)
+    {
+        var count = 10;
+        if (TopAggregations.Find(request.GetQueryValue("by") is { Length: > 0 } aggregationName ? aggregationName : "mean") is not { } aggregation
+            || (request.GetQueryValue("count") is { Length: > 0 } text && !(int.TryParse(text, out count) && count is >= 1 and <= 1_000)))
+        {
+            throw new UsageError("by is one of mean, max, min and last; count is from 1 to 1000");
+        }
+
+        var (from, to) = request.GetTimeRange("1h");
+        var query = new TopQuery
+        {
+            Selector = MetricSelectors.Parse(request.GetQueryValue("metric"), []),
+            FromMs = from,
+            ToMs = to,
+            Count = count,
+            By = aggregation,
+            Lowest = request.GetQueryValue("lowest") == "true",
+        };
+        await _topQueryLock.WaitAsync(request.RequestAborted).ConfigureAwait(false);
+        try
+        {
+            return new TopDto(query, await request.AskAsync<TopAnswer>(query, TimeSpan.FromMinutes(1)).ConfigureAwait(false));
+        }
+        finally
+        {
+            _topQueryLock.Release();
+        }
+    }
+
+    /// <summary>
+    /// Returns one page of events. The <c>Link</c> response header points to older events. Example query: <c>?since=24h&amp;node=web-1</c>.
+    /// </summary>
+    public async Task<IEnumerable<EventDto>> GetEventsAsync(ApiRequest request)
+    {
+        var (from, to) = request.GetTimeRange("24h");
+        var query = new EventsQuery { FromMs = from, ToMs = to + 1, Node = request.GetQueryValue("node"), Limit = MaxEvents };
+        var (response, next) = await EventPager.ReadAsync(page => request.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
+        if (next is { } end)
+        {
+            request.SetNextLink("events" + QueryString.Create("since", FormatTimestamp(from)).Add("until", FormatTimestamp(end - 1)).Add("node", query.Node));
+        }
+
+        return new EventLog().Append(response).Where(l => !l.IsRejected).Select(l => new EventDto(l));
+
+        static string FormatTimestamp(long ms) =>
+            DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>
+    /// Returns acknowledgements, silences, maintenance and actions in chronological order. Example query: <c>?since=24h&amp;node=web-1</c>.
+    /// </summary>
+    public async Task<IEnumerable<AuditEntryDto>> GetAuditLogAsync(ApiRequest request)
+    {
+        var (from, to) = request.GetTimeRange("24h");
+        var nodeFilter = request.GetQueryValue("node");
+        var alerts = await request.AskAsync<AlertsAnswer>(new AlertsQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter })
+            .ConfigureAwait(false);
+        var events = await request.AskAsync<EventsAnswer>(new EventsQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter })
+            .ConfigureAwait(false);
+        var fleet = FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false));
+        var maintenanceEntries =
+            from maintenance in events.Maintenance
+            let node = fleet.Find(maintenance.NodeId)?.Name
+            where node is not null
+            select new AlertDeed
+            {
+                Word = new AlertWord { Who = maintenance.Who, TimeMs = maintenance.FromMs, Why = maintenance.Why },
+                What = maintenance.ToMs == 0
+                    ? $"ended the maintenance of {node}"
+                    : $"announced maintenance of {node} for {Durations.Say(maintenance.ToMs - maintenance.FromMs)}",
+            };
+        return alerts.Deeds.Concat(maintenanceEntries).OrderBy(d => d.Word.TimeMs).Select(d => new AuditEntryDto(d));
+    }
+}

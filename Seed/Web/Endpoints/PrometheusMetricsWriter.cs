@@ -1,0 +1,121 @@
+using ClusterMonitor.Seed.Auth;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>
+/// Writes the latest values in a format that is valid as both OpenMetrics 1.0 and the Prometheus text format. Metric names follow
+/// OpenTelemetry conventions.
+/// </summary>
+internal sealed class PrometheusMetricsWriter
+{
+    private static readonly AvailabilityState[] States =
+    [
+        .. Enum.GetValues<AvailabilityState>().Where(s => s != AvailabilityState.AvailabilityUnspecified),
+    ];
+
+    private readonly StringBuilder _builder = new();
+
+    public static string Write(FleetState fleet, IEnumerable<ServiceInfo> checkInfos, WebUser user)
+    {
+        var metrics = new PrometheusMetricsWriter();
+        metrics.WriteSeedMetrics(fleet.Seed);
+        metrics.WriteMetadata("clustermonitor_token_expiry_time_seconds", "seconds", "When the token of this request expires, in Unix time.");
+        metrics.WriteSample("clustermonitor_token_expiry_time_seconds", user.Until.ToUnixTimeSeconds(), ("name", user.Name));
+        var rows = fleet.Rows.OrderBy(r => r.Name, StringComparer.Ordinal).ToList();
+        metrics.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
+        var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);
+        metrics.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
+        metrics.WriteNodeMetrics(rows);
+        return metrics._builder.Append("# EOF\n").ToString();
+    }
+
+    private void WriteSeedMetrics(SeedInfo seed)
+    {
+        WriteGauge("clustermonitor_seed_start_time_seconds", "seconds", "When the seed was started, in Unix time.", seed.StartedMs / 1000.0);
+        WriteGauge("clustermonitor_seed_agents", "", "Agents that are connected.", seed.AgentsConnected);
+        WriteGauge("clustermonitor_seed_dashboards", "", "Dashboards that are connected.", seed.DashboardsConnected);
+        if (seed.HistoryBytes > 0)
+        {
+            WriteGauge("clustermonitor_seed_history_bytes", "bytes", "Size of the database.", seed.HistoryBytes);
+        }
+
+        void WriteGauge(string name, string unit, string help, double value)
+        {
+            WriteMetadata(name, unit, help);
+            WriteSample(name, value);
+        }
+    }
+
+    /// <summary>
+    /// Writes the state gauges. The <c>up</c> gauge is a single series per target, so averages and the <c>for</c> clause of alerts work
+    /// across state changes.
+    /// </summary>
+    /// <param name="labelName">The label name, for example <c>node</c>.</param>
+    private void WriteStateMetrics(string labelName, IReadOnlyList<(string Name, AvailabilityState State)> targets)
+    {
+        var upMetric = $"clustermonitor_{labelName}_up";
+        var stateMetric = $"clustermonitor_{labelName}_state";
+        WriteMetadata(upMetric, "", $"1 while the {labelName} is up or suspect, else 0.");
+        foreach (var target in targets)
+        {
+            var isUp = target.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
+            WriteSample(upMetric, isUp ? 1 : 0, (labelName, target.Name));
+        }
+
+        WriteMetadata(stateMetric, "", $"1 for the state of the {labelName}, 0 for all others.");
+        foreach (var target in targets)
+        {
+            foreach (var candidate in States)
+            {
+                WriteSample(stateMetric, target.State.Word() == candidate.Word() ? 1 : 0, (labelName, target.Name), ("state", candidate.Word()));
+            }
+        }
+    }
+
+    private void WriteNodeMetrics(IReadOnlyList<FleetRow> rows)
+    {
+        // The series of one metric family, such as received and transmitted bytes, must be contiguous.
+        foreach (var metric in SummaryColumn.All.GroupBy(c => c.Metric))
+        {
+            var unit = metric.First().Unit switch { "1" => "ratio", "By/s" => "bytes_per_second", _ => "" };
+            var name = metric.Key.Replace('.', '_') + (unit.Length > 0 ? "_" : "") + unit;
+            WriteMetadata(name, unit, $"{string.Join(", ", metric.Select(c => c.Title))}; the newest of each node.");
+            foreach (var column in metric)
+            {
+                (string, string)[] attributes = column.Unit == "By/s" && column.Attribute is { } a ? [(a.Key, a.Value)] : [];
+                foreach (var row in rows.Where(r => double.IsFinite(r.GetValue(column))))
+                {
+                    WriteSample(name, row.GetValue(column), [("node", row.Name), .. attributes]);
+                }
+            }
+        }
+    }
+
+    private void WriteMetadata(string name, string unit, string help)
+    {
+        _builder.Append(CultureInfo.InvariantCulture, $"# TYPE {name} gauge\n");
+        if (unit.Length > 0)
+        {
+            _builder.Append(CultureInfo.InvariantCulture, $"# UNIT {name} {unit}\n");
+        }
+
+        _builder.Append(CultureInfo.InvariantCulture, $"# HELP {name} {help}\n");
+    }
+
+    private void WriteSample(string name, double value, params ReadOnlySpan<(string Name, string Value)> labels)
+    {
+        _builder.Append(name);
+        foreach (var (i, label) in labels.ToArray().Index())
+        {
+            _builder.Append(i == 0 ? '{' : ',').Append(label.Name).Append("=\"").Append(EscapeLabelValue(label.Value)).Append('"');
+        }
+
+        _builder.Append(labels.Length > 0 ? "} " : " ").Append(CultureInfo.InvariantCulture, $"{value}\n");
+    }
+
+    private static string EscapeLabelValue(string text) =>
+        text
+            .Replace("\\", "\\\\", StringComparison.Ordinal)
+            .Replace("\"", "\\\"", StringComparison.Ordinal)
+            .Replace("\n", "\\n", StringComparison.Ordinal);
+}

@@ -1,0 +1,37 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Serves the <c>/ready</c> probe for load balancers and container orchestrators.</summary>
+internal sealed class ReadinessEndpoint(ICanTell router)
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// Maps the endpoint without authentication or TLS, which probes may not support. The response contains no sensitive data.
+    /// </summary>
+    public void Map(WebApplication app) => app.MapGet("/ready", HandleAsync).WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true });
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        var error = await GetErrorAsync(context.RequestAborted).ConfigureAwait(false);
+        context.Response.StatusCode = error is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        context.Response.ContentType = "text/plain; charset=utf-8";
+        context.Response.Headers.CacheControl = "no-store";
+        await context.Response.WriteAsync((error ?? "ready") + "\n", context.RequestAborted).ConfigureAwait(false);
+    }
+
+    private async Task<string?> GetErrorAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var journal = await router.Ask<JournalWritable>(new ReadyQuery(), s_timeout, cancellationToken).ConfigureAwait(false);
+            return journal.IsWritable ? null : "The seed can't write its journal; its log has the reason.";
+        }
+        catch (AskTimeoutException)
+        {
+            return "The seed takes no agents: it is starting, stopping or overloaded.";
+        }
+    }
+}

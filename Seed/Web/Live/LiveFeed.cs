@@ -1,0 +1,159 @@
+using ClusterMonitor.Seed.Web.Endpoints;
+
+namespace ClusterMonitor.Seed.Web.Live;
+
+/// <summary>Polls and serializes fleet changes once for all web clients. Polling stops while no client is connected.</summary>
+internal sealed class LiveFeed(IActorRef router, TimeProvider time)
+{
+    /// <summary>Agents sample at the start of each second, and most samples arrive within this time.</summary>
+    private const int PollOffsetMs = 100;
+
+    /// <summary>Additional polls pick up late samples. With clock skew, samples can arrive at any time.</summary>
+    private const int PollIntervalMs = 250;
+
+    /// <summary>The feed is considered idle if no frame has been produced for this long.</summary>
+    private const int IdleThresholdMs = 1_500;
+
+    private static readonly TimeSpan s_fleetTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_alertsTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _stateLock = new();
+    private readonly Lock _pollLock = new();
+    private readonly FleetState _fleet = new();
+    private readonly AlertDeltas _alerts = new();
+    private readonly FleetColumns _columns = new();
+    private readonly Dictionary<(long Known, bool WithRare), byte[]> _messageCache = [];
+    private LiveFrame? _latestFrame;
+    private Task<LiveFrame>? _pendingPoll;
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private bool IsActive => _latestFrame is { } last && NowMs - last.TimeMs < IdleThresholdMs;
+
+    /// <summary>Returns the latest frame, waiting for a new one if the caller already has it.</summary>
+    /// <exception cref="AskTimeoutException">The seed did not respond in time.</exception>
+    public async Task<LiveFrame> GetNextFrameAsync(LiveFrame? lastFrame, CancellationToken cancellationToken) =>
+        IsActive && _latestFrame is { } latest && latest != lastFrame ? latest : await GetOrStartPoll().WaitAsync(cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Returns the fleet changes since the specified frame as a gzip-compressed message.</summary>
+    /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
+    /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
+    public byte[] GetFleetMessage(long sinceFrame, bool includeExtraColumns = false)
+    {
+        lock (_stateLock)
+        {
+            return _messageCache.TryGetValue((sinceFrame, includeExtraColumns), out var cached)
+                ? cached
+                : _messageCache[(sinceFrame, includeExtraColumns)] = CompressedResponse.CreateLiveMessage(writer => _columns.Write(writer, sinceFrame, includeExtraColumns));
+        }
+    }
+
+    /// <summary>Returns a header-only message for pages that display neither the fleet nor alerts.</summary>
+    public byte[] GetHeaderMessage()
+    {
+        lock (_stateLock)
+        {
+            return CompressedResponse.CreateLiveMessage(writer =>
+            {
+                writer.WriteStartObject();
+                FleetColumns.WriteHeader(writer, _fleet, _alerts.State);
+                writer.WriteEndObject();
+            });
+        }
+    }
+
+    /// <summary>Returns the alert changes since the specified frame.</summary>
+    /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
+    public byte[] GetAlertsMessage(long sinceFrame)
+    {
+        lock (_stateLock)
+        {
+            return CompressedResponse.CreateLiveMessage(writer =>
+            {
+                writer.WriteStartObject();
+                FleetColumns.WriteHeader(writer, _fleet, _alerts.State);
+                writer.WriteNumber("frame", _columns.Frame);
+                _alerts.Write(writer, sinceFrame > _columns.Frame ? 0 : sinceFrame);
+                writer.WriteEndObject();
+            });
+        }
+    }
+
+    /// <summary>Returns the node details together with the firing alert count for the navigation menu.</summary>
+    public byte[] GetNodeMessage(NodeDetail detail)
+    {
+        lock (_stateLock)
+        {
+            return CompressedResponse.CreateLiveMessage(new NodeDetailDto(detail, _alerts.State.IsLoaded ? AlertFormatter.CountFiring(_alerts.State.Counts) : null));
+        }
+    }
+
+    private Task<LiveFrame> GetOrStartPoll()
+    {
+        lock (_pollLock)
+        {
+            return _pendingPoll is { IsCompleted: false } ? _pendingPoll : _pendingPoll = PollAsync();
+        }
+    }
+
+    private async Task<LiveFrame> PollAsync()
+    {
+        // After an idle period, request a full snapshot, which includes the last minute of samples.
+        var pull = IsActive ? null : new FleetPull();
+        while (true)
+        {
+            if (pull is null)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(PollIntervalMs - ((NowMs - PollOffsetMs) % PollIntervalMs)), time).ConfigureAwait(false);
+            }
+
+            pull ??= new FleetPull { SeedIncarnation = _fleet.SeedIncarnation, KnownVersion = _fleet.Version };
+            var changes = await router.AskAsync<FleetFrame>(pull, CancellationToken.None, s_fleetTimeout).ConfigureAwait(false);
+            if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.TimeMs / 1_000 != _latestFrame?.TimeMs / 1_000)
+            {
+                if (ApplyChanges(changes, await PullAlertsAsync().ConfigureAwait(false)) is { } frame)
+                {
+                    return _latestFrame = frame;
+                }
+            }
+
+            pull = null;
+        }
+    }
+
+    /// <summary>Requests alert changes. A timeout is returned instead of thrown so that fleet updates continue without alerts.</summary>
+    private async Task<object> PullAlertsAsync()
+    {
+        try
+        {
+            return await router.Ask<object>(_alerts.State.CreatePull(), s_alertsTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException e)
+        {
+            return e;
+        }
+    }
+
+    /// <summary>Applies the changes and returns the new frame, or null if the changes do not match the current state.</summary>
+    private LiveFrame? ApplyChanges(FleetFrame changes, object alerts)
+    {
+        lock (_stateLock)
+        {
+            _alerts.Apply(alerts, _columns.Frame + 1);
+
+            if (!_fleet.Apply(changes))
+            {
+                return null;
+            }
+
+            _columns.Update(_fleet, _alerts.State);
+            _messageCache.Clear();
+            return new LiveFrame(
+                changes.TimeMs,
+                changes.Nodes.Where(n => n.Vitals is not null).Select(n => _fleet.Find(n.NodeId)!.Name).ToHashSet(StringComparer.Ordinal));
+        }
+    }
+}
+
+/// <param name="UpdatedNodes">The names of the nodes that have new samples.</param>
+internal sealed record LiveFrame(long TimeMs, IReadOnlySet<string> UpdatedNodes);

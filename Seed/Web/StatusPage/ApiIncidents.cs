@@ -1,0 +1,57 @@
+using ClusterMonitor.Seed.Web.Endpoints;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+/// <summary>Handles the API requests that create, update and resolve status page incidents.</summary>
+/// <param name="statusPage">The status page, or null if it is disabled.</param>
+internal sealed class ApiIncidents(StatusPageService? statusPage, TimeProvider time)
+{
+    private StatusPageService EnabledPage => statusPage ?? throw new BadHttpRequestException(
+        "there is no public page: monitor.seed.web.public.enabled switches it on", StatusCodes.Status404NotFound);
+
+    /// <summary>Returns all incidents, newest first.</summary>
+    public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request) =>
+        Task.FromResult(EnabledPage.Incidents.Read().Incidents.Reverse().Select(i => StatusPageMapper.ToDto(i, time.GetUtcNow())));
+
+    /// <summary>
+    /// Creates an incident from a body such as <c>{"title": "Orders are slow", "text": "…", "services": ["Orders"], "alert": "a17"}</c>.
+    /// Scheduled maintenance also specifies <c>from</c> and <c>for</c>.
+    /// </summary>
+    public Task<IncidentDto> OpenAsync(ApiRequest request, IncidentRequest body)
+    {
+        var now = time.GetUtcNow();
+        var start = now;
+        if (body.From is { Length: > 0 } from && !TimeParser.TryParse(from, time, out start))
+        {
+            throw new UserError($"from must be {TimeParser.Hint}");
+        }
+
+        var incident = new Incident(
+            0,
+            body.Title ?? "",
+            StatusPageSettings.ValidateComponentNames((body.Services ?? []).Select(s => s ?? ""), EnabledPage.Settings.ComponentNames),
+            body.Alert ?? "",
+            start,
+            body.For is { Length: > 0 } duration ? start.AddMilliseconds(ApiRequest.ParseDurationMs(duration)) : null,
+            null,
+            [CreateUpdate(request, body.Text)]);
+        return ApplyAsync(incidents => incidents.Open(incident, now));
+    }
+
+    /// <summary>Adds an update from a body such as <c>{"text": "A disk was full."}</c>.</summary>
+    public Task<IncidentDto> UpdateAsync(ApiRequest request, TextRequest body) =>
+        ApplyAsync(incidents => incidents.AddUpdate(GetIncidentId(request), CreateUpdate(request, body.Text)));
+
+    /// <summary>Resolves an incident. The final update text is optional.</summary>
+    public Task<IncidentDto> EndAsync(ApiRequest request, TextRequest body) =>
+        ApplyAsync(incidents => incidents.Resolve(GetIncidentId(request), CreateUpdate(request, body.Text)));
+
+    private static int GetIncidentId(ApiRequest request) =>
+        int.TryParse(request.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0;
+
+    private IncidentUpdate CreateUpdate(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.User.Name);
+
+    private Task<IncidentDto> ApplyAsync(Func<StatusIncidents, (StatusIncidents Book, Incident Incident)> update) =>
+        Task.FromResult(StatusPageMapper.ToDto(EnabledPage.Incidents.Update(update), time.GetUtcNow()));
+}

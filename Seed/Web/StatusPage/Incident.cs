@@ -1,0 +1,150 @@
+using System.Text.Json.Serialization;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+/// <param name="Text">The public text of the update.</param>
+/// <param name="Who">The operator who posted the update. This value is never published.</param>
+internal sealed record IncidentUpdate(DateTimeOffset Time, string Text, string Who);
+
+/// <summary>A status page incident, or a maintenance window if it has a planned end time.</summary>
+/// <param name="Id">A short, human-readable ID.</param>
+/// <param name="Services">The names of the affected components. May be empty.</param>
+/// <param name="Alert">The ID of the alert whose resolution also resolves the incident, or an empty string if there is none.</param>
+/// <param name="From">The start time, which may be in the future.</param>
+/// <param name="Until">The planned end of a maintenance window, or null for an incident.</param>
+/// <param name="Updates">The updates in chronological order.</param>
+internal sealed record Incident(
+    int Id,
+    string Title,
+    ImmutableArray<string> Services,
+    string Alert,
+    DateTimeOffset From,
+    DateTimeOffset? Until,
+    DateTimeOffset? Ended,
+    ImmutableArray<IncidentUpdate> Updates)
+{
+    /// <summary>Gets the actual or planned end time, or null if the end is unknown.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? EndTime => Ended ?? Until;
+
+    public IncidentPhase GetPhase(DateTimeOffset now) =>
+        EndTime <= now ? IncidentPhase.Resolved : From > now ? IncidentPhase.Scheduled : IncidentPhase.Open;
+}
+
+internal enum IncidentPhase
+{
+    Scheduled,
+    Open,
+    Resolved,
+}
+
+/// <summary>Uniquely identifies the Atom feed of this installation (RFC 4287, section 4.2.6).</summary>
+/// <param name="Id">The value included in the IDs of the feed and its entries.</param>
+/// <param name="After">
+/// The last incident whose entry ID omits the feed ID. Changing existing entry IDs would make feed readers show them as new.
+/// </param>
+internal sealed record FeedName(string Id, int After);
+
+/// <summary>
+/// The status page settings of the running seed, saved for CLI commands, which may run with different settings or in a different time zone.
+/// </summary>
+internal sealed record StatusPageInfo(ImmutableArray<string> Services, string Zone);
+
+/// <summary>An immutable list of all status page incidents, stored in <c>DATA/seed/incidents.json</c>.</summary>
+/// <param name="Incidents">The incidents, oldest first.</param>
+internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incidents) : IVersionedDocument
+{
+    private const int MaxTitleLength = 200;
+    private const int MaxTextLength = 4_000;
+    private static readonly TimeSpan s_retention = TimeSpan.FromDays(91);
+
+    public int Version { get; init; } = 1;
+
+    /// <summary>Gets the feed identity, or null if none has been assigned yet.</summary>
+    public FeedName? Feed { get; init; }
+
+    /// <summary>Gets the saved status page settings, or null if no seed has served a status page yet.</summary>
+    public StatusPageInfo? Page { get; init; }
+
+    public static StatusIncidents Empty { get; } = new(0, []);
+
+    public static JsonFileStore<StatusIncidents> OpenStore(DataFolder folder) =>
+        new(Path.Combine(folder.SeedDirectory, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "move it away, and inform the public again");
+
+    /// <summary>Adds an incident and assigns its ID.</summary>
+    public (StatusIncidents Book, Incident Opened) Open(Incident incident, DateTimeOffset now)
+    {
+        if (incident.Until <= incident.From)
+        {
+            throw new UserError("a maintenance must last some time: --for 2h");
+        }
+
+        var opened = incident with
+        {
+            Id = Last + 1,
+            Title = Normalize(incident.Title.ReplaceLineEndings(" ").Trim(), "title", MaxTitleLength),
+            Updates = [.. incident.Updates.Select(Normalize)],
+        };
+        var retained = Incidents.Where(i => i.EndTime is not { } end || end > now - s_retention);
+        return (this with { Last = opened.Id, Incidents = [.. retained, opened] }, opened);
+    }
+
+    /// <summary>Assigns the feed ID unless one is already set.</summary>
+    /// <param name="id">A globally unique ID.</param>
+    public StatusIncidents EnsureFeedId(string id) => Feed is null ? this with { Feed = new FeedName(id, Last) } : this;
+
+    public StatusIncidents WithPageInfo(StatusPageInfo page) =>
+        Page?.Zone == page.Zone && Page.Services.SequenceEqual(page.Services) ? this : this with { Page = page };
+
+    /// <summary>
+    /// Returns a copy for display that includes the current or next window of each public recurring maintenance schedule. The result is not
+    /// persisted.
+    /// </summary>
+    public StatusIncidents WithRecurringMaintenance(IEnumerable<PlannedMaintenance> schedules) => this with
+    {
+        Incidents =
+        [
+            .. Incidents,
+            .. schedules.Where(p => p.Announcement.Length > 0 && p.FromMs > 0).Select((p, i) =>
+            {
+                var from = DateTimeOffset.FromUnixTimeMilliseconds(p.FromMs);
+                var to = DateTimeOffset.FromUnixTimeMilliseconds(p.ToMs);
+                return new Incident(-1 - i, p.Announcement, [], "", from, to, null, []);
+            }),
+        ],
+    };
+
+    /// <summary>Adds an update to an unresolved incident.</summary>
+    public (StatusIncidents Book, Incident Changed) AddUpdate(int id, IncidentUpdate update)
+    {
+        var normalized = Normalize(update);
+        return ModifyActive(id, update.Time, incident => incident with { Updates = incident.Updates.Add(normalized) });
+    }
+
+    public (StatusIncidents Book, Incident Changed) Resolve(int id, IncidentUpdate update) => ModifyActive(id, update.Time, incident => incident with
+    {
+        Ended = update.Time,
+        Updates = update.Text.Length > 0 ? incident.Updates.Add(Normalize(update)) : incident.Updates,
+    });
+
+    private (StatusIncidents Book, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
+    {
+        var incident = Incidents.FirstOrDefault(i => i.Id == id && i.GetPhase(now) != IncidentPhase.Resolved)
+            ?? throw new UserError($"no incident {id} is open; see Seed web incident list");
+        var changed = modify(incident);
+        return (this with { Incidents = Incidents.Replace(incident, changed) }, changed);
+    }
+
+    /// <summary>Normalizes line endings and validates the update text.</summary>
+    private static IncidentUpdate Normalize(IncidentUpdate update) =>
+        update with { Text = Normalize(update.Text.ReplaceLineEndings("\n"), "text", MaxTextLength) };
+
+    private static string Normalize(string text, string name, int maxLength)
+    {
+        var normalized = text.Replace('\t', ' ');
+        return normalized.Trim().Length == 0 || normalized.Length > maxLength ? throw new UserError($"the {name} must have 1 to {maxLength} letters")
+            : normalized.Any(c => char.IsControl(c) && c != '\n') ? throw new UserError($"the {name} has a control character: leave it out")
+            : normalized;
+    }
+}

@@ -1,0 +1,39 @@
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+/// <summary>Maps the status page and its incidents to JSON DTOs.</summary>
+internal static class StatusPageMapper
+{
+    /// <summary>Limits the response size for a component that flaps for weeks. The most recent outages are kept.</summary>
+    private const int MaxOutages = 5_000;
+
+    public static StatusPageDto ToDto(StatusPageSnapshot state) => new(
+        state.Settings.Title,
+        state.Now,
+        state.GetHeadline().Text,
+        state.Settings.Groups.Select(g => new StatusPageGroupDto(g.Name, g.Components.Select(s => ToDto(state, s)))),
+        state.Incidents.Incidents.Reverse().Select(i => ToDto(i, state.Now)));
+
+    public static IncidentDto ToDto(Incident incident, DateTimeOffset now) => new(
+        incident.Id,
+        incident.Title,
+        incident.Until is null ? "incident" : "maintenance",
+        PublicStateNames.GetName(incident.GetPhase(now)),
+        incident.Services,
+        incident.From,
+        incident.EndTime,
+        incident.Updates.Select(u => new IncidentUpdateDto(u.Time, u.Text)));
+
+    private static StatusPageComponentDto ToDto(StatusPageSnapshot state, StatusComponent component)
+    {
+        var history = state.GetHistory(component);
+        return new StatusPageComponentDto(
+            component.Name,
+            PublicStateNames.GetName(state.GetState(component)),
+            Json.FiniteOrNull(Math.Floor(state.GetAvailability(history) * 1_000_000) / 1_000_000),
+            history.Spells
+                .Where(s => s.State is ServiceState.Down or ServiceState.Limited or ServiceState.Maintenance
+                    && (s.ToMs == 0 || s.ToMs > state.Days[0].FromMs))
+                .TakeLast(MaxOutages)
+                .Select(s => new StatusPageOutageDto(PublicStateNames.GetName(s.State), Json.ToTimestamp(s.FromMs), Json.ToTimestamp(s.ToMs))));
+    }
+}

@@ -1,0 +1,101 @@
+using ClusterMonitor.Seed.Reports;
+
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+/// <summary>The content of the status page at a point in time.</summary>
+/// <param name="Histories">The availability history, keyed by component name.</param>
+/// <param name="Now">The current time in the time zone of the page.</param>
+/// <param name="Zone">The time zone used to display times and days. Its UTC offset can change during the year.</param>
+internal sealed record StatusPageSnapshot(
+    StatusPageSettings Settings,
+    IReadOnlyDictionary<string, ServicePast> Histories,
+    StatusIncidents Incidents,
+    DateTimeOffset Now,
+    TimeZoneInfo Zone)
+{
+    /// <summary>The number of days shown in each uptime bar.</summary>
+    private const int HistoryDays = 90;
+
+    /// <summary>
+    /// Gets the displayed days, oldest first. Each day runs from midnight to midnight, except the last, which ends at <see cref="Now"/>.
+    /// </summary>
+    public IReadOnlyList<(DateOnly Day, long FromMs, long ToMs)> Days { get; } = BuildDayRanges(Now, Zone);
+
+    /// <summary>Returns the availability as a ratio from 0 to 1, or NaN if there is no data.</summary>
+    /// <param name="days">The number of most recent days to include, counting today.</param>
+    public double GetAvailability(ServicePast history, int days = HistoryDays) => history.GetAvailability(Days[^days].FromMs, Days[^1].ToMs);
+
+    public ServicePast GetHistory(StatusComponent component) =>
+        Histories.GetValueOrDefault(component.Name) ?? ComponentUptime.CreateUnknownHistory(Now.ToUnixTimeMilliseconds());
+
+    /// <summary>Returns the worse of the component's monitored state and the state implied by its open incidents.</summary>
+    public ServiceState GetState(StatusComponent component)
+    {
+        var incidentStates = GetIncidents(IncidentPhase.Open)
+            .Where(i => i.Services.Contains(component.Name))
+            .Select(i => i.Until is null ? ServiceState.Limited : ServiceState.Maintenance);
+        return incidentStates.Append(GetHistory(component).GetCurrentState()).Max();
+    }
+
+    /// <summary>Returns the incidents that are currently in the specified phase, newest first.</summary>
+    public IEnumerable<Incident> GetIncidents(IncidentPhase phase) =>
+        Incidents.Incidents.Where(i => i.GetPhase(Now) == phase).OrderByDescending(i => i.From);
+
+    /// <summary>Returns the worst component state and a headline that describes it.</summary>
+    /// <param name="formatName">An optional formatter for component names.</param>
+    public (ServiceState State, string Text) GetHeadline(Func<string, string>? formatName = null)
+    {
+        var components = Settings.Components.Select(s => (Name: formatName?.Invoke(s.Name) ?? s.Name, State: GetState(s))).ToList();
+        var worstState = components.Select(s => s.State).DefaultIfEmpty(ServiceState.Unknown).Max();
+        if (worstState == ServiceState.Works)
+        {
+            var openIncidentCount = GetIncidents(IncidentPhase.Open).Count(i => i.Until is null);
+            return openIncidentCount == 0
+                ? (worstState, "Everything works")
+                : (ServiceState.Limited, openIncidentCount == 1 ? "There is an incident" : $"There are {openIncidentCount} incidents");
+        }
+
+        var names = components.Where(s => s.State == worstState).Select(s => s.Name).ToList();
+        var subject = names.Count > 3 ? $"{names.Count} services" : JoinNames(names);
+        var text = components.Count == 0
+            ? "No service is listed here yet"
+            : $"{subject} {(names.Count == 1 ? "is" : "are")} {GetDisplayInfo(worstState).Word}";
+        var otherComponents = components.Where(s => s.State != worstState).ToList();
+        return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works) ? $"{text}. All else works" : text);
+    }
+
+    /// <summary>Returns a short summary such as <c>2 of 7 down</c>.</summary>
+    public (ServiceState State, string Text) GetShortSummary()
+    {
+        var worstState = GetHeadline().State;
+        var states = Settings.Components.Select(GetState).ToList();
+        var count = states.Count(s => s == worstState);
+        var label = GetDisplayInfo(worstState).Word;
+        return (worstState, count == states.Count ? label : count == 0 ? "incident" : $"{count} of {states.Count} {label}");
+    }
+
+    /// <summary>
+    /// Returns the label, icon and CSS class for a state. The classes in look.css are shared with the corresponding node states.
+    /// </summary>
+    public static (string Word, string Sign, string Look) GetDisplayInfo(ServiceState state) => state switch
+    {
+        ServiceState.Works => ("working", "●", "up"),
+        ServiceState.Limited => ("limited", "◐", "suspect"),
+        ServiceState.Down => ("down", "▼", "down"),
+        ServiceState.Maintenance => ("in maintenance", "◇", "expected-off"),
+        _ => ("not watched", "?", "unknown"),
+    };
+
+    private static List<(DateOnly Day, long FromMs, long ToMs)> BuildDayRanges(DateTimeOffset now, TimeZoneInfo zone)
+    {
+        var today = DateOnly.FromDateTime(now.DateTime);
+        var dayStarts = Enumerable.Range(1 - HistoryDays, HistoryDays)
+            .Select(today.AddDays)
+            .Select(day => (Day: day, Ms: TimeParser.GetStartOfDay(day, zone).ToUnixTimeMilliseconds()))
+            .ToList();
+        return [.. dayStarts.Zip([.. dayStarts.Skip(1).Select(b => b.Ms), now.ToUnixTimeMilliseconds()], (b, toMs) => (b.Day, b.Ms, toMs))];
+    }
+
+    private static string JoinNames(IReadOnlyList<string> names) =>
+        names.Count < 2 ? string.Concat(names) : $"{string.Join(", ", names.SkipLast(1))} and {names[^1]}";
+}

@@ -1,0 +1,225 @@
+namespace ClusterMonitor.Tui.Connection;
+
+/// <summary>
+/// Polls the seed with the active requests. If the seed stops responding, the poller retries the handshake indefinitely, failing over to
+/// other seeds if there are any.
+/// </summary>
+internal sealed class SeedPoller : ReceiveActor, IWithTimers
+{
+    /// <summary>The maximum number of unhandled responses. The limit is needed because a terminal can block for days.</summary>
+    public const int MaxPendingResponses = 100;
+
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    private const int ThrottleFactor = 10;
+
+    /// <summary>
+    /// The interval between fleet frames. Requests with at least this interval are sent when a frame arrives and need no timer.
+    /// </summary>
+    private static readonly TimeSpan FrameInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Frames do not arrive exactly one second apart, so a request becomes due this much early to avoid being sent a second late.
+    /// </summary>
+    private static readonly TimeSpan JitterAllowance = TimeSpan.FromMilliseconds(200);
+
+    private readonly ICanTell _endpoint;
+    private readonly SeedPollerOptions _options;
+    private readonly Action<Action<AppState>> _post;
+    private readonly HashSet<string> _busyLanes = new(StringComparer.Ordinal);
+    private Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private ulong _incarnation;
+    private bool _isHandshakeComplete;
+    private bool _isLive;
+    private long _postedCount;
+    private long _handledCount;
+    private string _linkError = "";
+
+    /// <param name="endpoint">The seed's dashboard endpoint, as a local reference or a remote selection.</param>
+    /// <param name="post">Queues a state update on the UI thread. Must not block.</param>
+    public SeedPoller(ICanTell endpoint, SeedPollerOptions options, Action<Action<AppState>> post)
+    {
+        _endpoint = endpoint;
+        _options = options;
+        _post = post;
+        Receive<ActiveRequests>(OnActiveRequests);
+        Receive<SeedRequest>(oneOffRequest => Send(oneOffRequest, null));
+        Receive<ResponseReceived>(OnResponseReceived);
+        Receive<Action>(callback => callback()); // Timer callback.
+        Receive<HandshakeCompleted>(OnHandshakeCompleted);
+        Receive<ConnectionError>(problem => _linkError = problem.Text);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart() => SendHello();
+
+    private TimeSpan Now => _options.Time.GetElapsedTime(0);
+
+    private void SendHello() =>
+        Send(new DashboardHello { Who = _options.User, Version = _options.Version }, HandshakeTimeout, static response => new HandshakeCompleted(response));
+
+    private void OnHandshakeCompleted(HandshakeCompleted handshake)
+    {
+        if (handshake.Response is not DashboardWelcome welcome)
+        {
+            OnConnectionLost(handshake.Response);
+            return;
+        }
+
+        _isHandshakeComplete = true;
+        _linkError = "";
+        _options.Failover?.HandleWelcome(welcome);
+        MarkDue(isVital: true);
+        SendDueRequests();
+    }
+
+    private void OnActiveRequests(ActiveRequests active)
+    {
+        _handledCount = active.HandledCount;
+        var previousEntries = _entries;
+        _entries = new Dictionary<string, Entry>(active.Requests.Count, StringComparer.Ordinal);
+        foreach (var seedRequest in active.Requests)
+        {
+            var entry = previousEntries.Remove(seedRequest.Key, out var existing) ? existing : new Entry();
+            entry.Request = seedRequest;
+            _entries.Add(seedRequest.Key, entry);
+        }
+
+        SendDueRequests();
+    }
+
+    private void SendDueRequests()
+    {
+        foreach (var entry in _entries.Values)
+        {
+            var seedRequest = entry.Request;
+            var isReachable = seedRequest.IsRequired ? _isHandshakeComplete : _isLive;
+            if (isReachable && entry.DueAt <= Now && !seedRequest.IsHeld && entry.RequiredHandledCount <= _handledCount && _postedCount - _handledCount <= MaxPendingResponses
+                && (seedRequest.QueueName.Length == 0 || _busyLanes.Add(seedRequest.QueueName)))
+            {
+                entry.DueAt = null;
+                Send(seedRequest, entry);
+            }
+        }
+    }
+
+    private void Send(SeedRequest seedRequest, Entry? entry)
+    {
+        var sentAt = Now;
+        Send(seedRequest.Request, seedRequest.Timeout, response => new ResponseReceived(seedRequest, entry, sentAt, response));
+    }
+
+    private void Send(object request, TimeSpan timeout, Func<object, object> createMessage) =>
+        _endpoint.Tell(request, Context.ActorOf(Props.Create(typeof(ResponseListener), timeout, createMessage)));
+
+    private void OnResponseReceived(ResponseReceived received)
+    {
+        var (seedRequest, entry, sentAt, response) = received;
+        _busyLanes.Remove(seedRequest.QueueName);
+        _postedCount++;
+        _post(state => state.Apply(seedRequest, response));
+        if (entry is not null && _entries.GetValueOrDefault(seedRequest.Key) == entry)
+        {
+            // The next request is built from the state, so it must wait until this response has been applied.
+            entry.RequiredHandledCount = _postedCount;
+            if (seedRequest.Interval is { } interval)
+            {
+                interval = response is RequestFailed or QueryRefused && interval < RetryDelay ? RetryDelay : interval;
+                var throttledInterval = (Now - sentAt) * ThrottleFactor;
+                interval = seedRequest.IsThrottled && throttledInterval > interval ? throttledInterval : interval;
+                entry.DueAt = Now + interval - (interval < FrameInterval ? TimeSpan.Zero : JitterAllowance);
+                if (interval < FrameInterval)
+                {
+                    Timers.StartSingleTimer(seedRequest.Key, (Action)SendDueRequests, interval);
+                }
+            }
+        }
+
+        if (seedRequest.IsRequired)
+        {
+            OnFleetResponse(response);
+        }
+
+        SendDueRequests();
+    }
+
+    private void OnFleetResponse(object response)
+    {
+        if (response is not FleetFrame frame)
+        {
+            OnConnectionLost(response);
+        }
+        else if (!_isLive || frame.SeedIncarnation != _incarnation)
+        {
+            // Resend all requests after a reconnect or a seed restart, because some may have been lost.
+            _isLive = true;
+            _incarnation = frame.SeedIncarnation;
+            MarkDue(isVital: false);
+        }
+    }
+
+    private void MarkDue(bool isVital)
+    {
+        foreach (var entry in _entries.Values.Where(e => e.Request.IsRequired == isVital))
+        {
+            entry.DueAt = TimeSpan.Zero;
+        }
+    }
+
+    private void OnConnectionLost(object response)
+    {
+        _isHandshakeComplete = false;
+        _isLive = false;
+        var reason = response is QueryRefused refused ? refused.Text : ((RequestFailed)response).Reason;
+        reason = response is RequestFailed && _linkError.Length > 0 ? _linkError : reason;
+        _post(state => state.OnDisconnected(reason));
+        _options.Failover?.MoveNext();
+        Timers.StartSingleTimer(nameof(SendHello), (Action)SendHello, ReconnectDelay);
+    }
+
+    private sealed class Entry
+    {
+        public SeedRequest Request { get; set; } = null!;
+
+        /// <summary>
+        /// The time at which the request is next due, or null if the request has been sent and is not scheduled again yet.
+        /// </summary>
+        public TimeSpan? DueAt { get; set; } = TimeSpan.Zero;
+
+        /// <summary>The number of responses that must have been handled before the request is sent again.</summary>
+        public long RequiredHandledCount { get; set; }
+    }
+
+    /// <summary>
+    /// Waits for the response to a single request. Used instead of Akka's <c>Ask</c>, which wakes three additional threads per request.
+    /// </summary>
+    private sealed class ResponseListener : ReceiveActor
+    {
+        public ResponseListener(TimeSpan timeout, Func<object, object> createMessage)
+        {
+            SetReceiveTimeout(timeout);
+            Receive<ReceiveTimeout>(_ => Complete(new RequestFailed($"no answer in {timeout.TotalSeconds:0} s")));
+            Receive<Status.Failure>(failure => Complete(new RequestFailed(failure.Cause.Message)));
+            ReceiveAny(Complete);
+
+            void Complete(object response)
+            {
+                Context.Parent.Tell(createMessage(response));
+                Context.Stop(Self);
+            }
+        }
+    }
+
+    private sealed record ResponseReceived(SeedRequest Request, Entry? Entry, TimeSpan SentAt, object Response);
+
+    private sealed record HandshakeCompleted(object Response);
+}
+
+/// <param name="User">The viewer's identity as user@host, which the seed uses to list its viewers.</param>
+internal sealed record SeedPollerOptions(string User, string Version, TimeProvider Time)
+{
+    /// <summary>The seeds to fail over to when the current seed does not respond, or null if there is only one seed.</summary>
+    public SeedFailover? Failover { get; init; }
+}

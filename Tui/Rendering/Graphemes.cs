@@ -1,0 +1,56 @@
+namespace ClusterMonitor.Tui.Rendering;
+
+/// <summary>Interns the strings stored in screen cells, so that drawing a frame does not allocate.</summary>
+/// <remarks>The text is untrusted, so a cluster that is too long or exceeds the cache limit is drawn as U+FFFD.</remarks>
+internal static class Graphemes
+{
+    /// <summary>Replaces characters that are unsafe to send to a terminal.</summary>
+    public const string Replacement = "\uFFFD";
+
+    /// <summary>Marks a cell as the right half of the wide glyph in the previous cell.</summary>
+    public const string RightHalf = "";
+
+    private const int MaxLength = 24;
+    private const int MaxCount = 8192;
+
+    // This range covers Latin, box drawing, block and braille characters, which account for almost all output.
+    private static readonly string?[] CommonCache = new string?[0x2900];
+    private static readonly HashSet<string> RareCache = new(StringComparer.Ordinal);
+    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> RareCacheLookup = RareCache.GetAlternateLookup<ReadOnlySpan<char>>();
+
+    public static string Intern(uint codePoint)
+    {
+        if (codePoint < CommonCache.Length)
+        {
+            return CommonCache[codePoint] ??= ((char)codePoint).ToString();
+        }
+
+        Span<char> text = stackalloc char[2];
+        return Intern(text[..new Rune(codePoint).EncodeToUtf16(text)]);
+    }
+
+    public static string Intern(ReadOnlySpan<char> cluster)
+    {
+        if (cluster.Length == 1 && cluster[0] < CommonCache.Length)
+        {
+            return Intern(cluster[0]);
+        }
+
+        lock (RareCache)
+        {
+            if (RareCacheLookup.TryGetValue(cluster, out var cached))
+            {
+                return cached;
+            }
+
+            if (cluster.Length > MaxLength || RareCache.Count >= MaxCount)
+            {
+                return Replacement;
+            }
+
+            var text = cluster.ToString();
+            RareCache.Add(text);
+            return text;
+        }
+    }
+}

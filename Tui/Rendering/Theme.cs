@@ -1,0 +1,162 @@
+using Terminal.Gui.Drawing;
+
+namespace ClusterMonitor.Tui.Rendering;
+
+internal enum GlyphTier
+{
+    /// <summary>Uses braille, eighth blocks and rounded corners.</summary>
+    Full,
+
+    /// <summary>Uses only the glyphs available on the Linux console: line drawing, half blocks and shades.</summary>
+    Basic,
+
+    /// <summary>Uses only ASCII characters.</summary>
+    Ascii,
+}
+
+/// <summary>Provides colors and glyphs by role. Each state has a distinct glyph, so that color is never the only indicator.</summary>
+internal sealed record Theme : ThemeColors
+{
+    // The number of shades is kept small because each color change adds bytes to the terminal output.
+    private readonly uint[] _heatColors = new uint[9];
+    private readonly char[] _stateGlyphs;
+
+    public Theme(ColorDepth depth, GlyphTier tier, ThemeColors? colors = null)
+        : base(colors ?? Dark)
+    {
+        Depth = depth;
+        Tier = tier;
+        for (var i = 0; i < _heatColors.Length; i++)
+        {
+            _heatColors[i] = GetGradientColor(i / (double)(_heatColors.Length - 1));
+        }
+
+        // The state glyphs are ordered as unspecified, joining, up, suspect, unreachable, down, left, expected-off, unknown.
+        (var stateGlyphs, SparklineGlyphs, BoxGlyphs) = tier switch
+        {
+            GlyphTier.Full => ("?◌●◐▲▼○◇?", "▁▂▃▄▅▆▇█", "╭╮╰╯─│"),
+            GlyphTier.Basic => ("?+•~▲▼○-?", "·░▒▓█", "┌┐└┘─│"),
+            _ => ("?+*~!x-=?", "_.-=+*#", "++++-|"),
+        };
+        _stateGlyphs = stateGlyphs.ToCharArray();
+    }
+
+    public ColorDepth Depth { get; }
+    public GlyphTier Tier { get; }
+    public bool IsMonochrome => Depth == ColorDepth.None;
+    public bool IsAscii => Tier == GlyphTier.Ascii;
+
+    /// <summary>The sparkline glyphs, ordered from lowest to highest.</summary>
+    public string SparklineGlyphs { get; }
+
+    /// <summary>The border glyphs in this order: top left, top right, bottom left, bottom right, horizontal, vertical.</summary>
+    public string BoxGlyphs { get; }
+
+    public char BarFull => Tier switch { GlyphTier.Full => '━', GlyphTier.Basic => '█', _ => '#' };
+
+    /// <summary>The glyph for a half-filled bar cell. Equal to <see cref="BarTrack"/> in ASCII mode.</summary>
+    public char BarHalf => Tier switch { GlyphTier.Full => '╸', GlyphTier.Basic => '▌', _ => '-' };
+
+    public char BarTrack => Tier switch { GlyphTier.Full => '─', GlyphTier.Basic => '·', _ => '-' };
+
+    /// <summary>The glyph for one interval in the state history strip.</summary>
+    public char StripGlyph => Tier == GlyphTier.Ascii ? '=' : '■';
+
+    public char Ellipsis => IsAscii ? '~' : '…';
+    public char MarkGlyph => Tier == GlyphTier.Full ? '▌' : '>';
+    public char Ascending => IsAscii ? '^' : '▲';
+    public char Descending => IsAscii ? 'v' : '▼';
+    public string Enter => IsAscii ? "Enter" : Tier == GlyphTier.Basic ? "Enter" : "↵";
+    public string UpDown => IsAscii ? "Up/Dn" : "↑↓";
+    public string LeftRight => IsAscii ? "Lt/Rt" : "←→";
+
+    public string FormatKeyName(string name) => name switch
+    {
+        "Enter" => Enter,
+        "↑↓" => UpDown,
+        "←→" => LeftRight,
+        _ => IsAscii ? name.Replace("…", "..", StringComparison.Ordinal) : name,
+    };
+
+    public char Dot => IsAscii ? '.' : '·';
+    public char Degree => IsAscii ? ' ' : '°';
+    public TextStyle SelectionAttributes => IsMonochrome ? TextStyle.Reverse : TextStyle.None;
+    public Style Heading => new(Muted, 0, TextStyle.Bold);
+
+    /// <summary>Returns the heat color for a fraction between 0 and 1.</summary>
+    public uint GetHeatColor(double fraction) =>
+        double.IsNaN(fraction) ? Muted : _heatColors[Math.Clamp((int)(fraction * _heatColors.Length), 0, _heatColors.Length - 1)];
+
+    /// <summary>Returns the tile background color for a fraction between 0 and 1.</summary>
+    public uint GetTileColor(double fraction) =>
+        double.IsNaN(fraction) ? Panel : TileColors[Math.Clamp((int)(fraction * TileColors.Count), 0, TileColors.Count - 1)];
+
+    /// <summary>Returns the warning color at 75% or above, the error color at 90% or above, and the normal text color otherwise.</summary>
+    public uint GetLevelColor(double fraction) => fraction switch
+    {
+        double.NaN => Muted,
+        >= 0.9 => Bad,
+        >= 0.75 => Warn,
+        _ => Text,
+    };
+
+    public char GetStateGlyph(AvailabilityState state) => _stateGlyphs[(int)state < _stateGlyphs.Length ? (int)state : 0];
+
+    public uint GetStateColor(AvailabilityState state) => state switch
+    {
+        AvailabilityUp => Good,
+        AvailabilityJoining => Accent,
+        AvailabilitySuspect => Warn,
+        AvailabilityUnreachable => Serious,
+        AvailabilityDown => Bad,
+        AvailabilityExpectedOff => Mauve,
+        _ => Muted,
+    };
+
+    /// <param name="depth">The color depth, or null to detect it.</param>
+    /// <param name="tier">The glyph tier, or null to detect it.</param>
+    public static Theme Detect(Func<string, string?> getEnvironmentVariable, ColorDepth? depth = null, GlyphTier? tier = null)
+    {
+        var term = getEnvironmentVariable("TERM") ?? "";
+        return new Theme(depth ?? DetectDepth(getEnvironmentVariable, term), tier ?? DetectTier(term, IsUtf8(getEnvironmentVariable)));
+    }
+
+    public static bool IsUtf8(Func<string, string?> getEnvironmentVariable)
+    {
+        var locale = GetNonEmpty("LC_ALL") ?? GetNonEmpty("LC_CTYPE") ?? GetNonEmpty("LANG") ?? "";
+        return locale.Contains("UTF-8", StringComparison.OrdinalIgnoreCase) || locale.Contains("UTF8", StringComparison.OrdinalIgnoreCase);
+
+        string? GetNonEmpty(string name) => getEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    }
+
+    private static ColorDepth DetectDepth(Func<string, string?> getEnvironmentVariable, string term)
+    {
+        if (!string.IsNullOrEmpty(getEnvironmentVariable("NO_COLOR")) || term is "" or "dumb" or "vt100" or "vt220")
+        {
+            return ColorDepth.None;
+        }
+
+        if (getEnvironmentVariable("COLORTERM") is "truecolor" or "24bit" || term.EndsWith("-direct", StringComparison.Ordinal))
+        {
+            return ColorDepth.TrueColor;
+        }
+
+        // sshd does not forward COLORTERM, so assume 256 colors, which all modern terminals except consoles support.
+        return term is "linux" or "xterm-color" or "ansi" or "screen" or "cygwin" ? ColorDepth.Ansi16 : ColorDepth.Xterm256;
+    }
+
+    private static GlyphTier DetectTier(string term, bool utf8) =>
+        !utf8 || term is "" or "dumb" or "vt100" or "vt220" ? GlyphTier.Ascii : term == "linux" ? GlyphTier.Basic : GlyphTier.Full;
+
+    /// <summary>Returns the interpolated heat color for a value between 0 and 1.</summary>
+    public uint GetGradientColor(double t)
+    {
+        var stops = HeatSteps;
+        var position = Math.Clamp(t, 0, 1) * (stops.Count - 1);
+        var stop = Math.Min((int)position, stops.Count - 2);
+        return Rgb.Mix(stops[stop], stops[stop + 1], position - stop);
+    }
+
+    /// <summary>Returns the shade of a chart color at a relative height, from 0 (bottom) to 1 (top).</summary>
+    public uint GetShade(uint color, double height) => Rgb.Mix(Base, color, 0.55 + (0.45 * height));
+}

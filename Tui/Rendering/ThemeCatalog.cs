@@ -1,0 +1,107 @@
+using System.Collections.Immutable;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Rendering;
+
+internal sealed class ThemeCatalog
+{
+    /// <summary>The theme name that selects light or dark based on the terminal background.</summary>
+    public const string Auto = "auto";
+
+    private const string ConfigKey = "monitor.dashboard.themes";
+
+    private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes = ImmutableSortedDictionary<string, ThemeColors>.Empty
+        .Add("dark", ThemeColors.Dark)
+        .Add("light", ThemeColors.Light)
+        .Add("contrast", ThemeColors.HighContrast)
+        .Add("colour-blind", ThemeColors.ColorBlind);
+
+    private static readonly (string Name, Func<ThemeColors, uint, ThemeColors> Set)[] Roles =
+    [
+        ("text", (c, v) => c with { Text = v }), ("muted", (c, v) => c with { Muted = v }), ("faint", (c, v) => c with { Faint = v }),
+        ("accent", (c, v) => c with { Accent = v }), ("selection", (c, v) => c with { Selection = v }),
+        ("panel", (c, v) => c with { Panel = v }),
+        ("good", (c, v) => c with { Good = v }), ("warn", (c, v) => c with { Warn = v }), ("serious", (c, v) => c with { Serious = v }),
+        ("bad", (c, v) => c with { Bad = v }), ("mauve", (c, v) => c with { Mauve = v }), ("cyan", (c, v) => c with { Cyan = v }),
+        ("base", (c, v) => c with { Base = v }),
+    ];
+
+    private readonly ImmutableSortedDictionary<string, ThemeColors> _themes;
+    private readonly bool _isLightTerminal;
+
+    private ThemeCatalog(ImmutableSortedDictionary<string, ThemeColors> themes, bool isLightTerminal)
+    {
+        _themes = themes;
+        _isLightTerminal = isLightTerminal;
+    }
+
+    public static ThemeCatalog Default { get; } = new(BuiltInThemes, isLightTerminal: false);
+
+    public IEnumerable<string> Names => _themes.Keys.Prepend(Auto);
+
+    /// <exception cref="UserError">A theme definition is invalid.</exception>
+    public static ThemeCatalog Read(MonitorSettings settings, Func<string, string?> getEnvironmentVariable)
+    {
+        var themes = BuiltInThemes;
+        foreach (var (name, value) in settings.GetObject(ConfigKey).Fields)
+        {
+            themes = value is HoconObject config
+                ? themes.SetItem(name, ParseTheme(name, config, themes))
+                : throw CreateInvalidValueError(value, name, "a group { good = \"#73daca\" }");
+        }
+
+        return new ThemeCatalog(themes, IsLightBackground(getEnvironmentVariable("COLORFGBG")));
+    }
+
+    public ThemeColors? Find(string name) => name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(name);
+
+    /// <summary>
+    /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c> with the background last. Colors 7 and 15 are white.
+    /// </summary>
+    private static bool IsLightBackground(string? colors) => colors?.Split(';')[^1] is "7" or "15";
+
+    private static ThemeColors ParseTheme(string name, HoconObject config, ImmutableSortedDictionary<string, ThemeColors> themes)
+    {
+        var colors = ThemeColors.Dark;
+        if (config.TryGet("like", out var baseTheme))
+        {
+            colors = baseTheme is HoconScalar { Text: var baseName } && themes.TryGetValue(baseName, out var found)
+                ? found
+                : throw CreateInvalidValueError(baseTheme, $"{name}.like", $"one of {string.Join(", ", themes.Keys)}");
+        }
+
+        foreach (var (role, value) in config.Fields.Where(f => f.Key != "like"))
+        {
+            colors = role switch
+            {
+                "heat" => colors with { HeatSteps = ParseColorList(value, $"{name}.heat") },
+                "tiles" => colors with { TileColors = ParseColorList(value, $"{name}.tiles") },
+                _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colors, ParseColor(value, $"{name}.{role}")),
+                _ => throw new UserError(
+                    $"{value.Origin}: a theme has no colour "
+                        + $"{role}{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "like"])}")
+                {
+                    ExitCode = ExitCodes.Usage,
+                },
+            };
+        }
+
+        return colors;
+    }
+
+    private static uint[] ParseColorList(HoconValue value, string key) => value is HoconArray { Items.Count: >= 2 and <= 32 } list
+        ? [.. list.Items.Select(i => ParseColor(i, key))]
+        : throw CreateInvalidValueError(value, key, "a list of 2 to 32 colours, cool to hot");
+
+    private static uint ParseColor(HoconValue value, string key) =>
+        value is HoconScalar { Text: ['#', _, _, _, _, _, _] text }
+            && uint.TryParse(text.AsSpan(1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var rgb)
+            ? Rgb.FromHex(rgb)
+            : throw CreateInvalidValueError(value, key, "a colour such as \"#73daca\", in quotes");
+
+    private static UserError CreateInvalidValueError(HoconValue value, string key, string expected) =>
+        new($"{value.Origin}: {ConfigKey}.{key} is {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)}; it must be {expected}")
+        {
+            ExitCode = ExitCodes.Usage,
+        };
+}

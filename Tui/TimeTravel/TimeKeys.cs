@@ -1,0 +1,86 @@
+namespace ClusterMonitor.Tui.TimeTravel;
+
+/// <summary>
+/// Handles the history navigation keys shared by all time-based views. Each bracket pair moves by a larger step, as do the arrow keys with
+/// Shift, Ctrl and Alt on terminals that report modifiers.
+/// </summary>
+internal static class TimeKeys
+{
+    private const long SecondMs = 1000;
+    private const long MinuteMs = 60 * SecondMs;
+    private const long HourMs = 60 * MinuteMs;
+
+    /// <summary>
+    /// The key hints for the history bar, most useful first. The arrow keys are omitted because their step depends on the view.
+    /// </summary>
+    public static readonly (string Key, string Meaning)[] Hints =
+        [("n", "now"), ("[ ]", "10 s"), ("{ }", "1 min"), ("( )", "10 min"), ("< >", "1 h"), ("t", "a time")];
+
+    private static readonly (char Back, char Forward, long Step)[] BracketSteps =
+        [('[', ']', 10 * SecondMs), ('{', '}', MinuteMs), ('(', ')', 10 * MinuteMs), ('<', '>', HourMs)];
+
+    /// <summary>Returns true if the key was handled as a history navigation key.</summary>
+    public static bool TryHandle(AppState state, Key key)
+    {
+        if (state.View.GetArrowStepMs(state) is not { } arrowMs)
+        {
+            return false;
+        }
+
+        if (key.WithoutModifiers == Key.CursorLeft || key.WithoutModifiers == Key.CursorRight)
+        {
+            var stepMs = GetArrowStepMs(key, arrowMs);
+            if (stepMs > 0)
+            {
+                state.SeekBy(key.WithoutModifiers == Key.CursorLeft ? -stepMs : stepMs);
+            }
+
+            return stepMs > 0;
+        }
+
+        var typed = key.TypedRune?.Value;
+        foreach (var (back, forward, stepMs) in BracketSteps)
+        {
+            if (typed == back || typed == forward)
+            {
+                state.SeekBy(typed == back ? -stepMs : stepMs);
+                return true;
+            }
+        }
+
+        if (typed == 't')
+        {
+            const string hint = "20:15  20:15:30  2026-11-20 08:00  90s  10m  2h (ago)  now";
+            state.ShowPrompt(new Prompt("time", hint) { OnSubmit = text => GoToTime(state, text) });
+            return true;
+        }
+
+        if (typed == 'n' && state.History.IsActive)
+        {
+            state.ReturnToLive();
+            return true;
+        }
+
+        return false;
+    }
+
+    private static long GetArrowStepMs(Key key, long baseStepMs) => (key.IsShift, key.IsCtrl, key.IsAlt) switch
+    {
+        (false, false, false) => baseStepMs,
+        (true, false, false) => Math.Max(baseStepMs, 10 * SecondMs),
+        (false, true, false) => Math.Max(baseStepMs, MinuteMs),
+        (false, false, true) => Math.Max(baseStepMs, 10 * MinuteMs),
+        _ => Math.Max(baseStepMs, HourMs),
+    };
+
+    private static string? GoToTime(AppState state, string text)
+    {
+        if (!state.Clock.TryParse(text, out var timeMs))
+        {
+            return "that is no time";
+        }
+
+        state.SeekTo(timeMs);
+        return null;
+    }
+}

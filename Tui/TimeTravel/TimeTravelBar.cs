@@ -1,0 +1,55 @@
+using Terminal.Gui.Drawing;
+
+namespace ClusterMonitor.Tui.TimeTravel;
+
+internal static class TimeTravelBar
+{
+    public static bool Draw(Screen screen, int y, AppState state, Theme theme)
+    {
+        if (state.History.AtMs is not { } atMs)
+        {
+            return false;
+        }
+
+        screen.Fill(new Rect(0, y, screen.Width, 1), theme.IsMonochrome ? Rgb.Default : theme.Panel);
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var badgeStyle = theme.IsMonochrome ? new Style(0, 0, TextStyle.Reverse | TextStyle.Bold) : new Style(theme.Panel, theme.Warn, TextStyle.Bold);
+        var x = screen.DrawText(1, y, " PAST ", badgeStyle) + 1;
+        x = screen.DrawText(x, y, state.Clock.FormatTimestamp(atMs, buffer), new Style(theme.Warn).Bold) + 2;
+        x = screen.DrawText(
+            x,
+            y,
+            Durations.Write(TimeSpan.FromMilliseconds(state.Clock.SeedNowMs - atMs), buffer),
+            new Style(theme.Text),
+            screen.Width - x - 1);
+        x = screen.DrawText(x, y, " ago", new Style(theme.Text), screen.Width - x - 1) + 2;
+        if (state.History.Error.Length > 0)
+        {
+            screen.DrawField(x, y, state.History.Error, screen.Width - x - 1, new Style(theme.Bad));
+            return true;
+        }
+
+        if (state.History.IsLoading)
+        {
+            screen.Put(x - 1, y, theme.Ellipsis, new Style(theme.Muted));
+        }
+
+        DrawHints(screen, x + 1, y, theme);
+        return true;
+    }
+
+    private static void DrawHints(Screen screen, int x, int y, Theme theme)
+    {
+        foreach (var (key, label) in TimeKeys.Hints)
+        {
+            var width = key.Length + 1 + label.Length;
+            if (x + width > screen.Width - 1)
+            {
+                return;
+            }
+
+            x = screen.DrawText(x, y, key, new Style(theme.Accent).Bold) + 1;
+            x = screen.DrawText(x, y, label, new Style(theme.Muted)) + 2;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+namespace ClusterMonitor.Tui.Views.Actions;
+
+/// <summary>Prompts for confirmation before an action runs on a node. Only the actions that the node allows are offered.</summary>
+internal sealed class ActionForm : Form
+{
+    private static readonly FormAction CancelAction = new("no", state => state.Form = null) { ShortcutKeys = "nN" };
+
+    private readonly ActionTarget _target;
+    private readonly bool _isLoading;
+
+    public ActionForm(ActionTarget target)
+    {
+        _target = target;
+        _isLoading = true;
+        Actions = [CancelAction];
+        Message = new FormMessage($"asking {target.Node.Name} for what its owner allows");
+    }
+
+    /// <param name="actions">The actions allowed for the target.</param>
+    public ActionForm(ActionTarget target, params IReadOnlyList<AllowedAction> actions)
+    {
+        _target = target;
+
+        // Cancel is listed first so that pressing Enter does not run an action by accident.
+        Actions = [CancelAction, .. actions.Select((a, i) => new FormAction(a.Verb, state => OutputView.Start(state, target, a.Verb))
+        {
+            ShortcutKeys = i == 0 ? "yY" : "",
+        })];
+        var state = target.Process is null && actions[0].State.Length > 0 ? $": {actions[0].State}" : "";
+        Message = new FormMessage($"{target.Name} on {target.Node.Name}{state}\n{actions[0].Verb} it? y or n");
+    }
+
+    private ActionForm(ActionTarget target, string error)
+    {
+        _target = target;
+        Actions = [CancelAction];
+        Message = new FormMessage(error, false);
+    }
+
+    public override string Title => "act on a machine";
+
+    public override IReadOnlyList<FormField> Fields => [];
+
+    public override IReadOnlyList<FormAction> Actions { get; }
+
+    public override IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        if (_isLoading)
+        {
+            yield return new SeedRequest($"actions for {_target.Target}", new ActionsQuery { Node = _target.Node.Id }, response =>
+            {
+                if (state.Form == this)
+                {
+                    state.Form = CreateFromResponse(response);
+                }
+            })
+            { Timeout = ActionSession.RequestTimeout };
+        }
+    }
+
+    private ActionForm CreateFromResponse(object response)
+    {
+        var allowed = (response as ActionsAllowed)?.Actions.Where(MatchesTarget).ToList() ?? [];
+        return allowed.Count > 0 ? new ActionForm(_target, allowed) : new ActionForm(_target, response switch
+        {
+            ActionsAllowed { Problem.Length: > 0 } denied => denied.Problem,
+            ActionsAllowed => $"{_target.Node.Name} allows other actions, but none on {_target.Name}. "
+                + ":actions lists them, and monitor.agent.deeds in its agent.conf allows more.",
+            QueryRefused refused => refused.Text,
+            _ => "the seed does not answer",
+        });
+    }
+
+    private bool MatchesTarget(AllowedAction action) => _target.Process is null
+        ? action.Target == _target.Target && action.Verb != OutputView.LogCommand
+        : action.Verb == "end";
+}

@@ -1,0 +1,175 @@
+namespace ClusterMonitor.Tui.Views.Actions;
+
+/// <summary>
+/// Shows a log, or the output and result of an action. An action keeps running when the view is closed, and <c>:output</c> reopens the
+/// view.
+/// </summary>
+internal sealed class OutputView : IView
+{
+    public const string LogCommand = "log";
+
+    private ActionTarget? _target;
+    private ActionSession? _session;
+    private IView? _previousView;
+    private long _lastPrintedCount;
+    private int _scrollOffset;
+    private int _height;
+
+    public OutputView() => Keys = new KeyMap
+    {
+        { "", new(Key.Esc, "back", 1, GoBack), new('/', "filter a log", 3, BeginFilter) },
+        { "", PageKey.ForScrolling(Scroll, () => _height, 2), PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5) },
+    };
+
+    public string Name => "output";
+
+    public bool IsTab => false;
+
+    public KeyMap Keys { get; }
+
+    /// <summary>Starts an action or a log stream and switches to the output view.</summary>
+    public static void Start(AppState state, ActionTarget target, string command)
+    {
+        var view = state.Views.OfType<OutputView>().First();
+        view._previousView = state.View is OutputView ? view._previousView : state.View;
+        view._target = target;
+        view.StartSession(state, new DoAction
+        {
+            Node = target.Node.Id,
+            Verb = command,
+            Target = target.Process?.Pid.ToString(CultureInfo.InvariantCulture) ?? target.Target,
+            StartedMs = target.Process?.StartedMs ?? 0,
+            Alert = target.AlertId,
+            Who = state.User,
+            Follow = command == LogCommand,
+        });
+        state.Form = null;
+        state.Show(view);
+    }
+
+    public bool IsReady(AppState state) => _session is null or { HasStarted: true } or { Error.Length: > 0 };
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        if (_session?.CreateRequest() is { } request)
+        {
+            yield return request;
+        }
+    }
+
+    public void OnMouse(AppState state, Mouse mouse) => Scroll(Math.Sign(mouse.WheelDelta) * 3);
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        if (_session is not { } session || _target is not { } target)
+        {
+            Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, Name), "nothing was begun here: x acts on what is selected", theme);
+            return;
+        }
+
+        var action = session.Command;
+        var filter = action.Filter.Length > 0 ? $": {action.Filter}" : "";
+        var inner = Panel.Draw(screen, area, theme, $"{action.Verb} {target.Name} on {target.Node.Name}{filter}", GetStatusLabel(session));
+        _height = inner.Height;
+        if (_scrollOffset > 0)
+        {
+            _scrollOffset += (int)(session.TotalLineCount - _lastPrintedCount); // Keep the scroll position.
+        }
+
+        _lastPrintedCount = session.TotalLineCount;
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, session.Lines.Count - 1));
+        var resultLines = _scrollOffset > 0 ? [] : GetResultLines(session, state, theme).ToList();
+        var rows = resultLines.AsEnumerable().Reverse()
+            .Concat(session.Lines.AsEnumerable().Reverse().Skip(_scrollOffset).Select(line => (Text: line, Colour: theme.Text)))
+            .SelectMany(line => WrapLine(line.Text, inner.Width - 2).AsEnumerable().Reverse().Select(part => line with { Text = part }))
+            .Take(inner.Height)
+            .Reverse();
+        foreach (var (i, row) in rows.Index())
+        {
+            screen.DrawText(inner.X + 1, inner.Y + i, row.Text, new Style(row.Colour), inner.Width - 2);
+        }
+    }
+
+    private static string GetStatusLabel(ActionSession session) => session switch
+    {
+        { Result: not null } or { Error.Length: > 0 } => "ended",
+        { HasStarted: false } => "asking",
+        { Command.Verb: LogCommand } => "live",
+        _ => "goes on",
+    };
+
+    /// <summary>Returns the lines that describe the result of the action and the state of the related alert.</summary>
+    private static IEnumerable<(string Text, uint Colour)> GetResultLines(ActionSession session, AppState state, Theme theme)
+    {
+        if (session.Error.Length > 0)
+        {
+            yield return (session.Error, theme.Bad);
+        }
+
+        if (session.Result is not { } end)
+        {
+            yield break;
+        }
+
+        var succeeded = end.ExitCode == 0;
+        yield return (succeeded ? $"done: {end.Text}" : $"failed with exit code {end.ExitCode}: {end.Text}", succeeded ? theme.Good : theme.Bad);
+        if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == session.Command.Alert) is { } alert)
+        {
+            yield return alert.State == AlertState.Resolved
+                ? ($"{alert.Id} is over: {alert.Text}", theme.Good)
+                : ($"{alert.Id} still fires: {alert.Text}", theme.Warn);
+        }
+    }
+
+    /// <summary>Splits a line into rows of at most the given width in columns.</summary>
+    private static List<string> WrapLine(string line, int width)
+    {
+        var rows = new List<string>();
+        var start = 0;
+        var usedWidth = 0;
+        for (var i = 0; i < line.Length && width > 1;)
+        {
+            var length = StringInfo.GetNextTextElementLength(line, i);
+            var columns = Math.Max(0, DisplayWidth.GetTextWidth(line.AsSpan(i, length)));
+            if (usedWidth + columns > width)
+            {
+                rows.Add(line[start..i]);
+                start = i;
+                usedWidth = 0;
+            }
+
+            usedWidth += columns;
+            i += length;
+        }
+
+        rows.Add(line[start..]);
+        return rows;
+    }
+
+    private void StartSession(AppState state, DoAction action)
+    {
+        _session = new ActionSession(action, state.Clock.Time);
+        _lastPrintedCount = 0;
+        _scrollOffset = 0;
+    }
+
+    /// <param name="lineCount">The number of lines to scroll down. Negative values scroll up.</param>
+    private void Scroll(int lineCount) => _scrollOffset = Math.Max(0, _scrollOffset - lineCount);
+
+    private void BeginFilter(AppState state)
+    {
+        if (_session?.Command is { Verb: LogCommand } action)
+        {
+            var prompt = new Prompt("filter", "only lines with these words") { OnSubmit = text => ApplyFilter(state, action, text) };
+            state.ShowPrompt(prompt, action.Filter);
+        }
+    }
+
+    private string? ApplyFilter(AppState state, DoAction action, string text)
+    {
+        StartSession(state, new DoAction(action) { Ticket = 0, Filter = text });
+        return null;
+    }
+
+    private void GoBack(AppState state) => state.Show(_previousView ?? state.Views[0]);
+}

@@ -1,0 +1,23 @@
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+internal static class AlertColors
+{
+    /// <summary>Returns a distinct glyph for each severity, so that severities can be distinguished without color.</summary>
+    public static char GetGlyph(Severity severity) => severity switch
+    {
+        Severity.Critical => '!',
+        Severity.Warning => '*',
+        _ => 'i',
+    };
+
+    public static uint GetColor(Severity severity, Theme theme) => severity switch
+    {
+        Severity.Critical => theme.Bad,
+        Severity.Warning => theme.Warn,
+        _ => theme.Accent,
+    };
+
+    /// <summary>Returns the color of an alert in a list. Only firing alerts are highlighted.</summary>
+    public static uint GetColor(AlertInfo alert, Theme theme) =>
+        alert.State == AlertState.Firing && AlertListState.GetCategory(alert) == AlertCategory.Firing ? GetColor(alert.Severity, theme) : theme.Muted;
+}

@@ -1,0 +1,76 @@
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+internal static class AlertDetail
+{
+    public static void Draw(Screen screen, Rect area, AlertInfo alert, AppState state, Theme theme)
+    {
+        for (var x = area.X; x < area.Right; x++)
+        {
+            screen.Put(x, area.Y, theme.BoxGlyphs[4], new Style(theme.Faint));
+        }
+
+        area = AlertCurveChart.Draw(screen, area.CutTop(1).Below, alert, state, theme);
+        var y = area.Y;
+        DrawLine(alert.Text, new Style(theme.Text).Bold);
+        DrawLine(FormatStatus(alert, state), new Style(theme.Text));
+        DrawLine(FormatHandling(alert, state), new Style(theme.Text));
+        if (alert.Actions is [.., var action])
+        {
+            DrawLine(ActionWords.Sentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Bad));
+        }
+
+        DrawLine(FormatLabels(alert), new Style(theme.Muted));
+
+        void DrawLine(string text, Style style)
+        {
+            if (text.Length > 0 && y < area.Bottom)
+            {
+                screen.DrawField(area.X + 1, y++, text, area.Width - 2, style);
+            }
+        }
+    }
+
+    private static string FormatStatus(AlertInfo alert, AppState state)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var text =
+            $"{alert.Severity.Word()}, {alert.State.Word()}{(alert.Id.Length > 0 ? " " + alert.Id : "")}: so since "
+                + $"{state.Clock.FormatLongTime(alert.SinceMs, buffer)}";
+        text += alert.FiredMs > 0 ? $", fired {state.Clock.FormatLongTime(alert.FiredMs, buffer)}" : "";
+        text += alert.ResolvedMs > 0 ? $", over {state.Clock.FormatLongTime(alert.ResolvedMs, buffer)} ({alert.Ended})" : "";
+        return text + (alert.Flapping ? ", flapping" : "");
+    }
+
+    private static string FormatHandling(AlertInfo alert, AppState state)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var parts = new List<string>();
+        if (alert.Acknowledged is { } acknowledgment)
+        {
+            parts.Add(
+                $"acknowledged by {acknowledgment.Who} at {state.Clock.FormatLongTime(acknowledgment.TimeMs, buffer)}{(acknowledgment.Why.Length > 0 ? $": {acknowledgment.Why}" : "")}");
+        }
+
+        if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { } silence)
+        {
+            parts.Add(
+                $"silence {silence.Id} until {state.Clock.FormatShortTime(silence.UntilMs, buffer)} by "
+                    + $"{silence.Set?.Who}{(silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "")}");
+        }
+        else if (AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } suppression)
+        {
+            parts.Add(suppression);
+        }
+
+        parts.Add(alert.Told.Count > 0 ? $"sent to {string.Join(", ", alert.Told)}" : "sent to nobody");
+        return string.Join("; ", parts);
+    }
+
+    private static string FormatLabels(AlertInfo alert) => string.Join(
+        "  ",
+        alert.Attributes
+            .OrderBy(a => a.Key, StringComparer.Ordinal)
+            .Concat(alert.Labels.OrderBy(a => a.Key, StringComparer.Ordinal))
+            .Select(p => $"{p.Key}={p.Value}")
+            .Prepend($"rule {alert.Rule}"));
+}

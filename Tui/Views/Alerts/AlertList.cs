@@ -1,0 +1,91 @@
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+internal enum AlertOrder
+{
+    Severity,
+    Newest,
+    Node,
+    Rule,
+}
+
+/// <summary>A sorted, selectable list of the alerts in one category that match the filter.</summary>
+internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertListState.GetKey(a) == AlertListState.GetKey(b))
+{
+    private (int Version, AlertCategory Shelf, AlertOrder Order, string Filter) _cacheKey = (-1, 0, 0, "");
+
+    public AlertCategory Category { get; private set; }
+
+    public AlertOrder Order { get; private set; }
+
+    public string OrderName => Order switch
+    {
+        AlertOrder.Newest => "newest",
+        AlertOrder.Node => "node",
+        _ => "severity",
+    };
+
+    public string Filter { get; set; } = "";
+
+    public void Show(AlertCategory category)
+    {
+        Category = category;
+        Show([]);
+        Select(0);
+    }
+
+    public void CycleCategory(int offset)
+    {
+        var count = Enum.GetValues<AlertCategory>().Length;
+        Show((AlertCategory)(((int)Category + offset + count) % count));
+    }
+
+    public void CycleSortOrder() => Order = (AlertOrder)(((int)Order + 1) % Enum.GetValues<AlertOrder>().Length);
+
+    /// <summary>Rebuilds the list if the alerts, category, sort order or filter changed. The selection is preserved.</summary>
+    public void Refresh(AlertListState alertState)
+    {
+        if (_cacheKey == (alertState.Version, Category, Order, Filter))
+        {
+            return;
+        }
+
+        _cacheKey = (alertState.Version, Category, Order, Filter);
+        var all = Category == AlertCategory.History && alertState.IsHistoryLoaded ? alertState.History : (IEnumerable<AlertInfo>)alertState.Alerts;
+        var rows = all.Where(a => (Category == AlertCategory.History || AlertListState.GetCategory(a) == Category) && Matches(a)).ToList();
+        if (Category == AlertCategory.History && !alertState.IsHistoryLoaded)
+        {
+            rows.RemoveAll(a => AlertListState.GetCategory(a) != AlertCategory.History);
+        }
+
+        rows.Sort(Compare);
+        Show(rows);
+    }
+
+    private bool Matches(AlertInfo alert) => Filter.Length == 0
+        || ContainsFilter(alert.Node) || ContainsFilter(alert.Rule) || ContainsFilter(alert.Text) || ContainsFilter(alert.Id) || ContainsFilter(alert.Severity.Word()) || ContainsFilter(alert.State.Word())
+        || alert.Labels.Any(l => ContainsFilter($"{l.Key}={l.Value}")) || alert.Attributes.Any(l => ContainsFilter($"{l.Key}={l.Value}"));
+
+    private bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
+
+    private int Compare(AlertInfo a, AlertInfo b)
+    {
+        var byTime = GetStartMs(b).CompareTo(GetStartMs(a));
+        var bySeverity = (b.State != AlertState.Pending ? (int)b.Severity : 0).CompareTo(a.State != AlertState.Pending ? (int)a.Severity : 0);
+        var byNode = NaturalOrder.Compare(a.Node, b.Node);
+        var primary = Order switch
+        {
+            AlertOrder.Severity => Category == AlertCategory.History ? byTime : bySeverity,
+            AlertOrder.Newest => byTime,
+            AlertOrder.Node => byNode,
+            _ => string.CompareOrdinal(a.Rule, b.Rule),
+        };
+        var secondary = Order switch { AlertOrder.Severity => byTime, AlertOrder.Node => bySeverity, _ => byNode };
+        return primary != 0 ? primary : secondary != 0 ? secondary : string.CompareOrdinal(AlertListState.GetKey(a), AlertListState.GetKey(b));
+    }
+
+    /// <summary>
+    /// Returns the time at which the alert fired or, for a pending alert, the time at which its condition became true, in Unix
+    /// milliseconds.
+    /// </summary>
+    public static long GetStartMs(AlertInfo alert) => alert.FiredMs > 0 ? alert.FiredMs : alert.SinceMs;
+}

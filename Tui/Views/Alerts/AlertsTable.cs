@@ -1,0 +1,74 @@
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+internal sealed class AlertsTable
+{
+    private const int NoteColumn = 6;
+
+    private readonly PageTable<AlertInfo> _table;
+
+    /// <param name="list">The list whose category determines the content of the last column.</param>
+    public AlertsTable(AlertList list) => _table = new PageTable<AlertInfo>
+    {
+        { new("", 1, 1, 1, 0), DrawSeverityGlyph },
+        { new("ID", 4, 5, 8, 3), (cell, alert, _) => cell.DrawText(alert.Id, cell.MutedStyle) },
+        { new("SINCE", 8, 8, 15, 2), (cell, alert, state) => cell.DrawText(FormatStartTime(cell, AlertList.GetStartMs(alert), state.Clock), cell.MutedStyle) },
+        { new("NODE", 8, 14, 26, 0), (cell, alert, _) => cell.DrawText(alert.Node, cell.NameStyle) },
+        {
+            new("WHAT", 20, 70, 400, 1),
+            (cell, alert, _) => cell.DrawText(GetSummary(alert), alert.State == AlertState.Firing ? cell.DefaultStyle : cell.MutedStyle)
+        },
+        { new("RULE", 10, 16, 22, 5), (cell, alert, _) => cell.DrawText(alert.Rule, cell.MutedStyle) },
+        { new("", 8, 14, 40, 4), (cell, alert, state) => cell.DrawText(FormatNote(alert, list.Category, state), cell.MutedStyle) },
+    };
+
+    public void Draw(Screen screen, Rect area, AlertList list, AppState state, Theme theme)
+    {
+        _table.Draw(screen, area, list, state, theme);
+        if (_table[NoteColumn] is { IsVisible: true } note)
+        {
+            screen.DrawText(note.X, area.Y, GetNoteTitle(list.Category), theme.Heading, note.Width);
+        }
+    }
+
+    private static void DrawSeverityGlyph(TableCell cell, AlertInfo alert, AppState state)
+    {
+        var color = state.IsStale ? cell.Theme.Muted : AlertColors.GetColor(alert, cell.Theme);
+        cell.Screen.Put(cell.Position.X, cell.Y, AlertColors.GetGlyph(alert.Severity), cell.GetStyle(color).Bold);
+    }
+
+    private static ReadOnlySpan<char> FormatStartTime(TableCell cell, long timeMs, Clock clock) =>
+        cell.Position.Width >= 15 || clock.GetAge(timeMs) < TimeSpan.FromHours(20)
+            ? cell.FormatTime(timeMs, clock)
+            : Durations.WriteAgo(clock.GetAge(timeMs), cell.Buffer);
+
+    /// <summary>Returns the alert text without the node name prefix, because the node is shown in a separate column.</summary>
+    private static string GetSummary(AlertInfo alert) =>
+        alert.Text.StartsWith(alert.Node, StringComparison.Ordinal) && alert.Text.AsSpan(alert.Node.Length).StartsWith(": ")
+            ? alert.Text[(alert.Node.Length + 2)..]
+            : alert.Text;
+
+    private static string GetNoteTitle(AlertCategory category) => category switch
+    {
+        AlertCategory.Firing => "TOLD",
+        AlertCategory.Acknowledged => "BY",
+        AlertCategory.Silenced => "BECAUSE OF",
+        _ => "ENDED",
+    };
+
+    private static string FormatNote(AlertInfo alert, AlertCategory category, AppState state)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        return category switch
+        {
+            AlertCategory.Acknowledged => alert.Acknowledged?.Who ?? "",
+            AlertCategory.Silenced when alert.SilencedUntilMs > 0 =>
+                $"{AlertFormatter.FormatMuteReason(alert)} until {state.Clock.FormatShortTime(alert.SilencedUntilMs, buffer)}",
+            AlertCategory.Silenced => AlertFormatter.FormatMuteReason(alert),
+            AlertCategory.History when alert.ResolvedMs > 0 =>
+                $"after {Durations.Write(TimeSpan.FromMilliseconds(alert.ResolvedMs - alert.FiredMs), buffer)}, {alert.Ended}",
+            _ when alert.State != AlertState.Firing => alert.State.Word(),
+            _ when alert.Flapping => "flapping",
+            _ => string.Join(", ", alert.Told),
+        };
+    }
+}

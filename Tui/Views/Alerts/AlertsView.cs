@@ -1,0 +1,336 @@
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Views.Actions;
+using Terminal.Gui.Drawing;
+
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+/// <summary>
+/// Lists firing, acknowledged, silenced and resolved alerts. Users can acknowledge or silence an alert and navigate to its node.
+/// </summary>
+internal sealed class AlertsView : IView
+{
+    // For check alerts, the node ID consists of this prefix and the check name.
+    private const string CheckIdPrefix = "service:";
+
+    private const int DetailHeight = 6;
+    private const int MinHeightForDetail = 16;
+
+    /// <summary>The minimum number of rows required to show a chart next to the alert details.</summary>
+    private const int MinHeightForChart = 28;
+    private const int ChartHeight = 11;
+
+    /// <summary>The amount of time after the event to include when navigating to it.</summary>
+    private const long PostEventMarginMs = 10_000;
+    private const long HistoryMs = 7L * 86_400_000;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RecentAlertAge = TimeSpan.FromSeconds(90);
+
+    private readonly AlertList _list = new();
+    private readonly AlertsTable _table;
+
+    public AlertsView()
+    {
+        _table = new AlertsTable(_list);
+        Keys = new KeyMap
+        {
+            {
+                "add a receiver of alerts, with a test message",
+                new PageKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
+            },
+            {
+                "firing, acknowledged, silenced, history",
+                new PageKey("←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
+            },
+            {
+                "acknowledge, or take that back",
+                new PageKey('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false)) { RequiresOperator = true }
+            },
+            {
+                "silence for a time and why; end a silence",
+                new('m', "silence", 3, BeginSilence) { RequiresOperator = true },
+                new('u', "unsilence", 12, Unsilence) { RequiresOperator = true }
+            },
+            {
+                "its node; its node at that moment",
+                new(Key.Enter, "node", 5, state => OpenNode(state, atAlertTime: false)),
+                new('t', "node then", 9, state => OpenNode(state, atAlertTime: true))
+            },
+            { "sort, filter", new('s', "sort", 11, _ => _list.CycleSortOrder()), new('/', "filter", 10, BeginFilter) },
+            { "", new PageKey('A', "all of the message", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
+            { "act on its machine; the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
+            { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKey.ForRowSelection(_ => _list) },
+            { "", new PageKey(Key.Esc, "", 0, _ => _list.Filter = "") },
+        };
+    }
+
+    public string Name => "alerts";
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        var alertState = state.Alerts;
+        var nowMs = state.Clock.SeedNowMs;
+        yield return new SeedRequest("alerts that were", new AlertsQuery { FromMs = nowMs - HistoryMs, ToMs = nowMs + 60_000 }, response =>
+        {
+            if (response is AlertsAnswer pastAlerts)
+            {
+                alertState.ApplyHistory(pastAlerts);
+            }
+        })
+        { Interval = PollInterval };
+        if (_list.Selected is { } alert && AlertCurve.CreateQuery(alert, nowMs) is { } query)
+        {
+            var key = AlertListState.GetKey(alert);
+            yield return new SeedRequest($"curve {key}", query, response =>
+            {
+                if (response is HistoryAnswer history)
+                {
+                    state.AlertCurve.Load(key, history);
+                }
+            })
+            { Interval = alert.ResolvedMs > 0 ? null : PollInterval, QueueName = "curve" };
+        }
+    }
+
+    public KeyMap Keys { get; }
+
+    public string ArgumentName => "WORDS";
+
+    public string? ApplyArgument(AppState state, string argument)
+    {
+        _list.Filter = argument;
+        return null;
+    }
+
+    public bool IsReady(AppState state) => state.Alerts.IsLoaded;
+
+    public void OnKey(AppState state, Key key)
+    {
+        _list.Refresh(state.Alerts);
+        state.Notice = ("", true);
+        Keys.TryHandle(state, key);
+    }
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        _list.Refresh(state.Alerts);
+        state.Notice = ("", true);
+        if (_list.OnMouse(mouse))
+        {
+            OpenNode(state, atAlertTime: false);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        _list.Refresh(state.Alerts);
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var length = 0;
+        if (_list.Rows.Count > 0)
+        {
+            buffer.TryWrite($"{_list.SelectedIndex + 1}/{_list.Rows.Count}", out length);
+        }
+
+        var title = _list.Filter.Length > 0 ? $"alerts: {_list.Filter}" : "alerts";
+        var inner = Panel.Draw(screen, area, theme, title, buffer[..length]);
+        DrawNotice(screen, area, state, theme);
+        if (inner.Height < 2)
+        {
+            return;
+        }
+
+        var (tabs, body) = inner.CutTop(1);
+        DrawCategoryTabs(screen, tabs, state, theme);
+        if (_list.Rows.Count == 0)
+        {
+            DrawEmpty(screen, body, state, theme);
+            return;
+        }
+
+        if (body.Height >= MinHeightForDetail)
+        {
+            var (list, detail) = body.CutTop(body.Height - (body.Height >= MinHeightForChart ? ChartHeight : DetailHeight));
+            _table.Draw(screen, list, _list, state, theme);
+            AlertDetail.Draw(screen, detail, _list.Selected!, state, theme);
+        }
+        else
+        {
+            _table.Draw(screen, body, _list, state, theme);
+        }
+    }
+
+    /// <summary>Captures the target before prompting, because the selection can change while the user types.</summary>
+    private void BeginSilence(AppState state)
+    {
+        if (GetActiveSelection(state, "silence") is { } target)
+        {
+            state.ShowPrompt(new Prompt("silence for", "2h and why:  2h moving the rack") { OnSubmit = text => Silence(state, target.Id, text) });
+        }
+    }
+
+    /// <param name="text">A duration, optionally followed by a reason.</param>
+    private static string? Silence(AppState state, string alertId, string text)
+    {
+        var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
+        if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
+        {
+            return "for how long? such as 30m, 2h, 1d, and then the reason";
+        }
+
+        if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
+        {
+            return $"{parts[0]} {unitError}";
+        }
+
+        state.SendCommand(new SetSilence { AlertId = alertId, ForMs = (long)duration.TotalMilliseconds, Why = parts.ElementAtOrDefault(1) ?? "" });
+        return null;
+    }
+
+    private void BeginFilter(AppState state) => state.ShowPrompt(
+        new Prompt("filter", "part of a name, a rule, a text, or rack=a7") { OnTextChanged = text => _list.Filter = text }, _list.Filter);
+
+    /// <summary>Toggles the acknowledgment of the selected alert or of its entire alert group.</summary>
+    private void Acknowledge(AppState state, bool includeGroup)
+    {
+        if (GetActiveSelection(state, "acknowledge") is { } alert)
+        {
+            state.SendCommand(new AckAlert
+            {
+                Id = includeGroup && alert.Incident.Length > 0 ? alert.Incident : alert.Id,
+                Undo = alert.Acknowledged is not null,
+            });
+        }
+    }
+
+    private void Unsilence(AppState state)
+    {
+        if (_list.Selected is { SilenceId.Length: > 0 } alert)
+        {
+            state.SendCommand(new EndSilence { Id = alert.SilenceId });
+        }
+        else
+        {
+            state.Notice = ("no silence holds for this alert", false);
+        }
+    }
+
+    private AlertInfo? GetActiveSelection(AppState state, string operation)
+    {
+        var error = _list.Selected switch
+        {
+            null => "",
+            { State: AlertState.Resolved } => $"it is over: nothing to {operation}",
+            { Id.Length: 0 } => $"it is pending: nothing to {operation} yet",
+            _ => null,
+        };
+        if (error is null)
+        {
+            return _list.Selected;
+        }
+
+        state.Notice = (error, false);
+        return null;
+    }
+
+    private ActionTarget? GetActionTarget(AppState state)
+    {
+        var target = _list.Selected is { } alert ? ActionTarget.From(alert, state) : null;
+        if (target is null && _list.Selected is not null)
+        {
+            state.Notice = ("the seed doesn't know the machine of this alert", false);
+        }
+
+        return target;
+    }
+
+    /// <summary>
+    /// Opens the alert's node or check, optionally at the time the alert fired. Recent alerts open live, because the charts still cover
+    /// them.
+    /// </summary>
+    private void OpenNode(AppState state, bool atAlertTime)
+    {
+        if (_list.Selected is not { } alert)
+        {
+            return;
+        }
+
+        if (alert.NodeId == CheckIdPrefix + alert.Node)
+        {
+            state.OpenCheck(alert.Node);
+        }
+        else if (state.Fleet.Find(alert.NodeId) is not null)
+        {
+            state.OpenNode(alert.NodeId);
+        }
+        else
+        {
+            state.Notice = (alert.NodeId == "seed"
+                ? "this is about the seed itself"
+                : "the seed no longer knows this node", false);
+            return;
+        }
+
+        if (atAlertTime && state.Clock.GetAge(AlertList.GetStartMs(alert)) > RecentAlertAge)
+        {
+            state.SeekTo(AlertList.GetStartMs(alert) + PostEventMarginMs);
+        }
+    }
+
+    private void DrawCategoryTabs(Screen screen, Rect line, AppState state, Theme theme)
+    {
+        var x = line.X + 1;
+        foreach (var category in Enum.GetValues<AlertCategory>())
+        {
+            var isActive = category == _list.Category;
+            var style = isActive ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes) : new Style(theme.Muted);
+            var name = line.Width < 60 && !isActive ? AlertFormatter.Format(category)[..3] : AlertFormatter.Format(category);
+            var count = GetCount(category, state.Alerts);
+            x = screen.DrawText(x, line.Y, count > 0 ? $" {name} {count} " : $" {name} ", style) + 1;
+        }
+
+        var order = $"by {_list.OrderName}";
+        if (x + order.Length + 2 < line.Right)
+        {
+            screen.DrawTextRight(line.Right - 1, line.Y, order, new Style(theme.Muted));
+        }
+    }
+
+    private static int GetCount(AlertCategory category, AlertListState alertState) => category switch
+    {
+        AlertCategory.Firing => alertState.Counts.Critical + alertState.Counts.Warning + alertState.Counts.Info + alertState.Counts.Unknown,
+        AlertCategory.Acknowledged => alertState.Counts.Acknowledged,
+        AlertCategory.Silenced => alertState.Counts.Silenced,
+        _ => 0,
+    };
+
+    private void DrawNotice(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var alertState = state.Alerts;
+        var (text, color) = alertState switch
+        {
+            _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.Done ? theme.Good : theme.Warn),
+            { RulesError.Length: > 0 } => ($"rules: {alertState.RulesError}", theme.Warn),
+            { ReceiverErrors.Count: > 0 } => ($"{alertState.ReceiverErrors[0].Receiver} can't be reached: {alertState.ReceiverErrors[0].Error}", theme.Warn),
+
+            // List the silences here, because a silence that matches no current alert has no row in the table.
+            { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (
+                $":unsilence ends one of {string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
+                theme.Muted),
+            _ => ("", 0u),
+        };
+        Panel.DrawFooter(screen, area, text, color, theme);
+    }
+
+    private void DrawEmpty(Screen screen, Rect body, AppState state, Theme theme)
+    {
+        var text = !state.Alerts.IsLoaded ? $"asking the seed {theme.Ellipsis}"
+            : _list.Filter.Length > 0 ? "no alert matches the filter"
+            : _list.Category switch
+            {
+                AlertCategory.Firing => "nothing is wrong",
+                AlertCategory.Acknowledged => "nothing is acknowledged",
+                AlertCategory.Silenced => "nothing is silenced",
+                _ => "nothing has fired in the last 7 days",
+            };
+        Panel.DrawMessage(screen, body, text, theme);
+    }
+}

@@ -1,0 +1,113 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views.Compare;
+
+namespace ClusterMonitor.Tui.Views.Checks;
+
+/// <summary>Charts the response time of the selected check with one line per location. Outages are marked on the bottom border.</summary>
+internal sealed class CheckLatencyChart
+{
+    private const int MinHeight = 7;
+    private static readonly TimeSpan OutagePollInterval = TimeSpan.FromSeconds(5);
+
+    // Maps the values of the phase attribute of check.duration to chart titles.
+    private static readonly (string Phase, string Title)[] Phases =
+        [("all", "whole look"), ("dns", "name lookup"), ("connect", "connect"), ("tls", "TLS handshake"), ("first_byte", "first byte")];
+
+    private readonly Dictionary<(string Service, string Node, string Phase), CompareSeries> _series = [];
+    private ServiceInfo _history = new();
+    private int _phaseIndex;
+
+    /// <summary>Splits the area between the list and the chart. The chart area is empty if there is not enough room for both.</summary>
+    public static (Rect List, Rect Chart) Split(Rect area, int rowCount)
+    {
+        var listHeight = Math.Min(rowCount + 3, area.Height - Math.Max(MinHeight, area.Height / 2));
+        return listHeight < 5 ? (area, default) : area.CutTop(listHeight);
+    }
+
+    public void CyclePhase(int offset) => _phaseIndex = (_phaseIndex + offset + Phases.Length) % Phases.Length;
+
+    public bool IsReady(ServiceInfo check) => _history.Name == check.Name && GetChartedLocations(check).All(p => GetOrAddSeries(check, p).IsLoaded);
+
+    public IEnumerable<SeedRequest> GetRequests(ServiceInfo check, AppState state)
+    {
+        yield return new SeedRequest(
+            $"outages of {check.Name}",
+            new ChecksPull { Check = check.Name },
+            response => _history = response is ChecksFrame { Services: [var history] } ? history : _history)
+        { Interval = OutagePollInterval };
+        foreach (var location in GetChartedLocations(check))
+        {
+            var metric = $"check.duration{{check={check.Name},phase={Phases[_phaseIndex].Phase}}}";
+            yield return GetOrAddSeries(check, location).CreateRequest(
+                location.NodeId, new MetricChoice(metric, metric, null), state.Node.Range, state.History.AtMs, state.Clock.ViewTimeMs);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
+    {
+        var lines = new List<ChartLine>();
+        foreach (var (i, location) in GetChartedLocations(check).Index())
+        {
+            var values = new double[AreaChart.GetColumnCount(area.Width)];
+            GetOrAddSeries(check, location).Sample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
+            lines.Add(new ChartLine(
+                state.IsStale ? theme.Muted : CompareView.GetLineColor(i, theme), CompareView.GetLineLabel(i), Array.ConvertAll(values, v => v * 1000)));
+        }
+
+        Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
+        LineChart.Draw(
+            screen,
+            area,
+            theme,
+            new ChartStyle($"{Phases[_phaseIndex].Title}, ms", ChartUnit.Number),
+            lines,
+            state.Node.Range.Span,
+            state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");
+        DrawLegend(screen, area, check, theme);
+        DrawOutages(screen, area, check, state, theme);
+    }
+
+    private static IEnumerable<PlaceSeen> GetChartedLocations(ServiceInfo check) =>
+        check.Places.Where(p => p.Says != PlaceSays.NotDone).Take(CompareView.MaxLines);
+
+    private static void DrawLegend(Screen screen, Rect area, ServiceInfo check, Theme theme)
+    {
+        var x = area.Right - 2;
+        foreach (var (i, location) in GetChartedLocations(check).Index().Reverse())
+        {
+            var text = $" {CompareView.GetLineLabel(i)} {location.Node} ";
+            x -= DisplayWidth.GetTextWidth(text);
+            if (x > area.X + 24)
+            {
+                screen.DrawText(x, area.Y, text, new Style(CompareView.GetLineColor(i, theme)));
+            }
+        }
+    }
+
+    private void DrawOutages(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
+    {
+        var (spanMs, endMs, columns) = ((long)state.Node.Range.Span.TotalMilliseconds, state.Clock.ViewTimeMs, AreaChart.GetColumnCount(area.Width)
+            / 2);
+        foreach (var outage in _history.Name == check.Name ? _history.Outages : [])
+        {
+            var from = Math.Max(0, columns - 1 - ((endMs - outage.FromMs) * columns / spanMs));
+            var to = Math.Min(columns - 1, columns - 1 - ((endMs - outage.ToMs) * columns / spanMs));
+            for (var column = from; column <= to; column++)
+            {
+                screen.Put(
+                    area.Right - 1 - columns + (int)column, area.Bottom - 1, theme.GetStateGlyph(AvailabilityDown), new Style(theme.Bad));
+            }
+        }
+    }
+
+    private CompareSeries GetOrAddSeries(ServiceInfo check, PlaceSeen location)
+    {
+        var key = (check.Name, location.NodeId, Phases[_phaseIndex].Phase);
+        if (!_series.TryGetValue(key, out var series))
+        {
+            _series.Add(key, series = new CompareSeries());
+        }
+
+        return series;
+    }
+}

@@ -1,0 +1,96 @@
+namespace ClusterMonitor.Tui.Views.Checks;
+
+/// <summary>A selectable list of checks, built from the seed's frames, with failing checks first.</summary>
+internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.Name == b.Name)
+{
+    private readonly Dictionary<string, ServiceInfo> _byName = new(StringComparer.Ordinal);
+    private ulong _incarnation;
+    private long _version;
+    private string _pendingSelection = "";
+
+    public bool IsLoaded { get; private set; }
+
+    /// <summary>The error in the checks file, or an empty string if the file is valid.</summary>
+    public string ConfigError { get; private set; } = "";
+
+    /// <summary>A warning that lists the seeds with a different checks file, or an empty string if all seeds match.</summary>
+    public string ConfigMismatchWarning { get; private set; } = "";
+
+    public string Filter { get; private set; } = "";
+
+    public ChecksPull CreateRequest(int maxWaitMs) => new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs };
+
+    /// <summary>Applies a frame. An incremental frame from a different seed incarnation is discarded and triggers a full reload.</summary>
+    public void ApplyFrame(ChecksFrame frame)
+    {
+        if (!frame.Full && frame.SeedIncarnation != _incarnation)
+        {
+            _incarnation = 0;
+            _version = 0;
+            return;
+        }
+
+        if (frame.Full)
+        {
+            _byName.Clear();
+        }
+
+        foreach (var name in frame.Removed)
+        {
+            _byName.Remove(name);
+        }
+
+        foreach (var check in frame.Services)
+        {
+            _byName[check.Name] = check;
+        }
+
+        _incarnation = frame.SeedIncarnation;
+        _version = frame.Version;
+        ConfigError = frame.Problem;
+        ConfigMismatchWarning = frame.Differing.Count > 0 ? CheckTables.FormatConfigMismatch(frame.Differing) : "";
+        IsLoaded = true;
+        UpdateRows();
+    }
+
+    public void SetFilter(string text)
+    {
+        Filter = text;
+        UpdateRows();
+    }
+
+    /// <summary>
+    /// Selects a check by name, deferring the selection until the list has loaded. Returns false if the check does not exist.
+    /// </summary>
+    public bool Select(string name)
+    {
+        _pendingSelection = IsLoaded ? "" : name;
+        return !IsLoaded || TrySelect(new ServiceInfo { Name = name });
+    }
+
+    private void UpdateRows()
+    {
+        var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
+        Show([.. _byName.Values.Where(MatchesFilter).OrderBy(GetSortRank).ThenBy(s => s.Name, nameComparer)]);
+        if (_pendingSelection.Length > 0)
+        {
+            Select(_pendingSelection);
+        }
+    }
+
+    private bool MatchesFilter(ServiceInfo check)
+    {
+        return Filter.Length == 0 || ContainsFilter(check.Name) || ContainsFilter(check.Target) || ContainsFilter(check.Standing.State.Word())
+            || ContainsFilter(check.Standing.Reason);
+
+        bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static int GetSortRank(ServiceInfo check) => check.Standing.State switch
+    {
+        AvailabilityDown => 0,
+        AvailabilityUp when check.Places.Any(p => p.Says is PlaceSays.Bad or PlaceSays.Slow) => 1,
+        AvailabilityUp => 3,
+        _ => 2,
+    };
+}

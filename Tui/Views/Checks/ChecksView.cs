@@ -1,0 +1,139 @@
+using ClusterMonitor.Tui.Views.Nodes;
+
+namespace ClusterMonitor.Tui.Views.Checks;
+
+internal sealed class ChecksView : IView
+{
+    private const int MinHeightForLocations = 16;
+    private const int MaxWaitMs = 1000;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly CheckRowList _list = new();
+    private readonly CheckLatencyChart _chart = new();
+    private readonly LocationsTable _locations = new();
+    private readonly PageTable<ServiceInfo> _table = new()
+    {
+        { new("SERVICE", 10, 20, 40, 0), (cell, check, _) => cell.DrawText(check.Name, cell.DefaultStyle.Bold) },
+        { new("STATE", 14, 14, 14, 0), (cell, check, _) => cell.DrawState(check.Standing.State) },
+        {
+            new("SINCE", 6, 8, 12, 3),
+            (cell, check, state) => cell.DrawText(Durations.Write(state.Clock.GetAge(check.Standing.SinceMs), cell.Buffer), cell.MutedStyle)
+        },
+        {
+            new("24h", 6, 7, 8, 2, RightAligned: true),
+            (cell, check, _) => cell.DrawNumber(Quantity.Availability(check.Standing.Availability24H, cell.Buffer), cell.MutedStyle)
+        },
+        {
+            new("TOOK", 6, 7, 8, 4, RightAligned: true),
+            (cell, check, _) => cell.DrawNumber(CheckTables.FormatLatency(CheckTables.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
+        },
+        { new("PLACES", 6, 6, 6, 5, RightAligned: true), (cell, check, _) => DrawLocationCount(cell, check) },
+        { new("REASON", 16, 60, 400, 1), (cell, check, _) => cell.DrawText(check.Standing.Reason, cell.DefaultStyle) },
+    };
+
+    public ChecksView() => Keys = new KeyMap
+    {
+        { "", PageKey.ForRowSelection(_ => _list, 1), new(Key.Enter, "its machine", 2, OpenNode) },
+        { "", new('s', "phase", 3, _ => _chart.CyclePhase(1)), new('S', "", 0, _ => _chart.CyclePhase(-1)) },
+        { "", PageKey.ForZoom(static (state, by) => state.Node.Zoom(by), 4), new('/', "filter", 5, BeginFilter) },
+        { "", new(Key.Esc, "back", 6, GoBack), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
+        { "", PageKeys.NextView.WithPosition(7), PageKeys.Help.WithPosition(8), PageKeys.Quit.WithPosition(9) },
+    };
+
+    public string Name => "checks";
+    public bool IsTab => false;
+    public string ArgumentName => "SERVICE";
+    public KeyMap Keys { get; }
+
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
+
+    public string? ApplyArgument(AppState state, string argument) =>
+        _list.Select(argument) ? null : $"no service is called {argument}{DidYouMean.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
+
+    public bool IsReady(AppState state) => _list.IsLoaded && (_list.Selected is not { } check || _chart.IsReady(check));
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        yield return new SeedRequest("checks", _list.CreateRequest(MaxWaitMs), response =>
+        {
+            if (response is ChecksFrame frame)
+            {
+                _list.ApplyFrame(frame);
+            }
+        })
+        { Interval = PollInterval };
+        foreach (var request in _list.Selected is { } check ? _chart.GetRequests(check, state) : [])
+        {
+            yield return request;
+        }
+    }
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        if (_list.OnMouse(mouse))
+        {
+            OpenNode(state);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var (upper, lower) = area.Height >= MinHeightForLocations && _list.Selected is { } current
+            ? area.CutTop(area.Height - Math.Min(area.Height / 2, 4 + Math.Max(1, current.Places.Count)))
+            : (area, default);
+        (upper, var chart) = lower.Height > 0 ? CheckLatencyChart.Split(upper, _list.Rows.Count) : (upper, default);
+        var title = _list.Filter.Length > 0 ? $"services: {_list.Filter}" : "services";
+        var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "checks.conf is broken" : $"{_list.Rows.Count}");
+        Panel.DrawFooter(screen, upper, _list.ConfigMismatchWarning, theme.Warn, theme);
+        if (_list.Selected is not { } selected)
+        {
+            var text = _list switch
+            {
+                { IsLoaded: false } => $"asking the seed {theme.Ellipsis}",
+                { ConfigError.Length: > 0 } => _list.ConfigError,
+                { Filter.Length: > 0 } => "no service matches the filter",
+                _ => "no service is checked: add one with Seed checks add https://shop.example/",
+            };
+            Panel.DrawMessage(screen, inner, text, theme);
+            return;
+        }
+
+        _table.Draw(screen, inner, _list, state, theme);
+        if (lower.Height > 0)
+        {
+            _locations.Draw(screen, lower, selected, state, theme);
+        }
+
+        if (chart.Height > 0)
+        {
+            _chart.Draw(screen, chart, selected, state, theme);
+        }
+    }
+
+    private static void DrawLocationCount(TableCell cell, ServiceInfo check)
+    {
+        var okCount = check.Places.Count(p => p.Says == PlaceSays.Good);
+        cell.DrawNumber($"{okCount}/{check.Places.Count}", okCount == check.Places.Count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warn));
+    }
+
+    private void GoBack(AppState state)
+    {
+        if (_list.Filter.Length == 0)
+        {
+            state.ShowView<NodesView>();
+        }
+
+        _list.SetFilter("");
+    }
+
+    private void BeginFilter(AppState state) =>
+        state.ShowPrompt(new Prompt("filter", "part of a name, an address, a state or a reason") { OnTextChanged = _list.SetFilter }, _list.Filter);
+
+    private void OpenNode(AppState state)
+    {
+        if (_list.Selected is { } check && state.Fleet.FindByName(check.Machine) is { } node)
+        {
+            state.OpenNode(node.Id);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+namespace ClusterMonitor.Tui.Views.Checks;
+
+internal sealed class LocationsTable
+{
+    private readonly PageTable<PlaceSeen> _table = new()
+    {
+        { new("FROM", 8, 16, 26, 0), (cell, location, _) => cell.DrawText(location.Node, cell.DefaultStyle.Bold) },
+        { new("SAYS", 8, 8, 8, 0), (cell, location, _) => cell.DrawText(location.Says.Word(), cell.GetStyle(GetColor(location.Says, cell.Theme))) },
+        { new("DNS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.DnsUs) },
+        { new("CONNECT", 7, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.ConnectUs) },
+        { new("TLS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.TlsUs) },
+        { new("ANSWER", 6, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.FirstByteUs) },
+        { new("ALL", 6, 7, 8, 1, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.AllUs) },
+        { new("WHAT IT SAW", 12, 60, 400, 2), (cell, location, _) => cell.DrawText(location.Last?.Reason ?? "", cell.MutedStyle) },
+    };
+
+    public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
+    {
+        var title = check.Machine.Length > 0 ? $"{check.Name} on {check.Machine}" : check.Name;
+        var inner = Panel.Draw(screen, area, theme, title, CheckTables.FormatTarget(check));
+        if (inner.Height < 3)
+        {
+            return;
+        }
+
+        screen.DrawField(inner.X + 1, inner.Y, check.Standing.Reason, inner.Width - 2, new Style(theme.Text));
+        _table.Draw(screen, inner.CutTop(1).Below, check.Places, state, theme);
+    }
+
+    private static uint GetColor(PlaceSays result, Theme theme) => result switch
+    {
+        PlaceSays.Good => theme.Good,
+        PlaceSays.Bad or PlaceSays.Slow => theme.Bad,
+        PlaceSays.Doubtful => theme.Warn,
+        _ => theme.Muted,
+    };
+
+    private static void DrawPhase(TableCell cell, long? durationUs) =>
+        cell.DrawNumber(durationUs > 0 ? CheckTables.FormatLatency(durationUs.Value, cell.Buffer) : "", cell.MutedStyle);
+}

@@ -1,0 +1,88 @@
+namespace ClusterMonitor.Tui.Views.Checks;
+
+/// <summary>Shows the round-trip latency between agents and between each agent and the seed, worst pairs first.</summary>
+internal sealed class MeshView : IView
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+
+    private readonly PageTable<MeshPair> _table = new()
+    {
+        { new("FROM", 8, 20, 40, 0), (cell, pair, _) => cell.DrawText(pair.From, cell.DefaultStyle.Bold) },
+        { new("TO", 8, 20, 40, 0), (cell, pair, _) => cell.DrawText(pair.To, cell.DefaultStyle.Bold) },
+        { new("ROUND TRIP", 10, 10, 10, 0, RightAligned: true), (cell, pair, _) => DrawRoundTrip(cell, pair) },
+        {
+            new("SINCE", 6, 8, 12, 1),
+            (cell, pair, state) =>
+                cell.DrawText(pair.SinceMs > 0 ? Durations.Write(state.Clock.GetAge(pair.SinceMs), cell.Buffer) : "", cell.MutedStyle)
+        },
+        {
+            new("BEFORE", 6, 7, 8, 2, RightAligned: true),
+            (cell, pair, _) => cell.DrawNumber(CheckTables.FormatLatency(pair.BeforeUs, cell.Buffer), cell.MutedStyle)
+        },
+        { new("REASON", 12, 40, 400, 3), (cell, pair, _) => cell.DrawText(pair.Reason, cell.MutedStyle) },
+    };
+
+    private readonly RowList<MeshPair> _pairs = new(static (a, b) => a.From == b.From && a.To == b.To) { PinsFirstRow = true };
+    private bool _isLoaded;
+
+    public MeshView() => Keys = new KeyMap
+    {
+        { "", PageKey.ForRowSelection(_ => _pairs, 1), new(Key.Enter, "open", 2, OpenSourceNode) },
+        { "", new(Key.Esc, "back", 3, PageKeys.ShowNodesView), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
+        { "", PageKeys.NextView.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
+    };
+
+    public string Name => "mesh";
+    public bool IsTab => false;
+    public KeyMap Keys { get; }
+
+    public bool IsReady(AppState state) => _isLoaded;
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        yield return new SeedRequest("mesh", new MeshPull(), response =>
+        {
+            if (response is MeshFrame frame)
+            {
+                _isLoaded = true;
+                _pairs.Show(frame.Pairs);
+            }
+        })
+        { Interval = PollInterval };
+    }
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        if (_pairs.OnMouse(mouse))
+        {
+            OpenSourceNode(state);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var inner = Panel.Draw(screen, area, theme, "who is far from whom", $"{_pairs.Rows.Count}");
+        if (_pairs.Rows.Count == 0)
+        {
+            var text = _isLoaded ? "nothing was measured yet: agents start within 10 s" : $"asking the seed {theme.Ellipsis}";
+            Panel.DrawMessage(screen, inner, text, theme);
+            return;
+        }
+
+        _table.Draw(screen, inner, _pairs, state, theme);
+    }
+
+    private static void DrawRoundTrip(TableCell cell, MeshPair pair)
+    {
+        var isLost = pair is { RoundTripUs: 0, BeforeUs: > 0 };
+        cell.DrawNumber(isLost ? "none" : CheckTables.FormatLatency(pair.RoundTripUs, cell.Buffer), isLost ? cell.GetStyle(cell.Theme.Bad) : cell.DefaultStyle);
+    }
+
+    private void OpenSourceNode(AppState state)
+    {
+        if (_pairs.Selected is { } pair && state.Fleet.FindByName(pair.From) is { } node)
+        {
+            state.OpenNode(node.Id);
+        }
+    }
+}

@@ -1,0 +1,201 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Views.Top;
+
+namespace ClusterMonitor.Tui.Views.CommandPalette;
+
+/// <summary>
+/// Provides the commands of the command line: one for each view, the built-in commands, and the key bindings of the current view.
+/// </summary>
+internal static class PaletteCommands
+{
+    private static readonly string[] SuggestedDurations = ["30m", "1h", "2h", "8h", "1d", "7d"];
+
+    private static readonly PaletteCommand[] BuiltInCommands =
+    [
+        new("at", "TIME", "look at the past: 20:15, 2026-11-20 08:00, 10m (ago)", GoToTime),
+        new("now", "back to now", static state => state.ReturnToLive()),
+        new("filter", "WORDS", "only the nodes that fit: web  rack=a7  state:down  cpu>80", (state, words) =>
+        {
+            state.FilterNodes(words);
+            return null;
+        }),
+        new("zoom", "RANGE", "how much time the charts show", Zoom)
+        {
+            GetCompletions = (_, completedArgs) => completedArgs.Length == 0 ? ChartRange.All.Select(r => r.Name) : [],
+        },
+        new("ack", "ALERT WHY", "take an alert on, or all of a message", (state, text) => Acknowledge(state, text, undo: false))
+        {
+            GetCompletions = GetAlertIds,
+        },
+        new("unack", "ALERT", "give an alert back", (state, text) => Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
+        new("silence", "WHAT TIME WHY", "mute alerts of a node, a rule, an alert, or rack=a7", SilencePaletteCommand.Run)
+        {
+            GetCompletions = SilencePaletteCommand.GetCompletions,
+        },
+        new("unsilence", "SILENCE", "end a silence", EndSilence)
+        {
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Alerts.Silences.Select(s => s.Id) : [],
+        },
+        new(
+            "maintenance",
+            "NODE TIME WHY",
+            $"it will be away for a time, and that is right; off ends it; or {MaintenanceDraft.Example}",
+            RunMaintenance)
+        {
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? GetNodeNames(state) : completedArgs.Length == 1 ? SuggestedDurations.Append("off") : [],
+        },
+        new("rule", "METRIC", "alert when a metric is above or below a limit", OpenRuleForm)
+        {
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [],
+        },
+        new("receiver", "add a receiver of alerts, with a test message", static state => state.Form = new ReceiverForm(state)),
+        new("token", "add a machine, or somebody who looks: the line to paste there", static state => state.Form = new TokenForm()),
+        new(
+            "theme",
+            "NAME",
+            "other colours",
+            (state, name) => state.TrySetTheme(name) ? null : $"there is no theme {name}: {string.Join(", ", state.Themes.Names)}")
+        {
+            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Themes.Names : [],
+        },
+        new("redraw", "redraw the screen", static state => state.RedrawRequested = true),
+        new("suspend", "to the shell; fg comes back", static state => state.SuspendRequested = true),
+        new("quit", "leave", static state => Input.Quit(state)),
+    ];
+
+    /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
+    public static IReadOnlyList<PaletteCommand> GetAll(AppState state) =>
+        [.. state.Views.Select(CreateViewCommand).Concat(BuiltInCommands).Concat(CreateKeyCommands(state)).DistinctBy(w => w.Name)];
+
+    public static IEnumerable<string> GetNodeNames(AppState state) =>
+        state.Fleet.Rows.Select(r => r.Name).Order(Comparer<string>.Create(static (a, b) => NaturalOrder.Compare(a, b)));
+
+    public static IEnumerable<string> DurationChoices => SuggestedDurations;
+
+    private static PaletteCommand CreateViewCommand(IView view) => new(view.Name, view.ArgumentName, "the page", (state, argument) =>
+    {
+        var error = argument.Length == 0 && !view.CanShowAll ? null : view.ApplyArgument(state, argument);
+        if (error is null)
+        {
+            state.Show(view);
+        }
+
+        return error;
+    })
+    { GetCompletions = view.GetCompletions };
+
+    /// <summary>Creates a command for each key hint in the footer, named after the hint's label (for example, <c>:reverse</c>).</summary>
+    private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>
+        from hint in state.View.Keys.Hints
+        where hint.Name is [not ':'] && hint.ClickKey is not null
+        select new PaletteCommand(hint.Label.Replace(' ', '-'), $"as the key {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
+
+    private static string? OpenRuleForm(AppState state, string text)
+    {
+        var error = "";
+        state.Form = text.Length == 0 ? PageKeys.CreateRuleForm(state)
+            : MetricChoice.Parse(text, out error) is { } metric ? new RuleForm(metric, double.NaN, metric.Column?.Unit ?? "")
+            : null;
+        return error.Length > 0 ? error : null;
+    }
+
+    private static string? GoToTime(AppState state, string text)
+    {
+        if (!state.Clock.TryParse(text, out var timeMs))
+        {
+            return "that is no time: 20:15, 2026-11-20 08:00, 10m (ago)";
+        }
+
+        state.SeekTo(timeMs);
+        return null;
+    }
+
+    private static string? Zoom(AppState state, string name)
+    {
+        var rangeIndex = ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == name, (-1, default)).Index;
+        if (rangeIndex < 0)
+        {
+            return $"a range is one of {string.Join(' ', ChartRange.All.Select(r => r.Name))}";
+        }
+
+        if (state.View is TopView)
+        {
+            state.Top.ZoomTo(rangeIndex);
+        }
+        else
+        {
+            state.Node.ZoomTo(rangeIndex);
+        }
+
+        return null;
+    }
+
+    private static IEnumerable<string> GetAlertIds(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0
+            ? state.Alerts.Alerts
+                .Where(a => a.Id.Length > 0 && a.State != AlertState.Resolved)
+                .SelectMany(a => new[] { a.Id, a.Incident })
+                .Where(id => id.Length > 0)
+                .Distinct()
+                .Order()
+            : [];
+
+    private static string? Acknowledge(AppState state, string text, bool undo)
+    {
+        var (id, reason) = text.Split(' ', 2) is [var first, var rest] ? (first, rest) : (text, "");
+        if (id.Length == 0)
+        {
+            return "name the alert: a17, or i3 for all of a message";
+        }
+
+        state.SendCommand(new AckAlert { Id = id, Why = reason, Undo = undo });
+        return null;
+    }
+
+    private static string? EndSilence(AppState state, string id)
+    {
+        if (id.Length == 0)
+        {
+            return "say which: s3";
+        }
+
+        state.SendCommand(new EndSilence { Id = id });
+        return null;
+    }
+
+    private static string? RunMaintenance(AppState state, string text)
+    {
+        var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
+        if (parts is [var nodes, "every", var rest])
+        {
+            var error = $"write it as {nodes} {MaintenanceDraft.Example}";
+            if (MaintenanceDraft.Parse(nodes, rest, state.Clock.Zone.Id)?.ToCommand("", "", out error) is { } command)
+            {
+                state.SendCommand(command);
+                return null;
+            }
+
+            return error;
+        }
+
+        if (parts.Length < 2 || state.LiveFleet.FindByName(parts[0]) is not { } node)
+        {
+            return parts.Length < 2 ? "name a node, a time and a reason: web-3 2h new disk" : $"there is no node {parts[0]}";
+        }
+
+        var duration = TimeSpan.Zero;
+        if (parts[1] != "off" && (!Hocon.HoconUnits.TryDuration(parts[1], out duration) || duration <= TimeSpan.Zero))
+        {
+            return $"{parts[1]} is no time: 30m, 2h, 1d, or off";
+        }
+
+        if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
+        {
+            return $"{parts[1]} {unitError}";
+        }
+
+        state.SendCommand(new SetMaintenance { Node = node.Id, ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" });
+        return null;
+    }
+}

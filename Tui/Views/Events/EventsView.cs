@@ -1,0 +1,160 @@
+using ClusterMonitor.Tui.Views.Checks;
+
+namespace ClusterMonitor.Tui.Views.Events;
+
+internal sealed class EventsView : IView
+{
+    private const long HistoryMs = 7L * 86_400_000;
+
+    /// <summary>The amount of time after the event to include when navigating to it.</summary>
+    private const long PostEventMarginMs = 10_000;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly RowList<EventLine> _lines = new(static (a, b) => a == b) { PinsFirstRow = true };
+    private readonly PageTable<EventLine> _table = CreateTable(timeColumnWidth: 8);
+    private readonly PageTable<EventLine> _tableWithDates = CreateTable(timeColumnWidth: 15);
+    private string _filter = "";
+
+    public EventsView() => Keys = new KeyMap
+    {
+        { "the node as it was then", new PageKey(Key.Enter, "as it was then", 2, OpenSelected) },
+        { "", PageKey.ForRowSelection(_ => _lines, 1), new('/', "filter", 3, BeginFilter), new(Key.Esc, "", 0, _ => _filter = "") },
+        { "", PageKeys.NextView.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
+    };
+
+    public string Name => "events";
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        var log = state.Events;
+        var nowMs = state.Clock.SeedNowMs;
+        var query = new EventsQuery { FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryMs, ToMs = nowMs + 60_000, Limit = 1000 };
+        yield return new SeedRequest("events", query, response =>
+        {
+            if (response is EventsAnswer events)
+            {
+                log.Append(events);
+            }
+        })
+        { Interval = PollInterval, Timeout = RequestTimeout };
+        yield return new SeedRequest("actions of all nodes", log.CreateActionsQuery(nowMs - HistoryMs, query.ToMs), response =>
+        {
+            if (response is AlertsAnswer actions)
+            {
+                log.Append(actions);
+            }
+        })
+        { Interval = PollInterval, Timeout = RequestTimeout };
+    }
+
+    public KeyMap Keys { get; }
+
+    public string ArgumentName => "WORDS";
+
+    public string? ApplyArgument(AppState state, string argument)
+    {
+        _filter = argument;
+        return null;
+    }
+
+    public bool IsReady(AppState state) => state.Events.IsLoaded;
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        if (_lines.OnMouse(mouse))
+        {
+            OpenSelected(state);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        _lines.Show(GetFilteredEvents(state));
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        buffer.TryWrite($"{_lines.Rows.Count}", out var length);
+        var title = _filter.Length > 0 ? $"events: {_filter}" : "events";
+        var inner = Panel.Draw(screen, area, theme, title, _lines.Rows.Count > 0 ? buffer[..length] : "");
+        if (_lines.Rows.Count == 0)
+        {
+            var text = !state.Events.IsLoaded ? $"asking the seed {theme.Ellipsis}"
+                : state.Events.Lines.Count == 0 ? "nothing has happened in the last 7 days"
+                : "no event matches the filter";
+            Panel.DrawMessage(screen, inner, text, theme);
+            return;
+        }
+
+        // Widen the time column only if some events are old enough to need a date.
+        var showDates = state.Clock.GetAge(_lines.Rows[^1].TimeMs) >= TimeSpan.FromHours(20);
+        (showDates ? _tableWithDates : _table).Draw(screen, inner, _lines, state, theme);
+    }
+
+    private static PageTable<EventLine> CreateTable(int timeColumnWidth) => new()
+    {
+        { new("WHEN", 8, timeColumnWidth, timeColumnWidth, 0), (cell, line, state) => cell.DrawText(cell.FormatTime(line.TimeMs, state.Clock), cell.MutedStyle) },
+        {
+            new("AGO", 7, 7, 8, 4),
+            (cell, line, state) => cell.DrawText(Durations.WriteAgo(state.Clock.GetAge(line.TimeMs), cell.Buffer), cell.MutedStyle)
+        },
+        { new("NODE", 8, 18, 30, 0), (cell, line, _) => cell.DrawText(line.Name, cell.DefaultStyle.Bold) },
+        { new("FROM", 14, 14, 14, 3), (cell, line, _) => DrawPreviousState(cell, line) },
+        { new("TO", 14, 14, 14, 1), (cell, line, _) => DrawNewState(cell, line) },
+        { new("REASON", 12, 60, 400, 2), (cell, line, _) => cell.DrawText(line.Reason, cell.DefaultStyle) },
+    };
+
+    private static void DrawPreviousState(TableCell cell, EventLine line)
+    {
+        // A node's first transition has no previous state.
+        if (line.IsStateChange && line.From != AvailabilityUnspecified)
+        {
+            cell.DrawLabel(cell.Theme.GetStateGlyph(line.From), line.From.Word(), cell.Theme.Muted);
+        }
+    }
+
+    private static void DrawNewState(TableCell cell, EventLine line)
+    {
+        if (line.IsStateChange)
+        {
+            cell.DrawState(line.To);
+        }
+        else if (line.Action is { ExitCode: 0 })
+        {
+            cell.DrawLabel('>', line.ToStateName, cell.Theme.Text);
+        }
+        else
+        {
+            cell.DrawLabel('!', line.ToStateName, cell.Theme.Bad);
+        }
+    }
+
+    private void BeginFilter(AppState state) =>
+        state.ShowPrompt(new Prompt("filter", "part of a name, a state or a reason") { OnTextChanged = text => _filter = text }, _filter);
+
+    private List<EventLine> GetFilteredEvents(AppState state)
+    {
+        return _filter.Length == 0
+            ? state.Events.Lines
+            : [.. state.Events.Lines.Where(l => ContainsFilter(l.Name) || ContainsFilter(l.Reason) || ContainsFilter(l.ToStateName))];
+
+        bool ContainsFilter(string part) => part.Contains(_filter, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private void OpenSelected(AppState state)
+    {
+        if (_lines.Selected is not { } line)
+        {
+            return;
+        }
+
+        if (line.IsCheck)
+        {
+            state.ShowView<ChecksView>();
+            state.View.ApplyArgument(state, line.Name);
+        }
+        else if (state.Fleet.Find(line.NodeId) is { } node)
+        {
+            state.OpenNode(node.Id);
+            state.SeekTo(line.TimeMs + PostEventMarginMs);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using ClusterMonitor.Tui.Views.Alerts;
+
+namespace ClusterMonitor.Tui.Views;
+
+/// <summary>Draws the bottom line of the screen, which shows the key hints, the active prompt or the result of the last command.</summary>
+internal static class Footer
+{
+    public static void Draw(Screen screen, AppState state, Theme theme)
+    {
+        var y = screen.Height - 1;
+        if (state.Prompt is { } prompt)
+        {
+            DrawPrompt(screen, y, prompt, theme);
+            return;
+        }
+
+        var x = 1;
+        if (GetNotice(state) is { Text.Length: > 0 } notice)
+        {
+            screen.DrawField(x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.Done ? theme.Good : theme.Warn));
+            x = GetKeyHintsStart(state, screen.Width);
+        }
+
+        foreach (var key in OperatorKeys.GetAvailableKeys(state))
+        {
+            if (x + MeasureWidth(key, theme) > screen.Width - 1)
+            {
+                break;
+            }
+
+            x = screen.DrawText(x, y, theme.FormatKeyName(key.Name), new Style(theme.Accent).Bold);
+            x = screen.DrawText(x + 1, y, key.Label, new Style(theme.Muted)) + 2;
+        }
+    }
+
+    /// <summary>Returns the key whose hint is at the given column, or null if there is no hint or the hint covers several keys.</summary>
+    public static Key? GetKeyAt(int x, int width, AppState state, Theme theme)
+    {
+        var start = state.Prompt is null ? GetKeyHintsStart(state, width) : width;
+        foreach (var key in OperatorKeys.GetAvailableKeys(state))
+        {
+            var end = start + MeasureWidth(key, theme);
+            if (end > width - 1 || x < start)
+            {
+                return null;
+            }
+
+            if (x < end)
+            {
+                return key.ClickKey;
+            }
+
+            start = end + 2;
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the result of the last command. The result is empty in the alerts view, which displays notices itself.</summary>
+    private static (string Text, bool Done) GetNotice(AppState state) => state.View is AlertsView ? ("", true) : state.Notice;
+
+    private static int GetKeyHintsStart(AppState state, int width) =>
+        GetNotice(state).Text is { Length: > 0 } notice ? MeasureWidth(notice, width) + 4 : 1;
+
+    private static int MeasureWidth(string notice, int width) => Math.Min(DisplayWidth.GetTextWidth(notice), width - 2);
+
+    private static int MeasureWidth(PageKey key, Theme theme) => DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
+
+    private static void DrawPrompt(Screen screen, int y, Prompt prompt, Theme theme)
+    {
+        var x = screen.DrawText(1, y, prompt.Label, new Style(theme.Accent).Bold) + 1;
+
+        x = InputLineRenderer.Draw(screen, new Rect(x, y, screen.Width - x - 1, 1), prompt.Text, prompt.Cursor, theme);
+        if (prompt.Error.Length > 0)
+        {
+            screen.DrawField(x + 1, y, prompt.Error, Math.Min(prompt.Error.Length, screen.Width - x - 2), new Style(theme.Bad));
+        }
+        else if (prompt.Text.Length == 0)
+        {
+            screen.DrawField(x + 1, y, prompt.Hint, Math.Min(prompt.Hint.Length, screen.Width - x - 2), new Style(theme.Muted));
+        }
+    }
+}

@@ -1,0 +1,223 @@
+using ClusterMonitor.Tui.TimeTravel;
+using ClusterMonitor.Tui.Views.Alerts;
+using Terminal.Gui.Drawing;
+
+namespace ClusterMonitor.Tui.Views;
+
+/// <summary>
+/// Draws the top line of the screen with the product name, tabs, node counts by state and the clock. A banner below it shows connection
+/// errors and seed warnings.
+/// </summary>
+internal static class Header
+{
+    private const string ProductName = "ClusterMonitor";
+    private const string ShortProductName = "CM";
+
+    // States are listed in descending order of importance.
+    private static readonly AvailabilityState[] StatePriority =
+    [
+        AvailabilityUp, AvailabilityDown, AvailabilityUnreachable, AvailabilitySuspect, AvailabilityJoining, AvailabilityUnknown,
+        AvailabilityExpectedOff, AvailabilityLeft,
+    ];
+
+    /// <summary>Draws the header and returns its height in lines.</summary>
+    public static int Draw(Screen screen, AppState state, Theme theme)
+    {
+        var x = DrawTabs(screen, state, theme);
+        DrawStatus(screen, x + 1, state, theme);
+        var lines = 1;
+        if (screen.Height >= 8)
+        {
+            lines += TimeTravelBar.Draw(screen, lines, state, theme) ? 1 : 0;
+            lines += DrawBanner(screen, lines, state, theme) ? 1 : 0;
+        }
+
+        return lines;
+    }
+
+    public static IView? GetTabAt(int x, int width, AppState state)
+    {
+        var start = GetTabsStart(width);
+        foreach (var view in ShouldShowAllTabs(width) ? state.Views : [state.View])
+        {
+            if (!view.IsTab && view != state.View)
+            {
+                continue;
+            }
+
+            var end = start + view.Name.Length + 2;
+            if (x >= start && x < end)
+            {
+                return view;
+            }
+
+            start = end;
+        }
+
+        return null;
+    }
+
+    /// <summary>Narrow screens show only the active tab, to leave room for the node counts.</summary>
+    private static bool ShouldShowAllTabs(int width) => width >= 60;
+
+    private static string GetProductName(int width) => width >= 84 ? ProductName : width >= 50 ? ShortProductName : "";
+
+    private static int GetTabsStart(int width) => GetProductName(width) is { Length: > 0 } name ? name.Length + 3 : 1;
+
+    private static int DrawTabs(Screen screen, AppState state, Theme theme)
+    {
+        screen.DrawText(1, 0, GetProductName(screen.Width), new Style(theme.Accent).Bold);
+        var x = GetTabsStart(screen.Width);
+        for (var i = 0; i < state.Views.Count; i++)
+        {
+            var view = state.Views[i];
+            var isActive = view == state.View;
+            if (!isActive && (!view.IsTab || !ShouldShowAllTabs(screen.Width)))
+            {
+                continue;
+            }
+
+            var style = isActive
+                ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes)
+                : new Style(theme.Muted);
+            x = screen.DrawText(x, 0, " ", style);
+            x = screen.DrawText(x, 0, view.Name, style);
+            x = screen.DrawText(x, 0, " ", style);
+        }
+
+        return x;
+    }
+
+    private static void DrawStatus(Screen screen, int left, AppState state, Theme theme)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var right = screen.Width - 1;
+        var clock = state.Clock.FormatTimeWithZone(state.Clock.SeedNowMs, buffer);
+        if (right - clock.Length >= left)
+        {
+            right -= clock.Length;
+            screen.DrawText(right, 0, clock, new Style(theme.Muted));
+            right -= DrawLiveIndicator(screen, right - 1, left, state, theme) + 3;
+        }
+
+        right -= DrawAlertCounts(screen, right, left, state, theme);
+
+        // If the counts do not fit, drop the labels first and then the least important states.
+        var showLabels = MeasureCounts(state, showLabels: true, StatePriority.Length) <= right - left;
+        var stateCount = StatePriority.Length;
+        while (!showLabels && stateCount > 0 && MeasureCounts(state, showLabels: false, stateCount) > right - left)
+        {
+            stateCount--;
+        }
+
+        for (var i = stateCount - 1; i >= 0; i--)
+        {
+            var count = state.Fleet.GetCount(StatePriority[i]);
+            if (count > 0)
+            {
+                right -= MeasureCount(StatePriority[i], count, showLabels);
+                DrawCount(screen, right, StatePriority[i], count, showLabels, state.IsStale, theme);
+                right -= 2;
+            }
+        }
+    }
+
+    /// <summary>Draws the number of unacknowledged firing alerts by severity and returns the width used.</summary>
+    private static int DrawAlertCounts(Screen screen, int right, int left, AppState state, Theme theme)
+    {
+        var x = right;
+        DrawSeverityCount(Severity.Warning, state.Alerts.Counts.Warning);
+        DrawSeverityCount(Severity.Critical, state.Alerts.Counts.Critical);
+        return right - x;
+
+        void DrawSeverityCount(Severity severity, int count)
+        {
+            Span<char> buffer = stackalloc char[Quantity.BufferSize];
+            buffer.TryWrite($"{AlertColors.GetGlyph(severity)}{count}", out var length);
+            if (count > 0 && x - length >= left)
+            {
+                x -= length;
+                screen.DrawText(x, 0, buffer[..length], new Style(state.IsStale ? theme.Muted : AlertColors.GetColor(severity, theme)).Bold);
+                x -= 2;
+            }
+        }
+    }
+
+    /// <summary>Draws a label that indicates whether the displayed data is live, if there is room, and returns the width used.</summary>
+    private static int DrawLiveIndicator(Screen screen, int right, int left, AppState state, Theme theme)
+    {
+        var (label, color) = state.History.IsActive ? ("now", theme.Muted)
+            : state.Connection == ConnectionStatus.Live ? ("live", theme.Good)
+            : ("", 0u);
+        if (label.Length == 0 || right - label.Length - 3 - MeasureCounts(state, showLabels: false, StatePriority.Length) < left)
+        {
+            return 0;
+        }
+
+        screen.DrawTextRight(right, 0, label, new Style(color));
+        return label.Length + 1;
+    }
+
+    private static void DrawCount(Screen screen, int x, AvailabilityState availability, int count, bool showLabels, bool isStale, Theme theme)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var style = new Style(isStale ? theme.Muted : theme.GetStateColor(availability));
+        screen.Put(x, 0, theme.GetStateGlyph(availability), style);
+        buffer.TryWrite($"{count}", out var length);
+        x = screen.DrawText(x + 2, 0, buffer[..length], style);
+        if (showLabels)
+        {
+            screen.DrawText(x + 1, 0, availability.Word(), style);
+        }
+    }
+
+    private static int MeasureCounts(AppState state, bool showLabels, int stateCount)
+    {
+        var sum = 0;
+        foreach (var availability in StatePriority.AsSpan(0, stateCount))
+        {
+            var count = state.Fleet.GetCount(availability);
+            sum += count > 0 ? MeasureCount(availability, count, showLabels) + 2 : 0;
+        }
+
+        return sum;
+    }
+
+    private static int MeasureCount(AvailabilityState availability, int count, bool showLabels)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        count.TryFormat(buffer, out var digits);
+        return 2 + digits + (showLabels ? 1 + availability.Word().Length : 0);
+    }
+
+    private static bool DrawBanner(Screen screen, int y, AppState state, Theme theme)
+    {
+        var (text, color) = state switch
+        {
+            { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Bad),
+            { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warn),
+            { LiveFleet.Seed.FramesShed: > 0 } =>
+                ($"{state.LiveFleet.Seed.FramesShed} messages of the last minute were dropped: an agent sends more than its share", theme.Warn),
+            _ => ("", 0u),
+        };
+        if (text.Length == 0)
+        {
+            return false;
+        }
+
+        screen.Put(1, y, '!', new Style(color).Bold);
+        screen.DrawField(3, y, text, screen.Width - 4, new Style(color));
+        return true;
+    }
+
+    private static string FormatStaleMessage(AppState state)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var age = Durations.Write(state.Clock.Now - state.LastFrameAt, buffer).ToString();
+        var reasonSuffix = state.ConnectionError.Length > 0 ? ": " + state.ConnectionError : "";
+        return state.History.Fleet is not null
+            ? $"no word from seed {state.SeedAddress} for {age}{reasonSuffix}"
+            : $"no word from seed {state.SeedAddress} for {age}, what you see is of "
+                + $"{state.Clock.FormatTimeOfDay(state.LiveFleet.TimeMs, buffer)}{reasonSuffix}";
+    }
+}

@@ -1,0 +1,129 @@
+using ClusterMonitor.Tui.Views.Alerts;
+using ClusterMonitor.Tui.Views.Nodes;
+
+namespace ClusterMonitor.Tui.Views.Help;
+
+internal sealed class HelpView : IView
+{
+    private static readonly AvailabilityState[] States =
+    [
+        AvailabilityJoining, AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown, AvailabilityLeft,
+        AvailabilityExpectedOff, AvailabilityUnknown,
+    ];
+
+    private int _scrollOffset;
+    private int _lineCount;
+    private int _height;
+
+    public HelpView() => Keys = new KeyMap
+    {
+        { "", new(Key.Esc, "back", 1, PageKeys.ShowNodesView), PageKeys.NextView.WithPosition(3), PageKeys.Quit.WithPosition(4) },
+        { "", PageKey.ForScrolling(offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
+    };
+
+    public string Name => "help";
+
+    public KeyMap Keys { get; }
+
+    public bool IsReady(AppState state) => true;
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var inner = Panel.Draw(screen, area, theme, "help");
+        var keys = CreateKeyLines(state, theme);
+        var states = CreateStateLines(theme, state.LiveFleet.Seed.Pages);
+        _height = inner.Height;
+        if (inner.Width >= 96)
+        {
+            _lineCount = Math.Max(keys.Count, states.Count);
+            _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, _lineCount - _height));
+            var (left, right) = inner.CutLeft(inner.Width / 2);
+            DrawLines(screen, left, keys, theme);
+            DrawLines(screen, right, states, theme);
+            return;
+        }
+
+        keys.Add(default);
+        keys.AddRange(states);
+        _lineCount = keys.Count;
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, _lineCount - _height));
+        DrawLines(screen, inner, keys, theme);
+    }
+
+    private void DrawLines(Screen screen, Rect area, List<HelpLine> lines, Theme theme)
+    {
+        for (var i = 0; i < area.Height && _scrollOffset + i < lines.Count; i++)
+        {
+            var line = lines[_scrollOffset + i];
+            if (line.Text is null)
+            {
+                if (line.Key is not null)
+                {
+                    screen.DrawText(area.X + 1, area.Y + i, line.Key, new Style(theme.Text).Bold, area.Width - 2);
+                }
+
+                continue;
+            }
+
+            screen.DrawText(area.X + 2, area.Y + i, line.Key, new Style(line.Color == 0 ? theme.Accent : line.Color).Bold, 15);
+            screen.DrawField(area.X + 18, area.Y + i, line.Text, Math.Min(line.Text.Length, area.Width - 19), new Style(theme.Muted));
+        }
+    }
+
+    private static List<HelpLine> CreateKeyLines(AppState state, Theme theme) =>
+    [
+        .. CreateSection("everywhere", Input.GlobalKeys, theme),
+        .. state.Views
+            .Where(v => v.Keys.HelpEntries.Count > 0)
+            .OrderBy(v => v is NodesView ? 0 : v is AlertsView ? 1 : 2)
+            .SelectMany(v => CreateSection(v.Name, v.Keys, theme)),
+        new("the past (nodes, node, top and map)"),
+        new(theme.LeftRight, "a second; in a node's charts a tenth of them"),
+        new("[ ] { }", "10 seconds, a minute; Shift, Ctrl with the arrows"),
+        new("( ) < >", "10 minutes, an hour; Alt, Alt+Shift"),
+        new("t", "type a time: 20:15, 2026-11-20 08:00, 10m (ago)"),
+        new("n  Esc", "back to now"),
+    ];
+
+    private static IEnumerable<HelpLine> CreateSection(string heading, KeyMap keys, Theme theme) => keys.HelpEntries
+        .Select(line => new HelpLine(string.Join(' ', line.Keys.Select(k => k.Name == "Enter" ? k.Name : theme.FormatKeyName(k.Name))), line.Text))
+        .Prepend(new HelpLine(heading))
+        .Append(default);
+
+    private static List<HelpLine> CreateStateLines(Theme theme, string webUrl)
+    {
+        var lines = new List<HelpLine> { new("states") };
+        lines.AddRange(States.Select(s => new HelpLine($"{theme.GetStateGlyph(s)} {s.Word()}", GetDescription(s), theme.GetStateColor(s))));
+        lines.AddRange(
+        [
+            default,
+            new("filter (all words must hold)"),
+            new("web", "part of the name, address or system"),
+            new("rack=a7", "a label; rack=a* matches any rest"),
+            new("state:down", "a state, or its first letters"),
+            new("cpu>80 mem<20", "also swap, disk (percent) and load"),
+            new("!word", "the opposite"),
+        ]);
+        if (webUrl.Length > 0)
+        {
+            lines.AddRange([default, new("in a browser"), new("Seed web invite", $"prints a link that opens {webUrl}")]);
+        }
+
+        return lines;
+    }
+
+    private static string GetDescription(AvailabilityState state) => state switch
+    {
+        AvailabilityJoining => "known, but has not sent a sample yet",
+        AvailabilityUp => "its samples arrive",
+        AvailabilitySuspect => "its link broke, or it is overdue",
+        AvailabilityUnreachable => "the failure detector has given it up",
+        AvailabilityDown => "unreachable for too long",
+        AvailabilityLeft => "it said goodbye",
+        AvailabilityExpectedOff => "away, as an operator announced",
+        _ => "nobody was watching",
+    };
+
+    /// <summary>A key and its description. A line without text is a heading, and the default value is a blank line.</summary>
+    private readonly record struct HelpLine(string? Key, string? Text = null, uint Color = 0);
+}

@@ -1,0 +1,274 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views.Nodes;
+using Terminal.Gui.Drawing;
+
+namespace ClusterMonitor.Tui.Views.Map;
+
+/// <summary>
+/// Shows the fleet as a heat map with one tile per node. Tiles are sized to fit the screen and colored by the selected metric.
+/// </summary>
+internal sealed class MapView : IView, IMetricView
+{
+    /// <summary>The minimum tile width, in columns, at which the node name is shown.</summary>
+    private const int MinWidthForName = 13;
+
+    /// <summary>The minimum tile width, in columns, at which the metric value is shown.</summary>
+    private const int MinWidthForValue = 3;
+
+    private readonly FleetMap _map = new();
+    private readonly NodePreview _preview = new();
+    private (FleetState? Fleet, long Second, int Shape, string Filter, string? Label) _layoutKey;
+    private Rect _area;
+    private int _scrollOffset;
+    private int _metricIndex;
+    private string? _groupLabel;
+
+    public MapView() => Keys = new KeyMap
+    {
+        { "the next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
+        { "group by the next label", new PageKey('g', "group", 3, CycleGroupLabel) },
+        { "", new(Key.Enter, "open", 1, PageKeys.OpenSelected), PageKeys.Filter.WithPosition(4), PageKeys.NextView.WithPosition(5) },
+        { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKeys.NewAlert, PageKeys.Processes, PageKeys.Compare, PageKeys.AddNode },
+        { "", new(Key.Esc, "", 0, PageKeys.ClearFilterOrReturnToLive), PageKey.ForZoom(_preview.Zoom) },
+        {
+            "",
+            new(Key.CursorLeft, "", 0, state => MoveSelection(state, i => i - 1)),
+            new(Key.CursorRight, "", 0, state => MoveSelection(state, i => i + 1)),
+            new(Key.CursorUp, "", 0, state => MoveSelection(state, i => _map.Move(i, -1))),
+            new(Key.CursorDown, "", 0, state => MoveSelection(state, i => _map.Move(i, 1))),
+            new(Key.Home, "", 0, state => MoveSelection(state, _ => 0)),
+            new(Key.End, "", 0, state => MoveSelection(state, _ => _map.Tiles.Count - 1))
+        },
+    };
+
+    public string Name => "map";
+
+    public bool SelectsNodes => true;
+
+    public bool ShowsAllNodes => true;
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => _preview.IsVisible ? state.Node.GetRequests() : [];
+
+    /// <summary>Returns 0 because the unmodified arrow keys move between tiles in this view.</summary>
+    public long? GetArrowStepMs(AppState state) => 0;
+
+    public KeyMap Keys { get; }
+    public MetricChoice Metric => MetricChoice.FromColumn(SummaryColumn.All[_metricIndex]);
+    public string ArgumentName => "COLUMN";
+
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? SummaryColumn.All.Select(c => c.FilterWord) : [];
+
+    public string? ApplyArgument(AppState state, string argument)
+    {
+        if (SummaryColumn.Find(argument) is not { } column)
+        {
+            return $"the map shows one of {string.Join(' ', GetCompletions(state, []))}";
+        }
+
+        _metricIndex = SummaryColumn.All.ToList().IndexOf(column);
+        return null;
+    }
+
+    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.History.IsLoading && _preview.IsReady(state);
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        var x = mouse.ScreenPosition.X - _area.X - _map.Indent;
+        var y = mouse.ScreenPosition.Y;
+        if (!mouse.IsLeftPress || x < 0 || !_area.Contains(mouse.ScreenPosition.X, y)
+            || _map.GetTileAt(x / _map.TileWidth, y - _area.Y + _scrollOffset) is not { } tile)
+        {
+            return;
+        }
+
+        if (_map.Tiles[tile] == state.Nodes.Selected)
+        {
+            PageKeys.OpenSelected(state);
+        }
+        else
+        {
+            state.Nodes.Select(_map.Tiles[tile].Id);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        UpdateLayout(state);
+        _map.Fit(area.Width - 4, area.Height - 4);
+        area = _preview.Draw(screen, area, _map.LineCount + 2, state, theme);
+        var metric = SummaryColumn.All[_metricIndex];
+        var filter = state.Nodes.FilterText.Length > 0 ? $", {state.Nodes.FilterText}" : "";
+        var title = $"map: {metric.Title}{(_groupLabel is null ? "" : $" by {_groupLabel}")}{filter}";
+        var inner = Panel.Draw(screen, area, theme, title, $"{_map.Tiles.Count}");
+        if (_map.Tiles.Count == 0)
+        {
+            Panel.DrawMessage(screen, inner, "no nodes", theme);
+            return;
+        }
+
+        // If the preview does not fit, reserve room for a one-line summary of the selected node.
+        var lines = _preview.IsVisible || inner.Height <= 3 ? inner.Height : inner.Height - 2;
+        _area = new Rect(inner.X + 1, inner.Y, inner.Width - 2, lines);
+        var selected = Math.Max(0, IndexOf(state.Nodes.Selected));
+        _scrollOffset = Math.Clamp(_scrollOffset, Math.Max(0, _map.GetPosition(selected).Line - lines + 1), _map.GetPosition(selected).Line);
+        _scrollOffset = Math.Min(_scrollOffset, Math.Max(0, _map.LineCount - lines));
+        DrawGroups(screen, theme);
+        for (var i = 0; i < _map.Tiles.Count; i++)
+        {
+            var (column, line) = _map.GetPosition(i);
+            if (line >= _scrollOffset && line < _scrollOffset + lines)
+            {
+                var bounds = new Rect(_area.X + _map.Indent + (column * _map.TileWidth), _area.Y + line - _scrollOffset, _map.TileWidth, 1);
+                DrawTile(screen, bounds, _map.Tiles[i], metric, i == selected, state.IsStale, theme);
+            }
+        }
+
+        if (lines < inner.Height)
+        {
+            DrawSelected(screen, inner.X + 1, inner.Bottom - 1, inner.Width - 2, _map.Tiles[selected], state, theme);
+        }
+    }
+
+    /// <summary>Sorts the tiles once per second and whenever the fleet, filter or grouping changes.</summary>
+    private void UpdateLayout(AppState state)
+    {
+        var layoutKey = (state.Fleet, state.Fleet.TimeMs / 1000, state.Fleet.StructureVersion, state.Nodes.FilterText, _groupLabel);
+        if (layoutKey != _layoutKey)
+        {
+            _layoutKey = layoutKey;
+            _map.Arrange(state.Nodes.Rows, _groupLabel);
+        }
+    }
+
+    private void DrawGroups(Screen screen, Theme theme)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        foreach (var group in _map.Indent > 0 ? _map.Groups : [])
+        {
+            var y = _area.Y + _map.GetPosition(group.StartIndex).Line - _scrollOffset;
+            if (y >= _area.Y && y < _area.Bottom)
+            {
+                buffer.TryWrite($"{group.Count}", out var length);
+                screen.DrawField(
+                    _area.X,
+                    y,
+                    group.Value.Length > 0 ? group.Value : $"no {_groupLabel}",
+                    _map.Indent - length - 2,
+                    new Style(theme.Accent).Bold);
+                screen.DrawTextRight(_area.X + _map.Indent - 1, y, buffer[..length], new Style(theme.Muted));
+            }
+        }
+    }
+
+    /// <summary>Returns the metric value normalized so that 0 is idle and 1 is fully loaded, or NaN if the value is unknown.</summary>
+    private static double GetHeat(SummaryColumn column, FleetRow row)
+    {
+        var value = row.GetValue(column);
+        return column.Unit switch
+        {
+            // Byte rates use a logarithmic scale from 10 kB/s (0) to 1 GB/s (1).
+            "By/s" => Math.Clamp((Math.Log10(Math.Max(1, value)) - 4) / 5, 0, 1),
+            "{thread}" => value / Math.Max(1, row.Identity.Cores),
+            "1" => value,
+            _ => value / 100,
+        };
+    }
+
+    private static void DrawTile(Screen screen, Rect bounds, FleetRow row, SummaryColumn metric, bool isSelected, bool isStale, Theme theme)
+    {
+        var heat = GetHeat(metric, row);
+        var style = theme.IsMonochrome
+            ? new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None)
+            : new Style(theme.Text, isStale || !row.HasNumbers ? Rgb.Default : theme.GetTileColor(heat));
+        style = !row.HasNumbers ? style with { Foreground = theme.GetStateColor(row.State) } : style;
+        style = isSelected
+            ? new Style(theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
+            : style;
+        screen.Fill(bounds, style.Background, style.Attributes);
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var text = !row.HasNumbers ? ""
+            : metric.Unit == "1" ? Quantity.Percent(row.GetValue(metric), buffer)
+            : Quantity.Short(row.GetValue(metric), buffer);
+        if (bounds.Width >= MinWidthForName)
+        {
+            screen.DrawField(bounds.X + 1, bounds.Y, row.Name, bounds.Width - 7, style);
+        }
+
+        if (!row.HasNumbers)
+        {
+            screen.Put(bounds.Right - (bounds.Width > 2 ? 2 : bounds.Width), bounds.Y, theme.GetStateGlyph(row.State), style);
+            return;
+        }
+
+        // Drop the percent sign on narrow tiles.
+        text = bounds.Width < 5 && text[^1] == '%' ? text[..^1] : text;
+        if (bounds.Width >= MinWidthForValue && text.Length <= bounds.Width)
+        {
+            screen.DrawTextRight(text.Length < bounds.Width ? bounds.Right - 1 : bounds.Right, bounds.Y, text, style);
+        }
+        else if (theme.IsMonochrome)
+        {
+            // With no color and no room for the value, show a single digit in steps of 10%.
+            screen.Put(bounds.X, bounds.Y, double.IsNaN(heat) ? ' ' : (uint)('0' + Math.Clamp((int)(heat * 10), 0, 9)), style);
+        }
+    }
+
+    private static void DrawSelected(Screen screen, int x, int y, int width, FleetRow row, AppState state, Theme theme)
+    {
+        var end = x + width;
+        screen.Put(x, y, theme.GetStateGlyph(row.State), new Style(theme.GetStateColor(row.State)));
+        x = screen.DrawField(x + 2, y, row.Name, Math.Min(DisplayWidth.GetTextWidth(row.Name), width / 3), new Style(theme.Text).Bold);
+        x = screen.DrawText(x + 1, y, row.State.Word(), new Style(theme.GetStateColor(row.State)), end - x - 1);
+        if (!row.HasNumbers)
+        {
+            screen.DrawField(x + 2, y, row.Standing.Reason, end - x - 2, new Style(theme.Muted));
+            return;
+        }
+
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        foreach (var metric in SummaryColumn.All)
+        {
+            var text = metric.Unit == "1" ? Quantity.Percent(row.GetValue(metric), buffer) : Quantity.Short(row.GetValue(metric), buffer);
+            if (x + 3 + metric.Title.Length + text.Length > end)
+            {
+                return;
+            }
+
+            x = screen.DrawText(x + 2, y, metric.Title, new Style(theme.Muted));
+            x = screen.DrawText(x + 1, y, text, new Style(state.IsStale ? theme.Muted : theme.Text));
+        }
+    }
+
+    private int IndexOf(FleetRow? row)
+    {
+        for (var i = 0; i < _map.Tiles.Count; i++)
+        {
+            if (_map.Tiles[i] == row)
+            {
+                return i;
+            }
+        }
+
+        return -1;
+    }
+
+    private void MoveSelection(AppState state, Func<int, int> getNextIndex)
+    {
+        if (_map.Tiles.Count > 0)
+        {
+            var index = Math.Clamp(getNextIndex(Math.Max(0, IndexOf(state.Nodes.Selected))), 0, _map.Tiles.Count - 1);
+            state.Nodes.Select(_map.Tiles[index].Id);
+        }
+    }
+
+    private void CycleMetric(int offset) => _metricIndex = (_metricIndex + offset + SummaryColumn.All.Count) % SummaryColumn.All.Count;
+
+    /// <summary>Groups by the next label, or turns grouping off after the last label.</summary>
+    private void CycleGroupLabel(AppState state)
+    {
+        var labels = FleetMap.GetLabelNames(state.Fleet.Rows);
+        var next = _groupLabel is null ? 0 : labels.TakeWhile(l => l != _groupLabel).Count() + 1;
+        _groupLabel = next < labels.Count ? labels[next] : null;
+    }
+}

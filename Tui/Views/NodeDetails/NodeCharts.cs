@@ -1,0 +1,65 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views.Alerts;
+
+namespace ClusterMonitor.Tui.Views.NodeDetails;
+
+/// <summary>Draws as many node charts as fit, giving more space to the most important ones.</summary>
+internal sealed class NodeCharts
+{
+    private const int MinChartHeight = 4;
+
+    // Each row lists indexes into ChartDefinition.For. Rows are in priority order.
+    private static readonly int[][] ChartRows = [[0], [2, 3], [1], [4, 5], [6, 7]];
+
+    private double[] _columns = [];
+
+    public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
+    {
+        var count = Math.Clamp(area.Height / MinChartHeight, 1, ChartRows.Length);
+
+        // The first row is 1.5 times as tall as the others.
+        var rowHeight = area.Height / (count + 0.5);
+        var remaining = area;
+        for (var i = 0; i < count; i++)
+        {
+            var height = i == count - 1 ? remaining.Height : i == 0 ? (int)Math.Round(rowHeight * 1.5) : (int)Math.Round(rowHeight);
+            var (rowArea, below) = remaining.CutTop(height);
+            DrawRow(screen, rowArea, ChartRows[i], row, state, theme);
+            remaining = below;
+        }
+    }
+
+    public void DrawFirstRow(Screen screen, Rect area, FleetRow row, AppState state, Theme theme) =>
+        DrawRow(screen, area, ChartRows[0], row, state, theme);
+
+    private void DrawRow(Screen screen, Rect rowArea, int[] chartIndexes, FleetRow row, AppState state, Theme theme)
+    {
+        var remaining = rowArea;
+        for (var i = 0; i < chartIndexes.Length; i++)
+        {
+            var (area, right) = remaining.CutLeft(remaining.Width / (chartIndexes.Length - i));
+            DrawChart(screen, area, chartIndexes[i], row, state, theme);
+            remaining = right;
+        }
+    }
+
+    private void DrawChart(Screen screen, Rect area, int index, FleetRow row, AppState state, Theme theme)
+    {
+        var count = AreaChart.GetColumnCount(area.Width);
+        if (_columns.Length < count)
+        {
+            _columns = new double[count];
+        }
+
+        var columns = _columns.AsSpan(0, count);
+        var nodeState = state.Node;
+        nodeState.Series[index].Resample(columns, nodeState.Range.Span, state.Clock.ViewTimeMs);
+        var chart = nodeState.Charts[index];
+        Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
+        var endLabel = state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
+        var currentValue = row.GetValue(chart.Column);
+        AreaChart.Draw(
+            screen, area, theme, chart.Style, columns, currentValue, nodeState.Range.Span, endLabel, state.IsStale || (!state.History.IsActive && !row.HasNumbers));
+        AlertMarks.Draw(screen, area, chart, index == 0, state, theme);
+    }
+}

@@ -1,0 +1,100 @@
+namespace ClusterMonitor.Tui.Views.NodeDetails;
+
+/// <summary>Stacks the tables of the node view vertically and scrolls them one pane at a time.</summary>
+internal sealed class NodePanes
+{
+    private readonly NodeTables _tables = new();
+    private int _scrollOffset;
+    private int _maxScrollOffset;
+
+    private delegate void DrawContent(Screen screen, Rect inner, AppState state, Theme theme);
+
+    public void Scroll(int offset) => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, _maxScrollOffset);
+
+    public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
+    {
+        var panes = CreatePanes(row, state, area.Width - 4, theme);
+        _maxScrollOffset = GetMaxScrollOffset(panes, area.Height);
+        _scrollOffset = Math.Clamp(_scrollOffset, 0, _maxScrollOffset);
+        var remaining = area;
+        for (var i = _scrollOffset; i < panes.Count && remaining.Height >= 3; i++)
+        {
+            var panesBelow = panes.Count - i - 1;
+            var height = panes[i].RowCount + 2;
+
+            // Stretch the last visible pane so that this column ends level with the charts.
+            if (panesBelow == 0 || height > remaining.Height || remaining.Height - height < 3)
+            {
+                height = remaining.Height;
+            }
+
+            var (top, next) = remaining.CutTop(height);
+            var note = next.Height < 3 && panesBelow > 0 ? $"{theme.UpDown} {panesBelow} more" : panes[i].Note;
+            var inner = Panel.Draw(screen, top, theme, panes[i].Title, note);
+            panes[i].Draw(screen, new Rect(inner.X + 1, inner.Y, inner.Width - 2, inner.Height), state, theme);
+            remaining = next;
+        }
+    }
+
+    private static int GetMaxScrollOffset(List<Pane> panes, int height)
+    {
+        var first = panes.Count;
+        var totalHeight = 0;
+        while (first > 0 && totalHeight + panes[first - 1].RowCount + 2 <= height)
+        {
+            totalHeight += panes[--first].RowCount + 2;
+        }
+
+        return Math.Max(0, Math.Min(first, panes.Count - 1));
+    }
+
+    private List<Pane> CreatePanes(FleetRow row, AppState state, int width, Theme theme)
+    {
+        var panes = new List<Pane>();
+        var detail = state.Node.Detail;
+        if (detail is null || state.Node.Metrics is not { } metrics)
+        {
+            panes.Add(new Pane("details", "", 1, (screen, inner, s, t) =>
+                screen.DrawField(
+                    inner.X,
+                    inner.Y,
+                    s.Node.Error.Length > 0 ? s.Node.Error : $"asking the seed {t.Ellipsis}",
+                    inner.Width,
+                    new Style(t.Muted))));
+            return panes;
+        }
+
+        if (state.Node.Processes.Count > 0)
+        {
+            panes.Add(new Pane(
+                "processes", state.History.IsActive ? "the busiest then" : "top 5 by cpu", state.Node.Processes.Count + 1, _tables.DrawProcesses));
+        }
+
+        if (metrics.Cores.Count > 0)
+        {
+            panes.Add(new Pane("cores", $"{metrics.Cores.Count}", CoreGrid.GetRowCount(metrics.Cores.Count, width), CoreGrid.Draw));
+        }
+
+        AddPane("containers", metrics.Containers.Count, _tables.DrawContainers);
+        AddPane("units", metrics.Units.Count, _tables.DrawUnits);
+        AddPane("filesystems", metrics.Filesystems.Count, _tables.DrawFilesystems);
+        AddPane("interfaces", metrics.Interfaces.Count, _tables.DrawInterfaces);
+        AddPane("disks", metrics.Disks.Count, _tables.DrawDisks);
+        AddPane("hardware", metrics.Hardware.Count, _tables.DrawHardware);
+        AddPane("temperatures", metrics.Temperatures.Count, NodeTables.DrawTemperatures);
+        AddPane("own metrics", metrics.CustomMetrics.Count, _tables.DrawCustomMetrics);
+        AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages);
+        panes.Add(new Pane("states", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.DrawTransitions));
+        return panes;
+
+        void AddPane(string title, int count, DrawContent draw)
+        {
+            if (count > 0)
+            {
+                panes.Add(new Pane(title, count > 6 ? $"{count}" : "", Math.Min(count, 6), draw));
+            }
+        }
+    }
+
+    private sealed record Pane(string Title, string Note, int RowCount, DrawContent Draw);
+}

@@ -1,0 +1,198 @@
+namespace ClusterMonitor.Tui.Views.NodeDetails;
+
+internal sealed class NodeTables
+{
+    private readonly PageTable<ProcessEntry> _processes = new()
+    {
+        { new("PID", 7, 7, 8, 2, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Pid, cell.MutedStyle) },
+        { new("NAME", 10, 16, 40, 0), (cell, process, _) => cell.DrawText(process.Name, cell.DefaultStyle) },
+        { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, process, _) => DrawCpu(cell, process.CpuPermyriad / 10_000.0) },
+        {
+            new("MEM", 8, 8, 9, 1, RightAligned: true),
+            (cell, process, _) => cell.DrawNumber(Quantity.Size(process.ResidentBytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve))
+        },
+        { new("THR", 4, 4, 5, 3, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Threads, cell.MutedStyle) },
+    };
+
+    private readonly PageTable<FilesystemUsage> _filesystems = new()
+    {
+        { new("", 8, 19, 28, 0), (cell, usage, _) => cell.DrawText(usage.Mount, cell.DefaultStyle) },
+        {
+            new("", 6, 10, 30, 1),
+            (cell, usage, _) => Bar.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, usage.Fraction, cell.Theme, default)
+        },
+        {
+            new("", 4, 4, 4, 0),
+            (cell, usage, _) => cell.DrawNumber(Quantity.Percent(usage.Fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetLevelColor(usage.Fraction)))
+        },
+        { new("", 19, 19, 19, 2), (cell, usage, _) => DrawUsage(cell, usage.Used, usage.Limit) },
+    };
+
+    private readonly PageTable<InterfaceActivity> _interfaces = new()
+    {
+        { new("", 6, 10, 18, 0), (cell, nic, _) => cell.DrawText(nic.Device, cell.DefaultStyle) },
+        { new("", 11, 11, 11, 0), (cell, nic, _) => DrawLabeledValue(cell, "rx", Quantity.Rate(nic.Receive, cell.Buffer), cell.Theme.Cyan) },
+        { new("", 11, 11, 11, 0), (cell, nic, _) => DrawLabeledValue(cell, "tx", Quantity.Rate(nic.Transmit, cell.Buffer), cell.Theme.Mauve) },
+        { new("", 11, 11, 16, 1), (cell, nic, _) => DrawPacketLoss(cell, nic) },
+    };
+
+    private readonly PageTable<DiskActivity> _disks = new()
+    {
+        { new("", 6, 10, 18, 0), (cell, disk, _) => cell.DrawText(disk.Device, cell.DefaultStyle) },
+        { new("", 11, 11, 11, 0), (cell, disk, _) => DrawLabeledValue(cell, "r", Quantity.Rate(disk.Read, cell.Buffer), cell.Theme.Accent) },
+        { new("", 11, 11, 11, 0), (cell, disk, _) => DrawLabeledValue(cell, "w", Quantity.Rate(disk.Write, cell.Buffer), cell.Theme.Serious) },
+        { new("", 9, 9, 9, 1), (cell, disk, _) => DrawBusy(cell, disk.Busy) },
+    };
+
+    private readonly PageTable<HardwarePart> _hardware = new()
+    {
+        { new("", 8, 16, 28, 0), (cell, part, _) => cell.DrawText(part.Name, cell.DefaultStyle) },
+        { new("", 10, 24, 44, 1), (cell, part, _) => cell.DrawText(part.Readings, cell.MutedStyle) },
+        { new("", 8, 10, 12, 0), (cell, part, _) => cell.DrawText(part.State, cell.GetStyle(GetSeverityColor(part.SeverityLevel, cell.Theme))) },
+    };
+
+    private readonly PageTable<CustomMetric> _customMetrics = new()
+    {
+        { new("", 10, 30, 60, 0), (cell, metric, _) => cell.DrawText(metric.Name, cell.DefaultStyle) },
+        { new("", 8, 12, 16, 0, RightAligned: true), (cell, metric, _) => cell.DrawNumber(metric.Value, cell.GetStyle(cell.Theme.Accent)) },
+    };
+
+    private readonly PageTable<WorkloadUsage> _workloads = new()
+    {
+        { new("", 10, 20, 40, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.DefaultStyle) },
+        { new("", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.Cpu) },
+        { new("", 19, 19, 19, 1), (cell, workload, _) => DrawUsage(cell, workload.Memory, workload.Limit) },
+    };
+
+    public void DrawContainers(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _workloads.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Containers, state, theme);
+
+    public void DrawUnits(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _workloads.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Units, state, theme);
+
+    public void DrawProcesses(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _processes.Draw(screen, RemovePadding(inner), state.Node.Processes, state, theme);
+
+    public void DrawFilesystems(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _filesystems.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Filesystems, state, theme);
+
+    public void DrawInterfaces(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _interfaces.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Interfaces, state, theme);
+
+    public void DrawDisks(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _disks.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Disks, state, theme);
+
+    public void DrawHardware(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _hardware.Draw(screen, RemovePadding(inner), state.Node.Metrics!.Hardware, state, theme);
+
+    public void DrawCustomMetrics(Screen screen, Rect inner, AppState state, Theme theme) =>
+        _customMetrics.Draw(screen, RemovePadding(inner), state.Node.Metrics!.CustomMetrics, state, theme);
+
+    public static void DrawTemperatures(Screen screen, Rect inner, AppState state, Theme theme)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        for (var i = 0; i < inner.Height && i < state.Node.Metrics!.Temperatures.Count; i++)
+        {
+            var sensor = state.Node.Metrics.Temperatures[i];
+            screen.DrawField(inner.X, inner.Y + i, sensor.Name, inner.Width - 8, new Style(theme.Text));
+            buffer.TryWrite(CultureInfo.InvariantCulture, $"{sensor.Celsius:0} {theme.Degree}C", out var length);
+            screen.DrawTextRight(inner.Right, inner.Y + i, buffer[..length], new Style(theme.GetHeatColor((sensor.Celsius - 30) / 60)));
+        }
+    }
+
+    public static void DrawOutages(Screen screen, Rect inner, AppState state, Theme theme)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var outages = state.Node.Detail!.Outages;
+        for (var i = 0; i < inner.Height && i < outages.Count; i++)
+        {
+            var outage = outages[i];
+            var y = inner.Y + i;
+            var x = screen.DrawText(inner.X, y, state.Clock.FormatLongTime(outage.FromMs, buffer), new Style(theme.Muted), inner.Width) + 2;
+            var duration = Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, outage.ToMs - outage.FromMs)), buffer);
+            x = screen.DrawText(x, y, duration, new Style(theme.Bad), inner.Right - x) + 2;
+            if (inner.Right - x >= 6)
+            {
+                screen.DrawField(x, y, outage.Reason, inner.Right - x, new Style(theme.Text));
+            }
+        }
+    }
+
+    /// <summary>Draws the most recent state transitions and how long each state lasted.</summary>
+    public static void DrawTransitions(Screen screen, Rect inner, AppState state, Theme theme)
+    {
+        var transitions = state.Node.Detail!.Transitions;
+        if (transitions.Count == 0)
+        {
+            screen.DrawText(inner.X, inner.Y, "no change of state is known", new Style(theme.Muted), inner.Width);
+            return;
+        }
+
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        for (var i = 0; i < inner.Height && i < transitions.Count; i++)
+        {
+            var transition = transitions[i];
+            var y = inner.Y + i;
+            var x = screen.DrawText(inner.X, y, state.Clock.FormatLongTime(transition.TimeMs, buffer), new Style(theme.Muted), inner.Width) + 2;
+            var style = new Style(transition.TimeMs > state.Clock.ViewTimeMs ? theme.Faint : theme.GetStateColor(transition.To));
+            screen.Put(x, y, theme.GetStateGlyph(transition.To), style);
+            x = screen.DrawText(x + 2, y, transition.To.Word(), style, inner.Right - x - 2) + 1;
+            var endMs = i == 0 ? state.Clock.SeedNowMs : transitions[i - 1].TimeMs;
+            var duration = Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, endMs - transition.TimeMs)), buffer);
+            x = screen.DrawText(x, y, duration, new Style(theme.Muted), inner.Right - x) + 2;
+            if (inner.Right - x >= 6)
+            {
+                screen.DrawField(x, y, transition.Reason, inner.Right - x, new Style(theme.Muted));
+            }
+        }
+    }
+
+    /// <summary>Widens the area by one column on each side, because both the pane and the table add padding.</summary>
+    private static Rect RemovePadding(Rect inner) => inner with { X = inner.X - 1, Width = inner.Width + 2 };
+
+    private static uint GetSeverityColor(int severity, Theme theme) => severity switch
+    {
+        0 => theme.Muted,
+        1 => theme.Warn,
+        2 => theme.Serious,
+        _ => theme.Bad,
+    };
+
+    private static void DrawCpu(TableCell cell, double fraction) =>
+        cell.DrawNumber(Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetHeatColor(Math.Min(1, fraction))));
+
+    /// <param name="limit">The limit in bytes, or NaN if there is no limit.</param>
+    private static void DrawUsage(TableCell cell, double used, double limit)
+    {
+        cell.Screen.DrawTextRight(cell.Position.Right - 11, cell.Y, Quantity.Size(used, cell.Buffer), cell.DefaultStyle);
+        if (!double.IsNaN(limit))
+        {
+            cell.Screen.Put(cell.Position.Right - 10, cell.Y, '/', cell.MutedStyle);
+            cell.DrawNumber(Quantity.Size(limit, cell.Buffer), cell.MutedStyle);
+        }
+    }
+
+    private static void DrawPacketLoss(TableCell cell, InterfaceActivity nic)
+    {
+        var lostPerSecond = (double.IsNaN(nic.Errors) ? 0 : nic.Errors) + (double.IsNaN(nic.Drops) ? 0 : nic.Drops);
+        if (lostPerSecond > 0)
+        {
+            DrawLabeledValue(cell, "lost/s", Quantity.Number(lostPerSecond, cell.Buffer), cell.Theme.Bad);
+        }
+    }
+
+    private static void DrawBusy(TableCell cell, double busy)
+    {
+        if (!double.IsNaN(busy))
+        {
+            DrawLabeledValue(cell, "busy", Quantity.Percent(busy, cell.Buffer), cell.Theme.GetLevelColor(busy));
+        }
+    }
+
+    private static void DrawLabeledValue(TableCell cell, string label, ReadOnlySpan<char> text, uint color)
+    {
+        cell.DrawNumber(text, cell.GetStyle(color));
+        var right = Math.Max(cell.Position.X + label.Length, cell.Position.Right - Math.Max(8, text.Length) - 1);
+        cell.Screen.DrawTextRight(right, cell.Y, label, cell.MutedStyle);
+    }
+}

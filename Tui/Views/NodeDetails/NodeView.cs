@@ -1,0 +1,103 @@
+using ClusterMonitor.Tui.Views.CommandPalette;
+using ClusterMonitor.Tui.Views.Nodes;
+
+namespace ClusterMonitor.Tui.Views.NodeDetails;
+
+internal sealed class NodeView : IView
+{
+    private const int PanesPerPage = 3;
+
+    public static readonly PageKey AdjacentNodeKeys =
+        new(", .", "other node", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
+
+    private readonly NodeBody _body = new();
+    private bool _showEvidence;
+
+    public NodeView() => Keys = new KeyMap
+    {
+        { "charts of 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", PageKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
+        { "the node before or after", AdjacentNodeKeys.WithPosition(9) },
+        { "scroll the tables", PageKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
+        { "why it has this state: the evidence", new PageKey('e', "why this state", 7, _ => _showEvidence = !_showEvidence) },
+        { "back to the nodes", new PageKey(Key.Esc, "back", 4, GoBack) },
+        { "", PageKeys.Processes.WithPosition(2), PageKeys.NewAlert.WithPosition(3), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(8) },
+        { "its containers", PageKeys.Containers },
+        { "", new(Key.Backspace, "", 0, GoBack), PageKeys.Compare },
+    };
+
+    public string Name => "node";
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Node.GetRequests();
+
+    public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
+
+    public KeyMap Keys { get; }
+
+    public string ArgumentName => "NODE";
+
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+
+    public string? ApplyArgument(AppState state, string argument) => OpenByName(state, argument);
+
+    public static string? OpenByName(AppState state, string name)
+    {
+        if (state.Fleet.FindByName(name) is not { } node)
+        {
+            return $"there is no node {name}{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
+        }
+
+        state.Nodes.Select(node.Id);
+        state.Node.Open(node.Id);
+        return null;
+    }
+
+    public bool IsReady(AppState state) => NodeBody.IsReady(state);
+
+    public void OnMouse(AppState state, Mouse mouse) => _body.Scroll(Math.Sign(mouse.WheelDelta));
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var row = state.Fleet.Find(state.Node.Id);
+        if (row is null)
+        {
+            var inner = Panel.Draw(screen, area, theme, "node");
+            var text = state.Node.Id is null ? "no node is open: choose one in the nodes view (1)"
+                : state.History.Fleet is not null ? "this node was not known then; n leads back to now"
+                : "the seed no longer knows this node";
+            Panel.DrawMessage(screen, inner, text, theme);
+            return;
+        }
+
+        _body.Draw(screen, area, row, state, theme);
+        if (_showEvidence)
+        {
+            EvidencePanel.Draw(screen, area, row, state, theme);
+        }
+    }
+
+    private void GoBack(AppState state)
+    {
+        if (_showEvidence)
+        {
+            _showEvidence = false;
+        }
+        else
+        {
+            state.ShowView<NodesView>();
+        }
+    }
+
+    private static void OpenAdjacentNode(AppState state, int offset)
+    {
+        if (state.Node.Id is { } id)
+        {
+            state.Nodes.Select(id);
+        }
+
+        state.Nodes.MoveSelection(offset);
+        if (state.Nodes.Selected is { } selected)
+        {
+            state.Node.Open(selected.Id);
+        }
+    }
+}

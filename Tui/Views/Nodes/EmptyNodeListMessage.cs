@@ -1,0 +1,35 @@
+namespace ClusterMonitor.Tui.Views.Nodes;
+
+internal static class EmptyNodeListMessage
+{
+    public static void Draw(Screen screen, Rect inner, AppState state, Theme theme)
+    {
+        var seed = state.Fleet.Seed.Address.Length > 0 ? GetHostAndPort(state.Fleet.Seed.Address) : state.SeedAddress;
+        var (title, hint) = state switch
+        {
+            { History.Fleet: not null } => ("no node was known then", "n leads back to now"),
+            { Fleet.IsLoaded: false } => ($"connecting to seed {state.SeedAddress} {theme.Ellipsis}", state.ConnectionError),
+            _ => ("no nodes yet", $"a adds one, or start:  NodeAgent --seed {seed}"),
+        };
+        DrawMessage(screen, inner, theme, title, hint);
+    }
+
+    public static void DrawMessage(Screen screen, Rect inner, Theme theme, string title, string hint)
+    {
+        var y = inner.Y + Math.Max(0, (inner.Height / 2) - 1);
+        DrawCentered(title, y, new Style(theme.Text).Bold);
+        DrawCentered(hint, y + 1, new Style(theme.Muted));
+
+        void DrawCentered(string text, int row, Style style)
+        {
+            if (row < inner.Bottom)
+            {
+                var width = Math.Min(inner.Width, DisplayWidth.GetTextWidth(text));
+                screen.DrawField(inner.X + ((inner.Width - width) / 2), row, text, width, style);
+            }
+        }
+    }
+
+    /// <summary>Returns the host:port part of an actor system address.</summary>
+    private static string GetHostAndPort(string address) => address[(address.LastIndexOf('@') + 1)..];
+}

@@ -1,0 +1,232 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Views.Alerts;
+
+namespace ClusterMonitor.Tui.Views.Nodes;
+
+/// <summary>
+/// Lists the fleet with one row per node, drawing only the visible rows. If the list leaves enough room, a preview of the selected node is
+/// shown below it.
+/// </summary>
+internal sealed class NodesView : IView
+{
+    private readonly NodePreview _preview = new();
+    private readonly StatusSummaryLine _statusLine = new();
+    private readonly ColumnChooser _columnChooser = new();
+    private IReadOnlyList<NodeColumn>? _configuredColumns;
+    private NodeColumn[] _columns = [];
+    private TableColumns _table = new();
+
+    public NodesView() => Keys = new KeyMap
+    {
+        { "select a node; Home and End; mouse wheel", PageKey.ForRowSelection(static state => state.Nodes), new("PgUp PgDn", "", 0) },
+        { "open it; or click it twice", new PageKey(Key.Enter, "open", 1, PageKeys.OpenSelected) },
+        {
+            "sort by the next or previous column, or click a heading",
+            new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
+            new('S', "", 0, static state => CycleSortColumn(state, -1))
+        },
+        {
+            "turn the order round", new PageKey('r', "reverse", 14, static state =>
+            {
+                state.Nodes.Reverse();
+                state.Nodes.Refresh(state.Fleet);
+            })
+        },
+        { "filter; Esc clears it", PageKeys.Filter.WithPosition(2) },
+        { "columns: which, in which order, any metric", new PageKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
+        { "mark nodes; compare them", new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()), PageKeys.Compare.WithPosition(9) },
+        { "all processes of its machine", PageKeys.Processes.WithPosition(10) },
+        { "the containers of all machines", PageKeys.Containers },
+        { "warn me: a rule of what is shown", PageKeys.NewAlert.WithPosition(4) },
+        { "add a machine: the line to paste there", PageKeys.AddNode.WithPosition(13) },
+        { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(7), PageKeys.Command.WithPosition(12) },
+        { "", new(Key.Esc, "", 0, PageKeys.ClearFilterOrReturnToLive), PageKey.ForZoom(_preview.Zoom) },
+    };
+
+    public string Name => "nodes";
+
+    public bool SelectsNodes => true;
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Nodes.Columns
+        .OfType<MetricColumn>()
+        .Select(column => column.CreateRequest(state.History.AtMs, state.Clock.SeedNowMs))
+        .Concat(_preview.IsVisible ? state.Node.GetRequests() : []);
+
+    public long? GetArrowStepMs(AppState state) => 1000;
+
+    public KeyMap Keys { get; }
+    public bool CapturesAllKeys => _columnChooser.IsOpen;
+    public string ArgumentName => "WORDS";
+
+    public string? ApplyArgument(AppState state, string argument)
+    {
+        state.FilterNodes(argument);
+        return null;
+    }
+
+    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.History.IsLoading && _preview.IsReady(state);
+
+    public void OnKey(AppState state, Key key)
+    {
+        if (_columnChooser.IsOpen)
+        {
+            _columnChooser.OnKey(state, key);
+        }
+        else
+        {
+            Keys.TryHandle(state, key);
+        }
+    }
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        var x = mouse.ScreenPosition.X;
+        var y = mouse.ScreenPosition.Y;
+        if (mouse.IsLeftPress && _table.GetHeadingAt(x, y) is { } heading)
+        {
+            state.Nodes.SortBy(heading == 0 ? NodeColumn.State : _columns[heading - 1].SortColumn);
+            state.Nodes.Refresh(state.Fleet);
+        }
+        else if (state.Nodes.OnMouse(mouse))
+        {
+            PageKeys.OpenSelected(state);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var list = state.Nodes;
+
+        // Add three lines for the borders and the heading row.
+        area = _preview.Draw(screen, area, Math.Max(list.Rows.Count, 1) + 3, state, theme);
+        Span<char> buffer = stackalloc char[96];
+        var length = 0;
+        if (list.Rows.Count != state.Fleet.Count)
+        {
+            buffer.TryWrite($"{list.Rows.Count} of {state.Fleet.Count} match", out length);
+        }
+        else if (list.Rows.Count > 0)
+        {
+            buffer.TryWrite($"{list.SelectedIndex + 1}/{list.Rows.Count}", out length);
+        }
+
+        var title = list.FilterText.Length > 0 ? $"nodes: {list.FilterText}" : "nodes";
+        var inner = Panel.Draw(screen, area, theme, title, buffer[..length]);
+        if (state.Fleet.Count == 0)
+        {
+            EmptyNodeListMessage.Draw(screen, inner, state, theme);
+            return;
+        }
+
+        if (list.Rows.Count == 0)
+        {
+            EmptyNodeListMessage.DrawMessage(screen, inner, theme, "no node matches the filter", "Esc clears it");
+        }
+
+        _statusLine.Draw(screen, area.Y, area.X + 5 + DisplayWidth.GetTextWidth(title), area.Right - length - 5, state, theme);
+        DrawRows(screen, inner, state, theme);
+        Panel.DrawFooter(
+            screen, area, list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Error.Length > 0)?.Error ?? "", theme.Warn, theme);
+        if (_columnChooser.IsOpen)
+        {
+            _columnChooser.Draw(screen, area, theme);
+        }
+    }
+
+    private void DrawRows(Screen screen, Rect inner, AppState state, Theme theme)
+    {
+        var list = state.Nodes;
+        if (_configuredColumns != list.Columns)
+        {
+            // The state glyph and the node name are always the first two columns.
+            _configuredColumns = list.Columns;
+            _columns = [NodeColumn.Name, .. _configuredColumns];
+            _table = new TableColumns([new Column("", 1, 1, 1, 0), .. _columns.Select(c => c.Layout)]);
+        }
+
+        var sortColumn = Array.IndexOf(_columns, list.SortColumn) + 1;
+        var sortIndicator = list.Descending ? theme.Descending : theme.Ascending;
+        var rows = _table.Draw(screen, inner, theme, sortColumn > 0 ? sortColumn : null, sortIndicator);
+        for (var i = 0; i < _columns.Length; i++)
+        {
+            if (_columns[i] == NodeColumn.CpuSparkline && _table[i + 1] is { IsVisible: true } trail)
+            {
+                screen.DrawText(trail.X, inner.Y, _columns[i].GetHeading(trail.Width), theme.Heading, trail.Width);
+            }
+        }
+
+        var second = state.History.Fleet is { } pastFleet ? pastFleet.TimeMs / 1000 : (state.Clock.SeedNowMs / 1000) - 1;
+        var freshness = new FleetFreshness(second, state.IsStale);
+        foreach (var (line, row) in _table.GetVisibleRows(screen, rows, list, theme))
+        {
+            DrawRow(line, inner, row, freshness, state);
+        }
+    }
+
+    private void DrawRow(TableCell line, Rect inner, FleetRow row, FleetFreshness freshness, AppState state)
+    {
+        var theme = line.Theme;
+        if (state.Nodes.MarkedIds.Contains(row.Id))
+        {
+            line.Screen.Put(inner.X, line.Y, theme.MarkGlyph, line.GetStyle(theme.Accent).Bold);
+        }
+
+        var color = freshness.GetColor(theme.GetStateColor(row.State), theme);
+        line.Screen.Put(_table[0].X, line.Y, theme.GetStateGlyph(row.State), line.GetStyle(color));
+        if (!state.History.IsActive && state.Alerts.GetHighestSeverity(row.Id) is var severity and not Severity.Unspecified)
+        {
+            // Draw the alert glyph in the gap before the name, so that it needs no column.
+            line.Screen.Put(_table[1].X - 1, line.Y, AlertColors.GetGlyph(severity), line.GetStyle(AlertColors.GetColor(severity, theme)).Bold);
+        }
+
+        var noDataX = int.MaxValue;
+        for (var i = 0; i < _columns.Length; i++)
+        {
+            var position = _table[i + 1];
+            if (position.IsVisible && (row.HasNumbers || _columns[i] == NodeColumn.Name || _columns[i] == NodeColumn.State))
+            {
+                _columns[i].Draw(line with { Position = position }, row, freshness);
+            }
+            else if (position.IsVisible)
+            {
+                noDataX = Math.Min(noDataX, position.X);
+            }
+        }
+
+        if (!row.HasNumbers)
+        {
+            DrawNoDataMessage(line, Math.Min(noDataX, _table[_columns.Length].Right + 2), inner.Right - 1, row, state.Clock);
+        }
+    }
+
+    private static void DrawNoDataMessage(TableCell line, int x, int end, FleetRow row, Clock clock)
+    {
+        var screen = line.Screen;
+        var y = line.Y;
+        var theme = line.Theme;
+        if (row.Vitals.TimeMs == 0)
+        {
+            var text = row.State == AvailabilityJoining ? "waiting for its first sample" : "no data";
+            x = screen.DrawText(x, y, text, line.MutedStyle, end - x);
+        }
+        else
+        {
+            x = screen.DrawText(x, y, "no data since ", line.MutedStyle, end - x);
+            x = screen.DrawText(x, y, clock.FormatShortTime(row.Vitals.TimeMs, line.Buffer), line.MutedStyle, Math.Max(0, end - x));
+        }
+
+        if (row.Standing.Reason.Length > 0 && end - x > 6)
+        {
+            var reason = row.Standing.Reason.AsSpan(0, Math.Min(200, row.Standing.Reason.Length));
+            var faint = theme.Faint == 0 ? theme.Muted : Rgb.Mix(theme.Muted, theme.Faint, 0.4);
+            screen.DrawText(x + 2, y, reason, line.GetStyle(faint), end - 2 - x);
+        }
+    }
+
+    private static void CycleSortColumn(AppState state, int offset)
+    {
+        var columns = state.Nodes.SortableColumns.ToList();
+        state.Nodes.SortBy(columns[(columns.IndexOf(state.Nodes.SortColumn) + offset + columns.Count) % columns.Count]);
+        state.Nodes.Refresh(state.Fleet);
+    }
+}

@@ -1,0 +1,37 @@
+namespace ClusterMonitor.Tui.Views;
+
+internal static class Page
+{
+    /// <summary>The minimum screen size. Smaller screens show only the node count and a size warning.</summary>
+    private const int MinWidth = 20;
+    private const int MinHeight = 6;
+
+    public static void Draw(Screen screen, AppState state)
+    {
+        var theme = state.Theme;
+        screen.Ellipsis = theme.Ellipsis;
+        screen.Clear();
+        if (screen.Width < MinWidth || screen.Height < MinHeight)
+        {
+            DrawTooSmallMessage(screen, state, theme);
+            return;
+        }
+
+        var headerHeight = Header.Draw(screen, state, theme);
+        var body = new Rect(0, headerHeight, screen.Width, screen.Height - headerHeight - 1);
+        state.View.Draw(screen, body, state, theme);
+        Footer.Draw(screen, state, theme);
+        if (state.CommandInput.Prompt is not null)
+        {
+            state.CommandInput.Draw(screen, theme);
+        }
+    }
+
+    private static void DrawTooSmallMessage(Screen screen, AppState state, Theme theme)
+    {
+        var upCount = state.Fleet.GetCount(AvailabilityUp);
+        var y = screen.DrawText(0, 0, state.Fleet.IsLoaded ? $"{upCount}/{state.Fleet.Count} up" : "connecting", new Style(theme.Text)) >= 0 ? 1 : 0;
+        screen.DrawText(0, y, "too small", new Style(theme.Warn));
+        screen.DrawText(0, y + 1, "q quits", new Style(theme.Muted));
+    }
+}

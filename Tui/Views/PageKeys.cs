@@ -1,0 +1,100 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Views.Compare;
+using ClusterMonitor.Tui.Views.NodeDetails;
+using ClusterMonitor.Tui.Views.Nodes;
+using ClusterMonitor.Tui.Views.Processes;
+using ClusterMonitor.Tui.Views.Top;
+using ClusterMonitor.Tui.Views.Workloads;
+
+namespace ClusterMonitor.Tui.Views;
+
+internal static class PageKeys
+{
+    public static readonly PageKey Help = new('?', "help", 0);
+    public static readonly PageKey Quit = new('q', "quit", 0);
+    public static readonly PageKey NextView = new(Key.Tab, "view", 0);
+    public static readonly PageKey Command = new(':', "command", 0);
+    public static readonly PageKey Filter = new('/', "filter", 0, static state => state.ShowPrompt(
+        new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { OnTextChanged = state.FilterNodes }, state.Nodes.FilterText));
+
+    public static readonly PageKey Time = new("←→", "time", 0);
+    public static readonly PageKey Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
+
+    public static readonly PageKey NewAlert = new('w', "warn me", 0, static state => state.Form = CreateRuleForm(state)) { RequiresOperator = true };
+
+    public static readonly PageKey AddNode =
+        new('a', "add a machine", 0, static state => state.Form = new TokenForm()) { RequiresOperator = true };
+
+    public static readonly PageKey Processes = new('p', "processes", 0, static state =>
+    {
+        if ((state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id) is { } id)
+        {
+            state.Node.Open(id);
+            state.ShowView<ProcessesView>();
+        }
+    });
+
+    /// <summary>Shows the containers of the open node, or of all nodes outside the node view. The key is D for Docker.</summary>
+    public static readonly PageKey Containers = new('d', "containers", 0, static state =>
+    {
+        var view = state.Views.OfType<ContainersView>().First();
+        view.ApplyArgument(state, state.View is NodeView ? state.Fleet.Find(state.Node.Id)?.Name ?? "" : "");
+        state.Show(view);
+    });
+
+    public static void ShowNodesView(AppState state) => state.ShowView<NodesView>();
+
+    public static void OpenSelected(AppState state)
+    {
+        if (state.Nodes.Selected is { } selected)
+        {
+            state.OpenNode(selected.Id);
+        }
+    }
+
+    /// <summary>Handles Esc in node lists. Clears the filter if one is set; otherwise returns to live data.</summary>
+    public static void ClearFilterOrReturnToLive(AppState state)
+    {
+        if (state.Nodes.FilterText.Length > 0)
+        {
+            state.FilterNodes("");
+        }
+        else
+        {
+            ReturnToLive(state);
+        }
+    }
+
+    public static void ReturnToLive(AppState state)
+    {
+        if (state.History.IsActive)
+        {
+            state.ReturnToLive();
+        }
+    }
+
+    /// <summary>
+    /// Creates a rule form for the metric in the current view, with a threshold suggested from the highest current value.
+    /// </summary>
+    public static RuleForm CreateRuleForm(AppState state)
+    {
+        var metric = state.View switch
+        {
+            TopView => state.Top.Metric,
+            IMetricView metricView => metricView.Metric,
+            _ when state.View is NodesView && state.Nodes.SortColumn.IsNumeric => MetricChoice.Parse(state.Nodes.SortColumn.Key, out _),
+            _ => null,
+        } ?? MetricChoice.FromColumn(SummaryColumn.Cpu);
+        var rows = state.View is NodeView && state.Fleet.Find(state.Node.Id) is { } openNode
+            ? [openNode]
+            : state.Fleet.Rows.Where(r => r.HasNumbers);
+        var values = metric.Column is { } column ? rows.Select(r => r.GetValue(column)).Where(v => !double.IsNaN(v)) : [];
+        return new RuleForm(metric, values.DefaultIfEmpty(double.NaN).Max(), metric.Column?.Unit ?? "");
+    }
+}
+
+internal interface IMetricView
+{
+    MetricChoice? Metric { get; }
+}

@@ -1,0 +1,199 @@
+using ClusterMonitor.Tui.Views.Actions;
+using ClusterMonitor.Tui.Views.CommandPalette;
+using ClusterMonitor.Tui.Views.NodeDetails;
+
+namespace ClusterMonitor.Tui.Views.Processes;
+
+/// <summary>
+/// Lists all processes on the open node, which the agent collects on demand. For past times, only the stored top processes are available.
+/// </summary>
+internal sealed class ProcessesView : IView
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(6);
+
+    // Indexed by table column; null marks a column that cannot be sorted.
+    private static readonly ProcessOrder?[] ColumnSortOrders =
+        [
+            ProcessOrder.Pid, ProcessOrder.User, ProcessOrder.Cpu, ProcessOrder.Memory, ProcessOrder.Read, ProcessOrder.Write, null, null,
+            ProcessOrder.Name,
+        ];
+
+    private readonly ProcessRows _rows = new();
+    private readonly PageTable<ProcessRow> _table;
+    private (string Node, long? AtMs) _loadedKey = ("", null);
+    private ProcessList? _list;
+    private string _error = "";
+
+    public ProcessesView()
+    {
+        Keys = new KeyMap
+        {
+            { "", new('s', "sort", 1, _ => _rows.CycleSortOrder(1)), new('S', "", 0, _ => _rows.CycleSortOrder(-1)), new('r', "", 0, _ => _rows.Reverse()) },
+            { "", new('v', "tree", 2, _ => _rows.ToggleTree()), new('/', "filter", 3, BeginFilter) },
+            { "", ActionKeys.CreateActionKey(GetSelectedTarget, 4) },
+            { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, static state => state.ShowView<NodeView>()) },
+            { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), NodeView.AdjacentNodeKeys.WithPosition(7), PageKeys.Time.WithPosition(8), PageKeys.NewAlert },
+            { "", PageKey.ForRowSelection(_ => _rows) },
+        };
+        _table = new PageTable<ProcessRow>
+        {
+            { new("PID", 7, 7, 8, 3, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Pid, cell.MutedStyle) },
+            {
+                new("USER", 8, 10, 16, 4),
+                (cell, row, _) => cell.DrawText(row.Process.User, row.Process.User == "root" ? cell.GetStyle(cell.Theme.Warn) : cell.DefaultStyle)
+            },
+            { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, row, _) => DrawCpu(cell, row.Process.CpuPermyriad / 10_000.0) },
+            {
+                new("MEM", 8, 8, 9, 1, RightAligned: true),
+                (cell, row, _) => cell.DrawNumber(Quantity.Size(row.Process.ResidentBytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve))
+            },
+            {
+                new("READ/s", 7, 8, 9, 5, RightAligned: true),
+                (cell, row, _) => DrawRate(cell, row.Process.ReadBytesPerS, cell.Theme.Accent)
+            },
+            {
+                new("WRITE/s", 7, 8, 9, 5, RightAligned: true),
+                (cell, row, _) => DrawRate(cell, row.Process.WriteBytesPerS, cell.Theme.Serious)
+            },
+            { new("THR", 4, 4, 5, 7, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Threads, cell.MutedStyle) },
+            { new("AGE", 7, 8, 8, 6, RightAligned: true), (cell, row, _) => DrawAge(cell, row.Process.StartedMs) },
+            { new("NAME", 10, 24, 200, 0), (cell, row, _) => DrawName(cell, row) },
+        };
+    }
+
+    public string Name => "processes";
+
+    public bool IsTab => false;
+
+    public long? GetArrowStepMs(AppState state) => 1000;
+
+    public string ArgumentName => "NODE";
+
+    public KeyMap Keys { get; }
+
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+
+    public string? ApplyArgument(AppState state, string argument) => NodeView.OpenByName(state, argument);
+
+    public bool IsReady(AppState state) => _loadedKey == (state.Node.Id, state.History.AtMs) && (_list is not null || _error.Length > 0);
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        if (state.Node.Id is not { } id)
+        {
+            yield break;
+        }
+
+        var atMs = state.History.AtMs;
+        yield return new SeedRequest(
+            $"processes {id} {atMs}", new ProcessesQuery { Node = id, TimeMs = atMs ?? 0 }, response => HandleResponse((id, atMs), response))
+        {
+            Interval = atMs is null ? PollInterval : null,
+            Timeout = RequestTimeout,
+            QueueName = "processes",
+        };
+    }
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        if (_table.GetHeadingAt(mouse) is { } column && ColumnSortOrders[column] is { } order)
+        {
+            _rows.SortBy(order);
+        }
+        else
+        {
+            _rows.OnMouse(mouse);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var nodeName = state.Fleet.Find(state.Node.Id)?.Name ?? "";
+        var isLoaded = _loadedKey == (state.Node.Id, state.History.AtMs);
+        var note = (isLoaded ? _list : null) switch
+        {
+            null => "",
+            { BusiestOnly: true, Total: var total } => $"the busiest {total} of that second",
+            { Total: var total } => _rows.Rows.Count == total ? $"{total}" : $"{_rows.Rows.Count} of {total}",
+        };
+        var inner = Panel.Draw(screen, area, theme, $"processes of {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}", note);
+        if (!isLoaded || _list is null || _rows.Rows.Count == 0)
+        {
+            var text = state.Node.Id is null ? "no node is open: choose one in the nodes view (1)"
+                : isLoaded && (_list is not null || _error.Length > 0) ? EmptyMessage
+                : $"asking {nodeName} {theme.Ellipsis}";
+            Panel.DrawMessage(screen, inner, text, theme);
+            return;
+        }
+
+        _table.Draw(screen, inner, _rows, state, theme, Array.IndexOf(ColumnSortOrders, _rows.Order));
+    }
+
+    private string EmptyMessage => _error.Length > 0 ? _error : "no process matches the filter";
+
+    private void HandleResponse((string Node, long? AtMs) key, object response)
+    {
+        if (response is RequestFailed && _loadedKey == key && _list is not null)
+        {
+            return; // Keep the last result.
+        }
+
+        _loadedKey = key;
+        (_list, _error) = response switch
+        {
+            ProcessList list => (list, ""),
+            QueryRefused refused => (null, refused.Text),
+            _ => (null, "the seed did not answer"),
+        };
+        _rows.Update(_list);
+    }
+
+    private static void DrawCpu(TableCell cell, double fraction) => cell.DrawNumber(
+        Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
+
+    /// <param name="bytesPerSecond">The rate in bytes per second, or a negative value if it is unknown.</param>
+    private static void DrawRate(TableCell cell, long bytesPerSecond, uint color) =>
+        cell.DrawNumber(bytesPerSecond < 0 ? "-" : Quantity.Rate(bytesPerSecond, cell.Buffer), bytesPerSecond > 0 ? cell.GetStyle(color) : cell.MutedStyle);
+
+    private void DrawAge(TableCell cell, long startedMs)
+    {
+        if (startedMs > 0)
+        {
+            var age = TimeSpan.FromMilliseconds(Math.Max(0, _list!.TimeMs - startedMs));
+            cell.DrawNumber(Durations.Write(age, cell.Buffer), cell.MutedStyle);
+        }
+    }
+
+    private static void DrawName(TableCell cell, ProcessRow row)
+    {
+        var indent = Math.Min(2 * row.Depth, Math.Max(0, cell.Position.Width - 12));
+        cell.Screen.DrawField(cell.Position.X + indent, cell.Y, row.Process.Name, cell.Position.Width - indent, cell.NameStyle);
+    }
+
+    private ActionTarget? GetSelectedTarget(AppState state)
+    {
+        if (state.History.IsActive)
+        {
+            state.Notice = ("this is the past: n goes back to now", false);
+            return null;
+        }
+
+        return _rows.Selected?.Process is { } process && state.LiveFleet.Find(state.Node.Id) is { } node
+            ? new ActionTarget(node, "") { Process = process }
+            : null;
+    }
+
+    private void GoBack(AppState state)
+    {
+        if (_rows.Filter.Length == 0)
+        {
+            state.ShowView<NodeView>();
+        }
+
+        _rows.SetFilter("");
+    }
+
+    private void BeginFilter(AppState state) =>
+        state.ShowPrompt(new Prompt("filter", "part of a name, a user, or a number") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
+}

@@ -1,0 +1,73 @@
+namespace ClusterMonitor.Tui.Views.Workloads;
+
+internal sealed class ContainersView()
+    : WorkloadsView("containers", WorkloadKind.WorkloadContainers, WorkloadColumns.CreateTable(), WorkloadColumns.SortOrders);
+
+internal sealed class UnitsView()
+    : WorkloadsView("units", WorkloadKind.WorkloadUnits, WorkloadColumns.CreateTable(), WorkloadColumns.SortOrders);
+
+/// <summary>Defines the table columns for long-running workloads (containers and systemd units).</summary>
+internal static class WorkloadColumns
+{
+    public static readonly WorkloadOrder?[] SortOrders =
+    [
+        WorkloadOrder.Name, WorkloadOrder.Node, WorkloadOrder.State, WorkloadOrder.Cpu, WorkloadOrder.Memory, null, WorkloadOrder.Read,
+        WorkloadOrder.Write, WorkloadOrder.Age, null,
+    ];
+
+    public static PageTable<WorkloadLine> CreateTable() => new()
+    {
+        { new("NAME", 10, 24, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle) },
+        { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawText(workload.Node, cell.DefaultStyle) },
+        { new("STATE", 7, 12, 14, 2), (cell, workload, _) => DrawState(cell, workload) },
+        { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.CpuPermyriad / 10_000.0) },
+        { new("MEM", 8, 8, 9, 0, RightAligned: true), (cell, workload, _) => DrawSize(cell, workload.MemoryBytes) },
+        { new("LIMIT", 8, 8, 9, 5, RightAligned: true), (cell, workload, _) => DrawLimit(cell, workload) },
+        { new("READ/s", 7, 8, 9, 6, RightAligned: true), (cell, workload, _) => DrawRate(cell, workload.ReadBytesPerS, cell.Theme.Accent) },
+        {
+            new("WRITE/s", 7, 8, 9, 6, RightAligned: true),
+            (cell, workload, _) => DrawRate(cell, workload.WriteBytesPerS, cell.Theme.Serious)
+        },
+        { new("AGE", 7, 8, 8, 4, RightAligned: true), (cell, workload, state) => DrawAge(cell, workload.StartedMs, state) },
+        { new("IMAGE", 10, 24, 80, 3), (cell, workload, _) => cell.DrawText(workload.Image, cell.MutedStyle) },
+    };
+
+    public static void DrawState(TableCell cell, WorkloadLine workload)
+    {
+        var (text, color) = workload switch
+        {
+            { Health: "unhealthy" } => ("unhealthy", cell.Theme.Bad),
+            { State: "failed" or "restarting" or "dead" } => (workload.State, cell.Theme.Bad),
+            { State: "running" } => (workload.Health.Length > 0 ? workload.Health : workload.State, cell.Theme.Good),
+            _ => (workload.State, cell.Theme.Muted),
+        };
+        cell.DrawText(text, cell.GetStyle(color));
+    }
+
+    private static void DrawCpu(TableCell cell, double fraction) => cell.DrawNumber(
+        Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
+
+    private static void DrawSize(TableCell cell, long bytes) =>
+        cell.DrawNumber(bytes < 0 ? "-" : Quantity.Size(bytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve));
+
+    /// <summary>Draws the memory limit in a color that indicates how close usage is to the limit.</summary>
+    private static void DrawLimit(TableCell cell, WorkloadLine workload)
+    {
+        if (workload.MemoryLimitBytes > 0)
+        {
+            var usedFraction = workload.MemoryBytes / (double)workload.MemoryLimitBytes;
+            cell.DrawNumber(Quantity.Size(workload.MemoryLimitBytes, cell.Buffer), cell.GetStyle(cell.Theme.GetLevelColor(usedFraction)));
+        }
+    }
+
+    private static void DrawRate(TableCell cell, long bytesPerSecond, uint color) =>
+        cell.DrawNumber(bytesPerSecond < 0 ? "-" : Quantity.Rate(bytesPerSecond, cell.Buffer), bytesPerSecond > 0 ? cell.GetStyle(color) : cell.MutedStyle);
+
+    private static void DrawAge(TableCell cell, long startedMs, AppState state)
+    {
+        if (startedMs > 0)
+        {
+            cell.DrawNumber(Durations.Write(state.Clock.GetAge(startedMs), cell.Buffer), cell.MutedStyle);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+using ClusterMonitor.Tui.Views.Actions;
+using ClusterMonitor.Tui.Views.CommandPalette;
+using ClusterMonitor.Tui.Views.Nodes;
+
+namespace ClusterMonitor.Tui.Views.Workloads;
+
+/// <summary>
+/// Base class for the views that list containers, units or jobs on one node or on all nodes. Agents collect this data only while a view
+/// requests it.
+/// </summary>
+internal abstract class WorkloadsView : IView
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
+
+    private readonly WorkloadKind _kind;
+    private readonly WorkloadRows _rows = new();
+    private readonly PageTable<WorkloadLine> _table;
+    private readonly WorkloadOrder?[] _sortOrders;
+    private string _nodeName = "";
+    private string _loadedNodeName = "?";
+    private WorkloadList? _list;
+    private string _error = "";
+
+    /// <param name="sortOrders">The sort order for each column, or null for a column that cannot be sorted.</param>
+    protected WorkloadsView(string name, WorkloadKind kind, PageTable<WorkloadLine> table, WorkloadOrder?[] sortOrders)
+    {
+        Name = name;
+        _kind = kind;
+        _table = table;
+        _sortOrders = sortOrders;
+        Keys = new KeyMap
+        {
+            { "", PageKey.ForRowSelection(_ => _rows), new(Key.Enter, "its machine", 1, OpenNode) },
+            { "", new('s', "sort", 2, _ => _rows.CycleSortOrder(1)), new('S', "", 0, _ => _rows.CycleSortOrder(-1)), new('r', "", 0, _ => _rows.Reverse()) },
+            { "", new PageKey('/', "filter", 3, BeginFilter) },
+            { "", ActionKeys.CreateActionKey(GetSelectedTarget, 3), ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
+            { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
+            { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.NextView.WithPosition(7) },
+        };
+    }
+
+    public string Name { get; }
+
+    public bool IsTab => false;
+
+    public string ArgumentName => "NODE";
+
+    public bool CanShowAll => true;
+
+    public KeyMap Keys { get; }
+
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+
+    /// <summary>Selects the node whose workloads are listed. An empty argument selects all nodes.</summary>
+    public string? ApplyArgument(AppState state, string argument)
+    {
+        if (argument.Length > 0 && state.Fleet.FindByName(argument) is null)
+        {
+            return $"there is no node {argument}{DidYouMean.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
+        }
+
+        _nodeName = argument;
+        return null;
+    }
+
+    public bool IsReady(AppState state) => _loadedNodeName == _nodeName;
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state)
+    {
+        var node = _nodeName;
+        yield return new SeedRequest(
+            $"{Name} {node}", new WorkloadsQuery { Node = node, Kind = _kind }, response => HandleResponse(node, response))
+        {
+            Interval = PollInterval,
+            Timeout = RequestTimeout,
+            QueueName = Name,
+        };
+    }
+
+    public void OnMouse(AppState state, Mouse mouse)
+    {
+        if (_table.GetHeadingAt(mouse) is { } column && _sortOrders[column] is { } order)
+        {
+            _rows.SortBy(order);
+        }
+        else if (_rows.OnMouse(mouse))
+        {
+            OpenNode(state);
+        }
+    }
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var list = _loadedNodeName == _nodeName ? _list : null;
+        var note = list is null ? "" : _rows.Rows.Count == list.Total ? $"{list.Total}" : $"{_rows.Rows.Count} of {list.Total}";
+        var unresponsiveSuffix = list is { Silent: > 0 } ? $", {list.Silent} silent" : "";
+        var title = $"{Name} of {(_nodeName.Length > 0 ? _nodeName : "all nodes")}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}";
+        var inner = Panel.Draw(screen, area, theme, title, note + unresponsiveSuffix);
+        if (list is null || _rows.Rows.Count == 0)
+        {
+            var text = _loadedNodeName != _nodeName ? $"asking {(_nodeName.Length > 0 ? _nodeName : "all nodes")} {theme.Ellipsis}"
+                : _error.Length > 0 ? _error
+                : _rows.Filter.Length > 0 ? $"none of the {Name} match the filter"
+                : $"there are no {Name}";
+            Panel.DrawMessage(screen, inner, text, theme);
+            return;
+        }
+
+        _table.Draw(screen, inner, _rows, state, theme, Array.IndexOf(_sortOrders, _rows.Order));
+    }
+
+    private static void OpenNode(AppState state, WorkloadLine workload)
+    {
+        if (state.Fleet.FindByName(workload.Node) is { } node)
+        {
+            state.OpenNode(node.Id);
+        }
+    }
+
+    private void HandleResponse(string node, object response)
+    {
+        if (response is RequestFailed && _loadedNodeName == node && _list is not null)
+        {
+            return; // Keep the last result.
+        }
+
+        _loadedNodeName = node;
+        (_list, _error) = response switch
+        {
+            WorkloadList list => (list, ""),
+            QueryRefused refused => (null, refused.Text),
+            _ => (null, "the seed did not answer"),
+        };
+        _rows.Update(_list);
+    }
+
+    private ActionTarget? GetSelectedTarget(AppState state) => _rows.Selected is { } workload ? ActionTarget.From(workload, state) : null;
+
+    private void OpenNode(AppState state)
+    {
+        if (_rows.Selected is { } workload)
+        {
+            OpenNode(state, workload);
+        }
+    }
+
+    private void GoBack(AppState state)
+    {
+        if (_rows.Filter.Length == 0)
+        {
+            state.ShowView<NodesView>();
+        }
+
+        _rows.SetFilter("");
+    }
+
+    private void BeginFilter(AppState state) =>
+        state.ShowPrompt(new Prompt("filter", "part of a name, a node, an image or a state") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
+}

@@ -1,0 +1,139 @@
+using System.Text.RegularExpressions;
+using Acornima.Ast;
+
+namespace ClusterMonitor.Architecture.Tests;
+
+/// <summary>Enforces style rules for all source files in the repository.</summary>
+public sealed class CodeStyleTests
+{
+    private static readonly Regex TupleAssignmentPattern = new(@"^\s+\((?<to>[\w.]+(, [\w.]+)+)\) = \((?<from>.*)\);$");
+    private static readonly Regex RawStringPattern = new("\"\"\".*?\"\"\"", RegexOptions.Singleline);
+    private static readonly Regex SleepPattern = new(@"Thread\.Sleep|Task\.Delay\(");
+    private static readonly Regex EmptyCatchAllPattern = new(@"catch(\s*\(Exception[^)]*\))?\s*\{\s*\}");
+
+    /// <summary>A file that exceeds this limit usually has more than one responsibility and should be split.</summary>
+    private const int MaxLinesPerFile = 420;
+    private const int MaxLinesPerClass = 520;
+    private const int MaxLineLength = 140;
+
+    private static readonly string[] ProductDirectories = ["Client/", "Hosting/", "Messages/", "NodeAgent/", "Seed/", "Tui/", "hocon/"];
+
+    /// <summary>The test files that may sleep because they poll for a condition or simulate a slow peer.</summary>
+    private static readonly Dictionary<string, string> SleepAllowList = new()
+    {
+        ["tests/NodeAgent.Tests/AgentHostTests.cs"] = "asks again until the agent is there",
+        ["tests/NodeAgent.Tests/Checks/HttpProberTests.cs"] = "servers that send little by little",
+        ["tests/NodeAgent.Tests/Checks/AgentCheckRunnerTests.cs"] = "asks again until a result is there",
+        ["tests/Seed.Tests/Certificates/TlsTestSeed.cs"] = "asks again until the seed has heard",
+        ["tests/Seed.Tests/Nodes/NodeRegistryHarness.cs"] = "asks again until the archive has what it should",
+        ["tests/Seed.Tests/Notifications/ScriptedServer.cs"] = "a server that stalls",
+        ["tests/EndToEnd/ArchiveCrashTests.cs"] = "a seed is killed at moments that the dice choose",
+        ["tests/EndToEnd/IdleTests.cs"] = "counts over some seconds how often a program wakes",
+        ["tests/EndToEnd/FaultInjectingProxy.cs"] = "a line that is slow, or never passes anything on",
+        ["tests/Load/LoadGenerator.cs"] = "a program, which runs until it is told to end",
+    };
+
+    [Fact]
+    public void Files_do_not_exceed_the_line_limit()
+    {
+        var tooLong = Repository.Sources.Concat(Repository.Scripts)
+            .Select(f => (File: f, Lines: Repository.ReadLines(f).Length))
+            .Where(f => f.Lines > MaxLinesPerFile);
+        Violations.AssertNone(tooLong.Select(f => $"{f.File} has {f.Lines} lines, more than {MaxLinesPerFile}"));
+    }
+
+    /// <summary>The files of a partial class, such as <c>Foo.cs</c> and <c>Foo.Bar.cs</c>, count toward a single limit.</summary>
+    [Fact]
+    public void Partial_classes_do_not_exceed_the_total_line_limit()
+    {
+        var classes = Repository.Sources.GroupBy(f => f[..f.IndexOf('.', f.LastIndexOf('/') + 1)]);
+        Violations.AssertNone(classes
+            .Select(files => (Name: files.Key, Lines: files.Sum(f => Repository.ReadLines(f).Length)))
+            .Where(c => c.Lines > MaxLinesPerClass)
+            .Select(c => $"{c.Name} has {c.Lines} lines"));
+    }
+
+    /// <summary>Raw string literals and regular expressions are exempt because they cannot be wrapped.</summary>
+    [Fact]
+    public void Lines_do_not_exceed_the_max_length() => Violations.AssertNone(
+        from file in Repository.Sources.Concat(Repository.Scripts)
+        let raw = RawStringPattern.Matches(Repository.Read(file))
+        from line in Regex.Matches(Repository.Read(file), $"^.{{{MaxLineLength + 1},}}$", RegexOptions.Multiline)
+        where !line.Value.Contains("@\"", StringComparison.Ordinal)
+            && !raw.Any(text => text.Index < line.Index + line.Length && line.Index < text.Index + text.Length)
+        select $"{file} has a line of {line.Length} characters, more than {MaxLineLength}: {line.Value.Trim()[..50]} …");
+
+    [Fact]
+    public void Scripts_have_at_most_one_statement_per_line() => Violations.AssertNone(
+        from script in ParsedScript.All
+        from line in script.Statements.GroupBy(s => s.Location.Start.Line)
+        where line.Count() > 1
+        select $"{script.File}:{line.Key} has {line.Count()} statements");
+
+    /// <summary>Destructuring an array literal obscures which value is assigned to which variable.</summary>
+    [Fact]
+    public void Script_statements_assign_a_single_variable() => Violations.AssertNone(
+        from script in ParsedScript.All
+        from node in script.Nodes
+        where node is VariableDeclaration { Declarations.Count: > 1 }
+            or VariableDeclarator { Id: ArrayPattern, Init: ArrayExpression }
+            or AssignmentExpression { Left: ArrayPattern, Right: ArrayExpression }
+        select $"{script.File}:{node.Location.Start.Line} assigns several things");
+
+    /// <summary>Names need at least two characters, and module-level names need at least three.</summary>
+    [Fact]
+    public void Script_identifiers_meet_the_minimum_length() => Violations.AssertNone(
+        from script in ParsedScript.All
+        from name in script.Names
+        where name.Text != "_" && name.Text.Length < (name.IsOfModule ? 3 : 2)
+        select $"{script.File}:{name.Line} calls something \"{name.Text}\"");
+
+    [Fact]
+    public void Top_level_script_functions_have_a_comment() => Violations.AssertNone(
+        from script in ParsedScript.All
+        from line in script.Functions.Select(f => f.Location.Start.Line)
+        where !script.Lines[line - 2].StartsWith("// ", StringComparison.Ordinal)
+        select $"{script.File}:{line} has no comment");
+
+    [Fact]
+    public void Tests_outside_the_allow_list_do_not_sleep()
+    {
+        var violations = Repository.Sources
+            .Where(f => f.StartsWith("tests/", StringComparison.Ordinal) && !f.StartsWith("tests/Architecture.Tests/", StringComparison.Ordinal))
+            .Where(f => !SleepAllowList.ContainsKey(f))
+            .Where(f => SleepPattern.IsMatch(Repository.Read(f)));
+        Violations.AssertNone(violations);
+    }
+
+    [Fact]
+    public void The_sleep_allow_list_has_no_stale_entries() =>
+        Violations.AssertNone(SleepAllowList.Keys.Where(f => !Repository.Exists(f) || !SleepPattern.IsMatch(Repository.Read(f))));
+
+    /// <summary>
+    /// Tuple assignment obscures which value is assigned to which variable. Swaps, where a target also appears on the right side, are
+    /// allowed.
+    /// </summary>
+    [Fact]
+    public void Product_code_uses_tuple_assignment_only_for_swaps() =>
+        Violations.AssertNone(
+            from file in Repository.Sources.Where(IsProductCode)
+            from line in Repository.ReadLines(file)
+            let tuple = TupleAssignmentPattern.Match(line)
+            where tuple.Success
+                && !tuple.Groups["to"].Value.Split(", ").Any(to => tuple.Groups["from"].Value.Contains(to, StringComparison.Ordinal))
+            select $"{file}: {line.Trim()}");
+
+    [Fact]
+    public void Product_code_has_no_conditional_compilation() =>
+        Violations.AssertNone(
+            Repository.Sources.Where(f => IsProductCode(f)
+                && Repository.ReadLines(f).Any(l => l.TrimStart().StartsWith("#if", StringComparison.Ordinal))));
+
+    [Fact]
+    public void Product_code_has_no_empty_catch_all_blocks() =>
+        Violations.AssertNone(
+            Repository.Sources.Where(f => !f.StartsWith("tests/", StringComparison.Ordinal)
+                && EmptyCatchAllPattern.IsMatch(Repository.Read(f))));
+
+    private static bool IsProductCode(string file) => ProductDirectories.Any(folder => file.StartsWith(folder, StringComparison.Ordinal));
+}

@@ -1,9 +1,0 @@
-namespace Hostile;
-
-internal static class FuzzTargets
-{
-    public static IReadOnlyList<IFuzzTarget> All { get; } =
-    [
-        new JournalRowFuzzTarget(), new StateRecoveryFuzzTarget(), new SampleBlockFuzzTarget(), ConfigFuzzTarget.HoconConfig, ConfigFuzzTarget.ChecksConfig,
-    ];
-}

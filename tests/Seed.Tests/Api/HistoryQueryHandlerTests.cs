@@ -1,0 +1,277 @@
+using System.Runtime.CompilerServices;
+using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Tests.Api;
+
+public sealed class HistoryQueryHandlerTests : TestKit
+{
+    private const long BaseTimeMs = 1_000_000;
+
+    private static readonly SeedIdentity Identity = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
+
+    private readonly FakeHistory _history = new();
+    private readonly TestProbe _membership;
+    private readonly TestProbe _checks;
+    private readonly IActorRef _handler;
+
+    public HistoryQueryHandlerTests()
+    {
+        (_membership, _checks) = (CreateTestProbe(), CreateTestProbe());
+        var (membership, checks, history) = (_membership.Ref, _checks.Ref, _history);
+        _handler = Sys.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, Identity, TimeProvider.System)));
+    }
+
+    [Fact]
+    public void Fleet_snapshot_combines_node_status_with_historical_metrics()
+    {
+        _history.Vitals["a"] = new NodeVitals { TimeMs = BaseTimeMs - 300, Cpu = 0.5f };
+        _history.Vitals["down"] = new NodeVitals { TimeMs = BaseTimeMs - 300, Cpu = 0.9f };
+        _handler.Tell(new FleetAtQuery { TimeMs = BaseTimeMs }, TestActor);
+        Assert.Equal(BaseTimeMs, _membership.ExpectMsg<FleetStatusQuery>().TimeMs);
+        _membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("silent"), CreateNode("down", AvailabilityDown)]));
+        var snapshot = ExpectMsg<FleetAt>();
+
+        Assert.Equal((BaseTimeMs, "seed-1"), (snapshot.TimeMs, snapshot.Seed.Name));
+        Assert.Equal(["a", "silent", "down"], snapshot.Nodes.Select(n => n.Identity.Name));
+        Assert.Equal(0.5f, snapshot.Nodes[0].Vitals.Cpu);
+        Assert.Equal([7], snapshot.Nodes[0].CpuTrail.ToByteArray());
+        Assert.Null(snapshot.Nodes[1].Vitals);
+        Assert.Null(snapshot.Nodes[2].Vitals);
+        Assert.Equal(["a", "silent"], _history.RequestedNodeIds);
+    }
+
+    [Fact]
+    public void Splits_a_large_fleet_into_parts_and_reads_history_only_for_the_nodes_in_each_part()
+    {
+        var fleet = Enumerable.Range(0, 100).Select(i => CreateNode($"n{i:00}")).ToList();
+        fleet.ForEach(n => n.Identity.Labels["purpose"] = new string('x', 100_000));
+        var query = new FleetAtQuery { TimeMs = BaseTimeMs, Parts = true };
+        var names = new List<string>();
+        do
+        {
+            _history.RequestedNodeIds = [];
+            _handler.Tell(query, TestActor);
+            _membership.ExpectMsg<FleetStatusQuery>();
+            _membership.Reply(new FleetStatus([.. fleet.Select(n => n.Clone()).Reverse()]));
+            var part = ExpectMsg<FleetAt>();
+            Assert.InRange(part.CalculateSize(), 1, 3 << 20);
+            Assert.Equal(part.Nodes.Select(n => n.NodeId), _history.RequestedNodeIds);
+            names.AddRange(part.Nodes.Select(n => n.NodeId));
+            query.After = part.More;
+        }
+        while (query.After.Length > 0);
+        Assert.Equal(fleet.Select(n => n.NodeId), names);
+    }
+
+    [Fact]
+    public void Rejects_future_and_empty_time_ranges()
+    {
+        _handler.Tell(new FleetAtQuery { TimeMs = long.MaxValue }, TestActor);
+        Assert.Equal(QueryRefusal.BadRange, ExpectMsg<QueryRefused>().Reason);
+        _handler.Tell(new TopQuery { FromMs = long.MaxValue - 1, ToMs = long.MaxValue }, TestActor);
+        Assert.Equal(QueryRefusal.BadRange, ExpectMsg<QueryRefused>().Reason);
+        _handler.Tell(new TopQuery { FromMs = 5, ToMs = 5 }, TestActor);
+        Assert.Equal(QueryRefusal.BadRange, ExpectMsg<QueryRefused>().Reason);
+    }
+
+    [Theory]
+    [InlineData(TopBy.Mean, false, "b c")]
+    [InlineData(TopBy.Max, false, "a b")]
+    [InlineData(TopBy.Last, false, "b c")]
+    [InlineData(TopBy.Mean, true, "a c")]
+    public void Top_query_ranks_nodes_by_the_requested_aggregate_and_order(TopBy by, bool lowest, string names)
+    {
+        _history.Points["a"] = [[0.1, 0.1, 0.9], [0.1, 0.2, 0.3]];
+        _history.Points["b"] = [[0.5, 0.5, 0.5], [0.7, 0.7, 0.7]];
+        _history.Points["c"] = [[0.4, 0.4, 0.4]];
+        var response = QueryTop<TopAnswer>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, By = by, Lowest = lowest, Count = 2, Selector = CpuSelector });
+
+        Assert.Equal(names, string.Join(' ', response.Entries.Select(e => e.Node)));
+        Assert.Equal((5, 2, 0), (response.Nodes, response.NodesWithout, response.NodesFailed));
+        Assert.Equal("1", response.Unit);
+    }
+
+    [Fact]
+    public void Top_query_reports_the_time_of_the_maximum_with_one_second_resolution()
+    {
+        _history.Points["a"] = [[0.5, 0.5, 0.9]];
+        _history.PeakOffsetMs = 1_234_000;
+
+        var entry = Assert.Single(QueryTop<TopAnswer>(new TopQuery { FromMs = 0, ToMs = BaseTimeMs, Selector = CpuSelector }).Entries);
+
+        Assert.InRange(entry.MaxMs, 1_234_000, 1_234_999);
+        Assert.Equal("a", entry.Node);
+    }
+
+    [Fact]
+    public void Top_query_rejects_an_unknown_ambiguous_or_missing_metric()
+    {
+        _history.Refusal = new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "no such metric" };
+        Assert.Equal("no such metric", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
+        _history.Refusal = new QueryRefused { Reason = QueryRefusal.Ambiguous, Text = "which?" };
+        Assert.Equal("which?", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
+        Assert.Contains("name a metric", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs }).Text);
+    }
+
+    [Fact]
+    public void Replays_a_state_rule_from_availability_history_including_nodes_added_later()
+    {
+        _handler.Tell(new ReplayQuery { Name = "away", Rule = "state = down, for = 10s", FromMs = BaseTimeMs, ToMs = BaseTimeMs + 100_000 }, TestActor);
+        ReplyWithAllNodes();
+        _membership.ExpectMsg<FleetStatusQuery>();
+        _membership.Reply(new FleetStatus([CreateNode("a", AvailabilityDown), CreateNode("b")]));
+        _membership.ExpectMsg<EventsQuery>();
+        _membership.Reply(new EventsAnswer
+        {
+            Transitions = { CreateTransition("a", AvailabilityUp, 30), CreateTransition("c", AvailabilityDown, 50), CreateTransition("b", AvailabilityDown, 95) },
+        });
+
+        var response = ExpectMsg<ReplayAnswer>();
+        Assert.Equal(
+            [("a", BaseTimeMs + 10_000, BaseTimeMs + 30_000), ("c", BaseTimeMs + 60_000, 0L)], response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
+        Assert.Equal((2, 5), (response.Total, response.Nodes));
+
+        _handler.Tell(new ReplayQuery { Name = "x", Rule = "metric = m, abov = 1", FromMs = BaseTimeMs, ToMs = BaseTimeMs + 1 }, TestActor);
+        Assert.Contains("did you mean above?", ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Replays_a_check_rule_from_the_availability_history_of_checks()
+    {
+        const string Rule = "service = down, nodes { name = \"shop*\" }";
+        _handler.Tell(new ReplayQuery { Name = "service-down", Rule = Rule, FromMs = BaseTimeMs, ToMs = BaseTimeMs + 100_000 }, TestActor);
+        _checks.ExpectMsg<FleetStatusQuery>();
+        _checks.Reply(new FleetStatus([CreateNode("shop"), CreateNode("mail")]));
+        _checks.ExpectMsg<FleetStatusQuery>(q => Assert.Equal(BaseTimeMs, q.TimeMs));
+        _checks.Reply(new FleetStatus([CreateNode("shop"), CreateNode("mail")]));
+        _checks.ExpectMsg<EventsQuery>();
+        _checks.Reply(new EventsAnswer
+        {
+            Services = { CreateTransition("mail", AvailabilityDown, 10), CreateTransition("shop", AvailabilityDown, 30), CreateTransition("shop", AvailabilityUp, 50) },
+        });
+
+        var response = ExpectMsg<ReplayAnswer>();
+        Assert.Equal([("shop", BaseTimeMs + 30_000, BaseTimeMs + 50_000)], response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
+        Assert.Equal(1, response.Nodes);
+    }
+
+    [Fact]
+    public void Streams_history_parts_on_demand()
+    {
+        _history.Points["a"] = [[1, 1, 1], [2, 2, 2]];
+        _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
+        var first = ExpectMsg<HistoryPart>();
+        Assert.Equal(1, first.Answer.Series[0].Avg[0]);
+        Assert.Equal(1, _history.PartsProduced);
+
+        _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
+        Assert.Equal(2, ExpectMsg<HistoryPart>().Answer.Series[0].Avg[0]);
+        _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
+        var last = ExpectMsg<HistoryPart>();
+        Assert.True(last.Last);
+        Assert.Null(last.Answer);
+
+        _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
+        Assert.Contains("there is no stream", ExpectMsg<QueryRefused>().Text);
+    }
+
+    [Fact]
+    public void Stopping_a_history_stream_cancels_the_read_in_progress()
+    {
+        _history.Points["a"] = [[1, 1, 1], [2, 2, 2]];
+        _history.ReadGate = new TaskCompletionSource();
+        _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
+        AwaitAssert(() => Assert.True(_history.Token.CanBeCanceled));
+        _handler.Tell(new HistoryStop { Stream = 1 }, TestActor);
+        AwaitAssert(() => Assert.True(_history.Token.IsCancellationRequested));
+        _history.ReadGate.SetResult();
+        AwaitAssert(() => Assert.True(_history.IsClosed));
+    }
+
+    [Fact]
+    public void Returns_the_error_as_the_first_response_of_a_history_stream()
+    {
+        _history.Refusal = new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "no such metric" };
+        _handler.Tell(new HistoryOpen { Query = new HistoryQuery { Node = "a" } }, TestActor);
+        Assert.Equal("no such metric", ExpectMsg<QueryRefused>().Text);
+    }
+
+    private static MetricSelector CpuSelector => new() { Metric = "system.cpu.utilization" };
+
+    private static FleetNode CreateNode(string id, AvailabilityState state = AvailabilityUp) =>
+        new() { NodeId = id, Identity = new NodeIdentity { Name = id }, Standing = new NodeStanding { State = state } };
+
+    private static StateChanged CreateTransition(string id, AvailabilityState to, int second) =>
+        new() { NodeId = id, To = to, TimeMs = BaseTimeMs + (second * 1000) };
+
+    private void ReplyWithAllNodes()
+    {
+        _membership.ExpectMsg<FleetStatusQuery>();
+        _membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("b"), CreateNode("c"), CreateNode("d"), CreateNode("e")]));
+    }
+
+    private T QueryTop<T>(TopQuery query)
+    {
+        _handler.Tell(query, TestActor);
+        ReplyWithAllNodes();
+        return ExpectMsg<T>();
+    }
+
+    /// <summary>An in-memory history that returns each point as a separate part.</summary>
+    private sealed class FakeHistory : INodeHistory
+    {
+        public Dictionary<string, NodeVitals> Vitals { get; } = [];
+        public Dictionary<string, double[][]> Points { get; } = [];
+        public IReadOnlyCollection<string> RequestedNodeIds { get; set; } = [];
+
+        /// <summary>The offset that is added to point timestamps in queries with one-second resolution.</summary>
+        public long PeakOffsetMs { get; set; }
+
+        public QueryRefused? Refusal { get; set; }
+        public int PartsProduced { get; private set; }
+        public TaskCompletionSource? ReadGate { get; set; }
+        public CancellationToken Token { get; private set; }
+        public bool IsClosed { get; private set; }
+
+        public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
+            IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+            where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
+
+        public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
+            HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        {
+            Token = cancellationToken;
+            try
+            {
+                await (ReadGate?.Task ?? Task.CompletedTask);
+                if (Refusal is not null)
+                {
+                    throw new QueryRefusedException(Refusal);
+                }
+
+                foreach (var point in Points.GetValueOrDefault(query.Node, []))
+                {
+                    PartsProduced++;
+                    var series = new HistorySeries { Unit = "1" };
+                    series.Add(query.FromMs + PartsProduced + (query.StepMs == 1000 ? PeakOffsetMs : 0), point[0], point[1], point[2]);
+                    var response = new HistoryAnswer { Node = query.Node };
+                    response.Series.Add(series);
+                    yield return response;
+                }
+            }
+            finally
+            {
+                IsClosed = true;
+            }
+        }
+
+        public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+            IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
+        {
+            RequestedNodeIds = nodeIds;
+            return Task.FromResult<IReadOnlyDictionary<string, NodeAtInstant>>(Vitals.Where(v => nodeIds.Contains(v.Key)).ToDictionary(
+                v => v.Key, v => new NodeAtInstant(v.Value, [7])));
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using ClusterMonitor.Seed.Api;
+
+namespace ClusterMonitor.Seed.Tests.Api;
+
+public sealed class WorkloadQueryHandlerTests : TestKit
+{
+    [Fact]
+    public void Truncated_fleet_list_reports_the_full_total_and_keeps_failed_workloads()
+    {
+        var (nodes, membership) = (CreateTestProbe(), CreateTestProbe());
+        var handler = Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes.Ref, membership.Ref, "seed", TimeProvider.System)));
+        handler.Tell(new WorkloadsQuery(), TestActor);
+        membership.ExpectMsg<FleetStatusQuery>();
+        membership.Reply(new FleetStatus([CreateNode("a"), CreateNode("b")]));
+
+        nodes.ExpectMsg<AgentRequest>();
+        nodes.Reply(new WorkloadList
+        {
+            Total = 7000,
+            Workloads = { Enumerable.Range(0, 5000).Select(_ => new WorkloadLine { CpuPermyriad = 5 }) },
+        });
+
+        // Older agents do not send a total.
+        nodes.ExpectMsg<AgentRequest>();
+        nodes.Reply(new WorkloadList { Workloads = { new WorkloadLine { Name = "failed", InTrouble = true } } });
+
+        var list = ExpectMsg<WorkloadList>();
+        Assert.Equal((7001, 5000, "failed"), (list.Total, list.Workloads.Count, list.Workloads[^1].Name));
+    }
+
+    private static FleetNode CreateNode(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
+}

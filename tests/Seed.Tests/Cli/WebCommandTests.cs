@@ -1,0 +1,47 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Web.StatusPage;
+
+namespace ClusterMonitor.Seed.Tests.Cli;
+
+/// <summary>Tests the <c>Seed web</c> commands against a data directory.</summary>
+public sealed class WebCommandTests : DataFolderTestBase
+{
+    public WebCommandTests() => Folder.Create(Folder.SeedDirectory);
+
+    [Fact]
+    public async Task Prints_the_token_to_stdout_and_its_expiry_to_stderr()
+    {
+        var (code, output, error) = await RunAsync("token", "prometheus", "--for", "2d");
+        Assert.Equal(ExitCodes.Success, code);
+        var user = Assert.Single(new WebUserStore(Folder, TimeProvider.System).Read().Guests);
+        Assert.Equal(user.Session, WebUsers.Hash(output.TrimEnd('\n')));
+        Assert.Contains($"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Opening_an_incident_needs_no_config_once_the_status_page_info_is_stored()
+    {
+        string[] open = ["incident", "open", "Orders are slow", "--text", "We look into it.", "--service", "Orders"];
+        var (exitCode, _, error) = await RunAsync(open);
+        Assert.NotEqual(ExitCodes.Success, exitCode);
+        Assert.Contains("--config", error, StringComparison.Ordinal);
+
+        StatusIncidents.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
+        Assert.Equal((ExitCodes.Success, "1\n", ""), await RunAsync(open));
+        Assert.Contains("has no service \"Mail\"", (await RunAsync([.. open[..^1], "Mail"])).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Asia/Tokyo", 21)]
+    [InlineData("America/Los_Angeles", 14)]
+    public async Task Maintenance_start_time_uses_the_time_zone_of_the_status_page(string zone, int hour)
+    {
+        StatusIncidents.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], zone)), true));
+        var (code, _, _) = await RunAsync("incident", "open", "Disks", "--text", "New ones.", "--from", "2030-12-20T06:00", "--for", "1h");
+        Assert.Equal(ExitCodes.Success, code);
+        Assert.Equal(hour, Assert.Single(StatusIncidents.OpenStore(Folder).Read().Incidents).From.UtcDateTime.Hour);
+    }
+
+    private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
+        TestCli.RunSeedAsync(["web", .. arguments, "--data", Folder.Path]);
+}

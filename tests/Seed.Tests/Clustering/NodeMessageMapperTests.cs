@@ -1,0 +1,62 @@
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+public sealed class NodeMessageMapperTests
+{
+    private static readonly MetricSchema Schema = new(
+    [
+        new MetricDescriptor("system.cpu.utilization", "1", MetricKind.Gauge, -4, []),
+        new MetricDescriptor("system.disk.io", "By", MetricKind.Counter, 0, [KeyValuePair.Create("device", "sda")]),
+    ]);
+
+    private static readonly Sample TestSample = new(
+        1_800_000_000_000, [long.MinValue, 7], [new ProcessSample(1, "init", 20, 4096, 3)], SampleFlags.None);
+
+    [Fact]
+    public void History_context_round_trips_and_omits_known_schemas()
+    {
+        var context = new HistoryContext(
+            "n1",
+            "web",
+            new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema },
+            Schema,
+            [new HotRun(new SequenceRange(3, 9), 100, 200)],
+            [new LiveEntry(5, Schema, TestSample)])
+        {
+            OldestMs = long.MaxValue,
+            NewestMs = long.MinValue,
+            NowMs = 300,
+        };
+        var knownSchemas = new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema };
+
+        var first = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 1, ToMs = long.MaxValue }, context);
+        Assert.Equal(Schema.Hash, Assert.Single(first.Schemas).Hash);
+        var second = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 2, ToMs = long.MaxValue, Schemas = { Schema.Hash } }, context);
+        Assert.Empty(second.Schemas);
+
+        var actual = NodeMessageMapper.FromProto("n1", HistoryPlaces.Parser.ParseFrom(second.ToByteArray()), knownSchemas);
+        Assert.Equal(
+            (context.NodeId, context.Name, context.LatestSchema, context.OldestMs, context.NewestMs, context.NowMs),
+            (actual.NodeId, actual.Name, actual.LatestSchema, actual.OldestMs, actual.NewestMs, actual.NowMs));
+        Assert.Equal(context.Schemas, actual.Schemas);
+        Assert.Equal(context.JournalRuns, actual.JournalRuns);
+        AssertSamplesEqual(TestSample, Assert.Single(actual.Tail).Sample);
+    }
+
+    [Fact]
+    public void A_rejected_query_includes_the_reason()
+    {
+        var response = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 4 }, new QueryRefused { Text = "the journal can't be read" });
+        Assert.Equal((4, "the journal can't be read"), (response.Ask, response.Refusal));
+    }
+
+    private static void AssertSamplesEqual(Sample expected, Sample actual)
+    {
+        Assert.Equal((expected.TimeMs, expected.Flags), (actual.TimeMs, actual.Flags));
+        Assert.Equal(expected.Values, actual.Values);
+        Assert.Equal(expected.Processes.AsEnumerable(), actual.Processes);
+    }
+}

@@ -1,0 +1,73 @@
+using ClusterMonitor.Seed.Startup;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+/// <summary>Each call uses a new notifier to simulate a seed that is restarted by its service manager.</summary>
+public sealed class OutageNotifierTests : DataFolderTestBase
+{
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch.AddYears(56));
+
+    [Fact]
+    public async Task An_outage_is_reported_once_after_the_delay_and_resolved_once()
+    {
+        await using var webhook = CreateReceiver();
+        await CreateNotifier().ReportAsync();
+        Assert.Empty(webhook.Kinds);
+
+        for (var i = 0; i < 3; i++)
+        {
+            _clock.Advance(TimeSpan.FromMinutes(1));
+            await CreateNotifier().ReportAsync();
+        }
+
+        await CreateNotifier().ResolveAsync();
+        await CreateNotifier().ResolveAsync();
+        Assert.Equal(["firing", "resolved"], webhook.Kinds);
+    }
+
+    [Fact]
+    public async Task Does_not_report_an_outage_shorter_than_the_delay()
+    {
+        await using var webhook = CreateReceiver();
+        await CreateNotifier().ReportAsync();
+        await CreateNotifier().ResolveAsync();
+        _clock.Advance(TimeSpan.FromHours(1));
+        await CreateNotifier().ReportAsync();
+        Assert.Empty(webhook.Kinds);
+    }
+
+    [Fact]
+    public async Task Notifies_immediately_on_exit_and_retries_a_failed_delivery_after_a_delay()
+    {
+        await using var webhook = CreateReceiver();
+        webhook.Status = 503;
+        await CreateNotifier().ReportAsync(isShuttingDown: true);
+        _clock.Advance(TimeSpan.FromSeconds(25));
+        await CreateNotifier().ReportAsync();
+        Assert.Single(webhook.Kinds);
+
+        _clock.Advance(TimeSpan.FromSeconds(10));
+        await CreateNotifier().ReportAsync();
+        Assert.Equal(["firing", "firing"], webhook.Kinds);
+    }
+
+    [Fact]
+    public async Task Disabling_the_rule_disables_the_notification()
+    {
+        await using var webhook = CreateReceiver("rules.seed-database.enabled = off");
+        await CreateNotifier().ReportAsync(isShuttingDown: true);
+        Assert.Empty(webhook.Kinds);
+    }
+
+    private WebhookRecorder CreateReceiver(string rules = "")
+    {
+        var webhook = new WebhookRecorder();
+        Folder.Create(Folder.SeedDirectory);
+        File.WriteAllText(Folder.RulesFile, webhook.ReceiverConfig + rules);
+        return webhook;
+    }
+
+    private OutageNotifier CreateNotifier() => new(
+        new SeedOptions(SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", _clock, new Random(1)),
+        _ => { });
+}

@@ -1,0 +1,60 @@
+using System.Net.Sockets;
+using Akka.Remote.Transport;
+using ClusterMonitor.Seed.Clustering.Sharding;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+/// <summary>A seed whose process has exited is marked unreachable immediately. Other failures are detected by missed heartbeats.</summary>
+public sealed class SeedFailureDetectorTests : TestKit
+{
+    private static readonly Address s_north = Address.Parse("akka.ssl.tcp://clustermonitor@north:4053");
+    private static readonly Address s_south = Address.Parse("akka.ssl.tcp://clustermonitor@south:4053");
+
+    private readonly DefaultFailureDetectorRegistry<Address> _detectors;
+    private readonly TestActorRef<SeedFailureDetector.ConnectionErrorListener> _listener;
+
+    public SeedFailureDetectorTests()
+    {
+        var lenientConfig = ConfigurationFactory.ParseString("""
+            threshold = 8, max-sample-size = 10, min-std-deviation = 100ms, heartbeat-interval = 1s, acceptable-heartbeat-pause = 1h
+            """);
+        var name = ShardingConfig.Create(Config.Empty, Config.Empty).GetString("akka.cluster.failure-detector.implementation-class");
+        _detectors = new(() => FailureDetectorLoader.Load(name, lenientConfig, Sys));
+        _listener = ActorOfAsTestActorRef<SeedFailureDetector.ConnectionErrorListener>();
+        _detectors.Heartbeat(s_north);
+        _detectors.Heartbeat(s_south);
+    }
+
+    [Fact]
+    public void Connection_refused_marks_a_seed_unreachable_until_its_next_heartbeat()
+    {
+        RaiseAssociationError(s_north, SocketError.ConnectionRefused);
+        Assert.False(_detectors.IsAvailable(s_north));
+        Assert.True(_detectors.IsAvailable(s_south));
+
+        _detectors.Heartbeat(s_north);
+        Assert.True(_detectors.IsAvailable(s_north));
+    }
+
+    [Theory]
+    [InlineData(SocketError.TimedOut)]
+    [InlineData(SocketError.HostUnreachable)]
+    [InlineData(SocketError.ConnectionReset)]
+    public void Other_socket_errors_do_not_mark_a_seed_unreachable(SocketError error)
+    {
+        RaiseAssociationError(s_north, error);
+        Assert.True(_detectors.IsAvailable(s_north));
+    }
+
+    [Fact]
+    public void A_seed_restarted_at_the_same_address_is_reachable()
+    {
+        RaiseAssociationError(s_north, SocketError.ConnectionRefused);
+        _detectors.Remove(s_north);
+        _detectors.Heartbeat(s_north);
+        Assert.True(_detectors.IsAvailable(s_north));
+    }
+
+    private void RaiseAssociationError(Address seed, SocketError error) => _listener.Receive(new AssociationErrorEvent(
+        new InvalidAssociationException("no link", new SocketException((int)error)), s_south, seed, false, LogLevel.WarningLevel));
+}

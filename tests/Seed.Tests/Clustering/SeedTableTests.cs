@@ -1,0 +1,80 @@
+using System.Data.Common;
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Nodes;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+/// <summary>Tests the seed table while other database sessions hold locks on it.</summary>
+public sealed class SeedTableTests
+{
+    private const string HeartbeatSql = "UPDATE seed_member SET heard = clock_timestamp() WHERE name = 'b'";
+
+    private static readonly StoredSeed s_a = new("a", "a:1", 1);
+    private static readonly StoredSeed s_b = new("b", "b:1", 2);
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task An_abandoned_transaction_does_not_block_lease_acquisition()
+    {
+        using var schema = new PostgresSchema();
+        var table = CreateTable(schema);
+        using var abandoned = BeginSession(schema, HeartbeatSql);
+        using var readOnly = BeginSession(schema, "SELECT * FROM seed_member");
+
+        var acquireTask = Task.Run(() => table.TryAcquireLease("lease", s_a, [s_b]));
+        await NodeRegistryHarness.WaitUntilAsync(() => table.Heartbeat(s_a) is not null && acquireTask.IsCompleted);
+
+        Assert.True(await acquireTask);
+        Assert.Null(table.Heartbeat(s_b));
+        Assert.ThrowsAny<DbException>(() => HistoryDatabase.Execute(abandoned, "COMMIT"));
+        HistoryDatabase.Execute(readOnly, "COMMIT");
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_seed_registers_despite_its_own_abandoned_transaction_and_a_running_backup()
+    {
+        using var schema = new PostgresSchema();
+        var table = CreateTable(schema);
+        using var backup = BeginSession(schema, "SET application_name = 'pg_dump'; LOCK seed_member, seed_lease IN ACCESS SHARE MODE");
+        using var abandoned = BeginSession(schema, HeartbeatSql);
+        using var observer = HistoryDatabase.CreatePostgres(schema.ConnectionString).Open();
+        var pid = HistoryDatabase.QueryInt64(abandoned, "SELECT pg_backend_pid()");
+        await NodeRegistryHarness.WaitUntilAsync(() => HistoryDatabase.QueryInt64(
+            observer, $"SELECT COUNT(*) FROM pg_stat_activity WHERE pid = {pid} AND state_change < now() - interval '3 seconds'") == 1);
+
+        var restarted = s_b with { Uid = 3 };
+        table.Register(restarted);
+
+        Assert.Contains(restarted, table.Heartbeat(restarted)!.Seeds);
+        HistoryDatabase.Execute(backup, "COMMIT");
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public void A_revoked_seed_cannot_acquire_a_lease_and_registers_only_with_a_new_certificate()
+    {
+        using var schema = new PostgresSchema();
+        var table = CreateTable(schema);
+        table.Revoke("b", "01");
+        Assert.False(table.TryAcquireLease("lease", s_b, [s_a]));
+        Assert.Throws<UserError>(() => table.Register(s_b, "01"));
+
+        table.Register(s_b, "02");
+        table.Revoke("b", "01");
+        Assert.Equal([s_a, s_b], table.Heartbeat(s_a)!.Seeds);
+    }
+
+    private static SeedTable CreateTable(PostgresSchema schema)
+    {
+        var table = new SeedTable(HistoryDatabase.CreatePostgres(schema.ConnectionString));
+        table.Register(s_a);
+        table.Register(s_b);
+        return table;
+    }
+
+    private static DbConnection BeginSession(PostgresSchema schema, string sql)
+    {
+        var connection = HistoryDatabase.CreatePostgres(schema.ConnectionString + ";Pooling=false").Open();
+        HistoryDatabase.Execute(connection, "BEGIN; " + sql);
+        return connection;
+    }
+}

@@ -1,0 +1,192 @@
+using Akka.Coordination;
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Cli;
+using ClusterMonitor.Seed.Startup;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+// Covers seeds that must not start or keep running, and the state that a seed reports while the database is unusable.
+public sealed partial class ShardedTopologyTests
+{
+    private const string StoreVariable = "MONITOR_SEED_STORE";
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task Only_seeds_of_the_same_cluster_can_use_its_database()
+    {
+        using var server = new PostgresSchema();
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
+        await AssertStartFailsAsync("Seed join", "b", (StoreVariable, server.Address));
+        Assert.False(Directory.Exists(GetDataFolder("b").CaDirectory));
+
+        await SeedTrust.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, _ => { });
+        await AssertStartFailsAsync("another monitor", "c", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("monitor.seed.store is not set", "a");
+
+        // Simulate the database and data directory of an older release.
+        server.Execute("DELETE FROM history_meta WHERE name IN ('seed_authority', 'seed_issuer'); DROP TABLE seed_revoked, seed_retention");
+        File.Delete(GetDataFolder("a").StoreMarkerFile);
+        await AssertStartFailsAsync("another monitor", "b", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("another monitor", "c", (StoreVariable, server.Address));
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
+
+        // Simulate the first seed replacing a compromised CA.
+        Directory.Delete(GetDataFolder("a").CaDirectory, recursive: true);
+        Directory.GetFiles(GetDataFolder("a").SeedDirectory, "*.pfx").ToList().ForEach(File.Delete);
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
+    }
+
+    [Fact]
+    public async Task A_data_directory_migrated_by_an_older_release_requires_a_configured_store()
+    {
+        GetDataFolder("a").Create(GetDataFolder("a").SeedDirectory);
+        await File.WriteAllTextAsync(GetDataFolder("a").SeedDatabaseFile + ".moved", "");
+        await AssertStartFailsAsync("journal.db.moved", "a");
+        Assert.False(File.Exists(GetDataFolder("a").SeedDatabaseFile));
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task Move_lists_the_standby_seed_which_then_shuts_down()
+    {
+        using var server = new PostgresSchema();
+        var a = await StartAsync("a");
+        await JoinAsync("b", a);
+        var b = await StartAsync("b");
+        await WaitUntilAsync("a knows b", () => Task.FromResult(SeedList.Read(GetDataFolder("a").SeedListFile).Seeds.Length == 2));
+        await a.StopAsync();
+
+        var config = Path.Combine(Folder.Path, "a.conf");
+        await File.WriteAllTextAsync(config, $"monitor.name = a\nmonitor.seed.store = \"{server.Address}\"");
+        Assert.Contains($"b at {b.Address}", await RunAsync(SeedCommand.Build, "a", "move", "--config", config), StringComparison.Ordinal);
+        File.Delete(GetDataFolder("a").SeedDatabaseFile + ".moved");
+        await AssertStartFailsAsync("monitor.seed.store is not set", "a");
+
+        a = await StartAsync("a", (StoreVariable, server.Address));
+        await WaitUntilAsync("b stops", () => Task.FromResult(ProgramShutdown.Get(b.System).Reason is SeedRejected));
+        Assert.Null(ProgramShutdown.Get(a.System).Reason);
+        await Task.WhenAll(a.StopAsync(), b.StopAsync());
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_revoked_seed_stops_and_cannot_restart()
+    {
+        using var server = new PostgresSchema();
+        var a = await StartAsync("a", (StoreVariable, server.Address));
+        await JoinAsync("b", a);
+        var config = Path.Combine(Folder.Path, "b.conf");
+        await File.WriteAllTextAsync(config, "monitor.seed { port = 0, agent = off, web.enabled = off }");
+        var b = SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(["--config", config, "--data", GetDataFolder("b").Path]);
+        await WaitUntilAsync("b runs", () => Task.FromResult(GetLog().Contains("Listens on", StringComparison.Ordinal)));
+
+        Assert.Contains("database password", await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b"), StringComparison.Ordinal);
+
+        Assert.Equal(ExitCodes.Failure, await b.WaitAsync(Timeout));
+        await AssertStartFailsAsync("revoked", "b");
+        await WaitUntilAsync("a goes on alone", () => Task.FromResult(Cluster.Get(a.System).State.Members.Count == 1));
+        Assert.Null(ProgramShutdown.Get(a.System).Reason);
+
+        // Akka skips Acquire while CheckLease returns true, and Acquire must run because it marks seeds as removed.
+        var lease = LeaseProvider.Get(a.System).GetLease("test", "monitor-lease", "a");
+        Assert.True(await lease.Acquire());
+        Assert.False(lease.CheckLease());
+        await a.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_seed_does_not_connect_to_a_revoked_seed()
+    {
+        var a = await StartAsync("a");
+        await JoinAsync("b", a);
+        await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b");
+        await WaitUntilAsync("a reads the revocation", () => Task.FromResult(a.Trust.GetRevokedSeedCertificates().Count > 0));
+        var b = await StartAsync("b");
+
+        var error = await Assert.ThrowsAsync<LinkException>(() => PeerLinks.Get(a.System).ConnectAsync(b.Address, CancellationToken.None));
+
+        Assert.Contains("revoked", error.Message, StringComparison.Ordinal);
+        await Task.WhenAll(a.StopAsync(), b.StopAsync());
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_joined_seed_uses_the_retention_of_the_first_seed_and_reports_its_address()
+    {
+        using var server = new PostgresSchema();
+        var a = await StartAsync("a", (StoreVariable, server.Address), ("MONITOR_SEED_HISTORY_KEEP_RAW", "7d"));
+        await JoinAsync("b", a);
+        var b = await StartAsync("b", ("MONITOR_SEED_HISTORY_COMPACT_EVERY", "1s"));
+        await WaitUntilAsync("both log the retention", () => Task.FromResult(GetLog().Split("keep-raw 7").Length == 3));
+        await WaitUntilAsync("the status has both seeds and the size of the history", async () =>
+            await QueryAsync(b, "b", "status") is { } status
+            && status.Contains($"{b.Address} up seed", StringComparison.Ordinal)
+            && status.Contains("\nhistory ", StringComparison.Ordinal));
+
+        await JoinAsync("c", a);
+        Assert.Equal(ExitCodes.Failure, await SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(
+            ["token", "create", "--data", GetDataFolder("c").Path]));
+        Assert.Contains($"first seed, a at {a.Address}", GetLog(), StringComparison.Ordinal);
+        await Task.WhenAll(a.StopAsync(), b.StopAsync());
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_seed_that_cannot_load_its_journals_rejects_requests_and_sends_a_notification()
+    {
+        using var server = new PostgresSchema();
+        await using var webhook = new WebhookRecorder();
+        await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
+        await File.WriteAllTextAsync(GetDataFolder("a").RulesFile, webhook.ReceiverConfig + "rules.seed-database.for = 0s");
+        server.Execute("ALTER TABLE snapshot RENAME COLUMN snapshot TO broken");
+
+        var a = await StartAsync("a", (StoreVariable, server.Address));
+        var rejection = await a.RequestRouter.Ask<QueryRefused>(new FleetPull(), Timeout);
+        Assert.Equal(QueryRefusal.Unavailable, rejection.Reason);
+        Assert.False((await a.RequestRouter.Ask<JournalWritable>(new ReadyQuery(), Timeout)).IsWritable);
+        await WaitUntilAsync("the receiver is notified", () => Task.FromResult(webhook.Kinds.Contains("firing")));
+        await a.StopAsync();
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task A_database_that_rejects_writes_fires_an_alert_and_fails_readiness()
+    {
+        using var server = new PostgresSchema();
+        await using var webhook = new WebhookRecorder();
+        GetDataFolder("a").Create(GetDataFolder("a").SeedDirectory);
+        await File.WriteAllTextAsync(GetDataFolder("a").RulesFile, webhook.ReceiverConfig + "rules.seed-database.for = 0s");
+        var a = await StartAsync("a", (StoreVariable, server.Address));
+        await WaitUntilAsync("it is ready", IsReadyAsync);
+
+        server.Execute("ALTER TABLE journal ADD CONSTRAINT refuse CHECK (FALSE) NOT VALID");
+
+        await WaitUntilAsync("the receiver is notified", () => Task.FromResult(webhook.Kinds.Contains("firing")));
+        await WaitUntilAsync("it is not ready", async () => !await IsReadyAsync());
+        server.Execute("ALTER TABLE journal DROP CONSTRAINT refuse");
+        await a.StopAsync();
+
+        async Task<bool> IsReadyAsync() => (await a.RequestRouter.Ask<JournalWritable>(new ReadyQuery(), Timeout)).IsWritable;
+    }
+
+    [Fact]
+    public async Task An_unusable_database_error_includes_the_file_that_configures_it()
+    {
+        var folder = GetDataFolder("b");
+        folder.Create(folder.SeedDirectory);
+        await File.WriteAllTextAsync(folder.JoinedSeedFile, $"monitor.seed.store postgres:///monitor?host={Folder.Path}&user=monitor\n");
+        var error = await Assert.ThrowsAsync<UserError>(() => StartAsync("b"));
+        Assert.Contains(folder.JoinedSeedFile, error.Message, StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Failure, error.ExitCode);
+    }
+
+    private async Task AssertStartFailsAsync(string reason, string name, params (string Key, string Value)[] environment)
+    {
+        var rejection = await Assert.ThrowsAsync<UserError>(() => StartAsync(name, environment).WaitAsync(Timeout));
+        Assert.Contains(reason, rejection.Message, StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Usage, rejection.ExitCode);
+    }
+
+    private async Task JoinAsync(string name, SeedHost first)
+    {
+        var joinArguments = (await RunAsync(SeedCommand.Build, "a", "token", "create", "--role", "seed")).Split(' ', '\n');
+        await RunAsync(
+            SeedCommand.Build, name, "join", first.Address.ToString(), "--token", joinArguments[Array.IndexOf(joinArguments, "--token") + 1], "--name", name,
+            "--host", "127.0.0.1", "--no-run");
+    }
+}

@@ -1,0 +1,36 @@
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+public sealed class SharedRetentionTests
+{
+    private static readonly ArchiveRetention s_defaults = new(Days(1), Days(30), Days(730));
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public void Uses_the_longest_configured_period_and_defaults_only_after_the_first_seed_starts()
+    {
+        using var schema = new PostgresSchema();
+        var database = HistoryDatabase.CreatePostgres(schema.ConnectionString);
+        schema.Execute("CREATE TABLE journal()");
+        var metadata = new StoreMetadata(database);
+        metadata.Set(StoreMetadata.MonitorName, "a");
+        new SeedTable(database).Register(new StoredSeed("b", "b:1", 1));
+        var retention = new SharedRetention(database, s_defaults);
+
+        retention.Publish("b", new RetentionConfig(null, Days(5), null));
+        Assert.Null(retention.Refresh());
+        Assert.True(retention.Current.GetRawCutoffMs(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) < 0);
+
+        retention.Publish("a", new RetentionConfig(Days(7), Days(3), null));
+        metadata.Set(StoreMetadata.Issuer, "a");
+        Assert.Equal("a", retention.Refresh());
+        Assert.Equal(new ArchiveRetention(Days(7), Days(5), Days(730)), retention.Current);
+
+        retention.Publish("a", new RetentionConfig(null, null, null));
+        retention.Refresh();
+        Assert.Equal(s_defaults with { Minutes = Days(5) }, retention.Current);
+    }
+
+    private static TimeSpan Days(int count) => TimeSpan.FromDays(count);
+}

@@ -1,0 +1,126 @@
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Nodes;
+using Npgsql;
+
+namespace ClusterMonitor.Seed.Tests.Metrics;
+
+/// <summary>Tests the journal and archive on PostgreSQL, which uses the same SQL statements as SQLite.</summary>
+public sealed class PostgresHistoryTests
+{
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task Archives_reads_and_deletes_history()
+    {
+        using var postgres = new PostgresSchema();
+        using var harness = new NodeRegistryHarness(postgres);
+        harness.Ingest(harness.ConnectAgent(), last: 500);
+        var before = await harness.QueryAllTiersAsync();
+        Assert.NotEmpty(before);
+
+        harness.Clock.Advance(TimeSpan.FromDays(1));
+        var warnings = new List<string>();
+        var settings = new ArchiveSettings(new ArchiveRetention(TimeSpan.FromDays(2), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
+        {
+            PollInterval = TimeSpan.FromMilliseconds(50),
+        };
+        var (nodes, fleet, history, clock) = (harness.Registry, harness.Fleet.Ref, harness.OpenHistory(warnings.Add), harness.Clock);
+        var compactor = harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock)));
+        await NodeRegistryHarness.WaitUntilAsync(() => harness.QueryScalar("SELECT COUNT(*) FROM history_row") > 0
+            && harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE NOT deleted AND manifest = 'j8'") == 0);
+        Assert.Equal(before, await harness.QueryAllTiersAsync());
+        Assert.True(harness.Fleet.FishForMessage<HistorySizeReport>(_ => true, WaitTimeout).Bytes > 0);
+
+        // As in production, the registry is notified first so that the node's history is not requested again.
+        harness.Registry.Tell(new NodeRemoved("n1"));
+        await NodeRegistryHarness.WaitUntilAsync(async () => (await harness.AskAsync<NodeIds>(new GetNodeIds())).Ids.Count == 0);
+        compactor.Tell(new NodeRemoved("n1"));
+        await NodeRegistryHarness.WaitUntilAsync(
+            () => ((string[])["row", "schema", "node"]).All(table => harness.QueryScalar($"SELECT COUNT(*) FROM history_{table}") == 0));
+        Assert.Empty(warnings);
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public async Task Instant_reads_match_across_the_journal_indexed_rows_and_unindexed_rows()
+    {
+        using var postgres = new PostgresSchema();
+        using var harness = new NodeRegistryHarness(postgres);
+        harness.Ingest(harness.ConnectAgent(), last: 400);
+        var warnings = new List<string>();
+        var (nodes, history, clock) = (harness.Registry, harness.OpenHistory(warnings.Add), harness.Clock);
+        long[] seconds = [-1, 0, 1, 59, 60, 61, 1_830, 3_599, 3_600, 3_630, 3_999, 5_000];
+        var expected = new List<string>();
+        foreach (var timeMs in seconds.Select(s => NodeTestData.T0 + (s * 1000)))
+        {
+            var context = await harness.AskAsync<HistoryContext>(new GetHistoryContext("n1", timeMs - InstantReader.LookbackMs, timeMs + 1));
+            using var session = history.Open();
+            expected.Add(Format(new InstantReader(warnings.Add).Read(session, context, timeMs, CancellationToken.None)));
+        }
+
+        Assert.Equal(10, expected.Count(text => text.Length > 0));
+        Assert.Equal(expected, await ReadInstantsAsync());
+
+        clock.Advance(TimeSpan.FromDays(1));
+        var settings = new ArchiveSettings(new ArchiveRetention(TimeSpan.FromDays(2), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
+        {
+            PollInterval = TimeSpan.FromMilliseconds(50),
+        };
+        harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, ActorRefs.Nobody, history, clock)));
+        await NodeRegistryHarness.WaitUntilAsync(() => harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE NOT deleted AND manifest = 'j8'") == 0);
+        Assert.Equal(2, harness.QueryScalar("SELECT COUNT(*) FROM history_row WHERE tier = 0 AND get_byte(data, 0) = 34")); // Tag of protobuf field 4.
+        Assert.Equal(expected, await ReadInstantsAsync());
+
+        harness.Execute("UPDATE history_row SET data = substring(data FROM get_byte(data, 1) + 3) WHERE tier = 0");
+        Assert.Equal(expected, await ReadInstantsAsync());
+        Assert.Empty(warnings);
+
+        static string Format(NodeAtInstant? node) => node is null ? "" : node.Vitals + Convert.ToHexString(node.CpuHistory);
+
+        async Task<List<string>> ReadInstantsAsync()
+        {
+            var reader = new NodeHistory(nodes, history, warnings.Add);
+            var found = await Task.WhenAll(seconds.Select(s => reader.ReadAtAsync(["n1", "unknown"], NodeTestData.T0 + (s * 1000))));
+            return [.. found.Select(fleet => Format(fleet.GetValueOrDefault("n1")))];
+        }
+    }
+
+    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    public void Rejects_a_database_with_foreign_objects_but_ignores_extension_objects()
+    {
+        using var postgres = new PostgresSchema();
+        var name = "d" + Guid.NewGuid().ToString("N");
+        postgres.Execute($"CREATE DATABASE {name}");
+        try
+        {
+            var connectionString = new NpgsqlConnectionStringBuilder(postgres.ConnectionString)
+            {
+                Database = name,
+                SearchPath = null,
+                Pooling = false,
+            }.ToString();
+            var database = HistoryDatabase.CreatePostgres(connectionString);
+            Run("CREATE EXTENSION pg_stat_statements; CREATE SCHEMA tools; CREATE EXTENSION pg_buffercache SCHEMA tools");
+            database.ValidateAndInitialize(_ => { });
+
+            Run("CREATE SCHEMA shop; CREATE TABLE shop.orders(id INT)");
+            Assert.Contains("shop.orders", GetRejectionMessage(), StringComparison.Ordinal);
+            HistoryDatabase.CreatePostgres(connectionString + ";Search Path=tools").ValidateAndInitialize(_ => { });
+
+            Run("DROP SCHEMA shop CASCADE; CREATE VIEW report AS SELECT 1 AS one");
+            Assert.Contains("report", GetRejectionMessage(), StringComparison.Ordinal);
+
+            void Run(string sql)
+            {
+                using var openConnection = database.Open();
+                HistoryDatabase.Execute(openConnection, sql);
+            }
+
+            string GetRejectionMessage() => Assert.Throws<InvalidDataException>(() => database.ValidateAndInitialize(_ => { })).Message;
+        }
+        finally
+        {
+            postgres.Execute($"DROP DATABASE {name} WITH (FORCE)");
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Metrics;
+using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Outputs.Exporters;
+using ClusterMonitor.Seed.Tests.Alerts;
+using ClusterMonitor.Seed.Tests.Nodes;
+
+namespace ClusterMonitor.Seed.Tests.Metrics;
+
+/// <summary>Simulates a container that reads 10 B/s and writes 30 B/s while the agent polls both counters every 5 seconds.</summary>
+public sealed class SlowCounterRateTests : ArchiveTestBase
+{
+    private const string DiskIoMetric = "container.disk.io";
+
+    private static readonly MetricDescriptor s_read = CreateCounter("read");
+    private static readonly MetricDescriptor s_write = CreateCounter("write");
+    private static readonly MetricSchema s_schema = new([s_read, s_write, RateColumns.Describe(s_read), RateColumns.Describe(s_write)]);
+
+    [Fact]
+    public async Task History_returns_the_steady_rate_from_raw_samples_and_rollups()
+    {
+        var aggregate = Harness.ConnectAgent();
+        aggregate.Tell(s_schema.ToProto(), Harness.Agent.Ref);
+        for (var block = 0; block < 12; block++)
+        {
+            aggregate.Tell(NodeTestData.CreateBlock(7, block + 1, [.. Enumerable.Range(block * 10, 10).Select(CreateSample)], s_schema), Harness.Agent.Ref);
+            Harness.WaitForAck(block + 1);
+        }
+
+        await AssertSteadyRateAsync(stepMs: 1_000);
+        ArchiveChange change;
+        using (var session = History.Open())
+        {
+            var job = new CompactionJob("n1", await WaitForCompactionLimitAsync(NextDayMs), new Dictionary<ulong, MetricSchema> { [s_schema.Hash] = s_schema });
+            change = new NodeCompaction(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs)!;
+        }
+
+        new ArchiveWriter(History.Database).Write(change);
+        await AssertSteadyRateAsync(stepMs: 1_000);
+        await AssertSteadyRateAsync(stepMs: ArchiveTimes.MinuteMs);
+        await AssertSteadyRateAsync(stepMs: ArchiveTimes.HourMs);
+        Assert.Empty(Warnings);
+    }
+
+    [Fact]
+    public void Rules_evaluate_the_steady_rate()
+    {
+        var state = Evaluate(
+            $$"""
+            rules.steady { metric = {{DiskIoMetric}}, attributes.direction = read, above = 5, for = 12s }
+            rules.sum { metric = {{DiskIoMetric}}, sum = on, above = 39, for = 12s }
+            rules.burst { metric = {{DiskIoMetric}}, attributes.direction = read, above = 20, clear-for = 10m }
+            """,
+            Enumerable.Range(0, 20).Select(second => (s_schema, CreateSample(second))));
+        Assert.Equal(["steady", "sum"], state.Open.Values.Select(a => a.Rule).Order());
+    }
+
+    [Fact]
+    public void Rules_detect_an_increase_in_the_sample_that_changes_the_schema()
+    {
+        var state = Evaluate(
+            $"rules.any {{ metric = {DiskIoMetric}, above = 0 }}",
+            [(new([s_read]), new Sample(NodeTestData.T0, [0], [])), (new([s_write, s_read]), new Sample(NodeTestData.T0 + 1000, [0, 1], []))]);
+        Assert.Equal("read", Assert.Single(state.Open.Values).Attributes["direction"]);
+    }
+
+    [Fact]
+    public void Live_values_include_the_rate_and_total_but_no_rate_columns()
+    {
+        var (buffer, detail) = (new LiveSampleBuffer(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
+        buffer.Add(new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, s_schema, VitalsReader.ForSchema(s_schema));
+        buffer.PopulateDetail(detail);
+        Assert.Equal([(DiskIoMetric, 10, 50), (DiskIoMetric, 30, 150)], new NodeDetailDto(detail).Metrics.Select(m => (m.Name, m.Value, m.Total)));
+    }
+
+    [Fact]
+    public void Outputs_include_the_rate_or_total_but_no_rate_columns()
+    {
+        var sample = new OutputSample(new NodeIdentity(), CreateSampledEvent(s_schema, CreateSample(7)), CreateSampledEvent(s_schema, CreateSample(6)));
+        using var json = JsonDocument.Parse(SampleJson.Write(sample));
+        Assert.Equal([10, 30], json.RootElement.GetProperty("metrics").EnumerateArray().Select(m => m.GetProperty("value").GetDouble()));
+        var metric = Assert.Single(OtlpMetrics.CreateRequests([sample]).Single().ResourceMetrics[0].ScopeMetrics[0].Metrics);
+        Assert.Equal([50, 150], metric.Sum.DataPoints.Select(p => p.AsDouble));
+    }
+
+    private static MetricDescriptor CreateCounter(string direction) =>
+        MetricDescriptor.Of(DiskIoMetric, "By", MetricKind.Counter, 0, ("container", "db"), ("direction", direction));
+
+    private static Sample CreateSample(int second) =>
+        new(NodeTestData.T0 + (second * 1000), [second / 5 * 50, second / 5 * 150, 10_000_000, 30_000_000], []);
+
+    private static NodeSampled CreateSampledEvent(MetricSchema schema, Sample sample) => NodeSampledFactory.Create("n1", schema, sample, [], sample.TimeMs);
+
+    private static AlertsState Evaluate(string rules, IEnumerable<(MetricSchema Schema, Sample Sample)> samples)
+    {
+        var now = new ClockReading(NodeTestData.T0, NodeTestData.T0);
+        var engine = new AlertEngine(new AlertsState(), now);
+        engine.Evaluator.SetRules(AlertScenario.ParseRules(rules), now);
+        engine.Apply(new NodeStatusChanged("n1", new NodeIdentity { Name = "web-1" }, new NodeStanding { State = AvailabilityUp }), now);
+        foreach (var (schema, sample) in samples)
+        {
+            now = new ClockReading(sample.TimeMs, sample.TimeMs);
+            engine.Apply(CreateSampledEvent(schema, sample), now);
+            engine.Tick(now);
+        }
+
+        return engine.State;
+    }
+
+    private async Task AssertSteadyRateAsync(long stepMs)
+    {
+        var query = NodeTestData.CreateQuery(
+            NodeTestData.T0,
+            NodeTestData.T0 + ArchiveTimes.HourMs,
+            stepMs,
+            NodeTestData.CreateSelector(DiskIoMetric, ("container", "db"), ("direction", "read")),
+            NodeTestData.CreateSelector(DiskIoMetric, ("container", "db")));
+        var response = Assert.IsType<HistoryAnswer>(await Harness.AskAsync<object>(query));
+        foreach (var (series, rate) in response.Series.Zip([10.0, 40.0]))
+        {
+            Assert.Equal("By/s", series.Unit);
+            Assert.Equal([(rate, rate, rate)], series.Avg.Select((mean, i) => (series.MinOf(i), mean, series.MaxOf(i))).Distinct());
+        }
+    }
+}

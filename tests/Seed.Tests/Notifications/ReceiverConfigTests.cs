@@ -1,0 +1,111 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Tests.Notifications;
+
+public sealed class ReceiverConfigTests
+{
+    [Fact]
+    public void Parses_the_documented_examples()
+    {
+        var receivers = NotificationTestData.ParseReceivers("""
+            mail { type = email, server = "mx.example.org", user = monitor, password = "env:SMTP_PASSWORD", from = "monitor@example.org", to = ["ops@example.org", "boss@example.org"] }
+            relay { type = email, server = "127.0.0.1:25", tls = none, from = "monitor@example.org", to = "ops@example.org" }
+            hook { type = webhook, url = "env:HOOK", format = slack, quiet { from = "22:00", to = "06:00" } }
+            sms { type = twilio, account = ACaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, token = "file:/run/secrets/twilio", from = "+15005550006", to = "+4930123456" }
+            push { type = ntfy, topic = my-topic }
+            chat { type = irc, server = irc.example.org, to = "#ops", nickserv-password = "env:NICK" }
+            feed { type = atom, file = /srv/www/alerts.xml, entries = 50 }
+            script { type = command, command = ["/usr/local/bin/page", --loud], environment { TOKEN = "env:TOKEN" }, timeout = 10s }
+            gone = null
+            """);
+
+        Assert.Equal(["chat", "feed", "hook", "mail", "push", "relay", "script", "sms"], receivers.ByName.Keys);
+        Assert.Equal("mail to ops@example.org, boss@example.org by mx.example.org:587", receivers.ByName["mail"].Channel.Destination);
+        Assert.Equal("slack to env:HOOK", receivers.ByName["hook"].Channel.Destination);
+        Assert.Equal(TimeSpan.FromSeconds(10), receivers.ByName["script"].SendTimeout);
+    }
+
+    [Theory]
+    [InlineData("a { type = pigeon }", "rules.conf:1:12: receivers.a.type is \"pigeon\"; it must be one of")]
+    [InlineData("a { type = emal, server = x }", "did you mean email?")]
+    [InlineData("a { tpye = email }", "receivers.a has no type")]
+    [InlineData("a = 5", "receivers.a is a plain value")]
+    [InlineData("a {\n type = ntfy\n topik = x\n}", "receivers.a has no topic")]
+    [InlineData("a {\n type = ntfy\n topic = x\n pririty = 5\n}", "rules.conf:4:")]
+    [InlineData("a { type = ntfy, topic = \"a/b\" }", "receivers.a.topic is \"a/b\"; it must be up to 64 letters")]
+    [InlineData("a { type = ntfy, topic = x, url = \"ftp://x\" }", "receivers.a.url is \"ftp://x\"; it must be an address such as")]
+    [InlineData("a { type = ntfy, topic = x, timeout = 1h }", "it must be a duration from 1s to 10m")]
+    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = \"Ops <ops@x>\" }", "it must be a plain mail address")]
+    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = [] }", "receivers.a.to is a list; it must be a list of at least one")]
+    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = \"o@x.y\\r\\nDATA\" }", "it must be a text in one line")]
+    [InlineData(
+        "a { type = email, server = x, tls = none, user = u, password = \"env:P\", from = \"a@b.c\", to = \"o@x.y\" }",
+        "a password does not go over an open line")]
+    [InlineData("a { type = irc, server = x, to = \"#ops,#all\" }", "it must be a channel such as #ops")]
+    [InlineData("a { type = command, command = [notification] }", "the absolute path of a program")]
+    [InlineData("a { type = atom, file = alerts.xml }", "receivers.a.file is \"alerts.xml\"; it must be an absolute path")]
+    [InlineData(
+        "a { type = twilio, account = AC1, token = \"env:T\", from = \"+15005550006\", to = \"+1500\" }", "it must be an account SID")]
+    [InlineData("\"a b\" { type = ntfy, topic = x }", "can't name a receiver")]
+    public void Reports_the_position_and_cause_of_invalid_config(string text, string expected)
+    {
+        var e = Assert.Throws<HoconException>(() => NotificationTestData.ParseReceivers(text));
+
+        Assert.Contains(expected, e.Message, StringComparison.Ordinal);
+        Assert.StartsWith("rules.conf:", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rejects_an_inline_secret_without_echoing_it()
+    {
+        var e = Assert.Throws<HoconException>(() => NotificationTestData.ParseReceiver("type = ntfy, topic = x, token = tk_verysecret"));
+
+        Assert.DoesNotContain("verysecret", e.Message, StringComparison.Ordinal);
+        Assert.Contains("env:NAME or file:/PATH", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Definition_ignores_formatting_but_changes_with_values()
+    {
+        var receiver = NotificationTestData.ParseReceiver("type = ntfy, topic = x");
+
+        Assert.Equal(receiver.Definition, NotificationTestData.ParseReceiver("type=ntfy\ntopic : x").Definition);
+        Assert.NotEqual(receiver.Definition, NotificationTestData.ParseReceiver("type = ntfy, topic = y").Definition);
+    }
+
+    [Fact]
+    public void Resolves_and_redacts_secrets_from_environment_variables_and_files()
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, "from a file\n");
+        var redactor = new SecretRedactor(name => name == "TOKEN" ? "from a variable" : null);
+
+        Assert.Equal("from a variable", redactor.Resolve(Secret.TryParse("env:TOKEN")!));
+        Assert.Equal("from a file", redactor.Resolve(Secret.TryParse($"file:{file}")!));
+        Assert.Equal("*** and ***", redactor.Scrub("from a variable and from a file"));
+        Assert.Contains(
+            "env:NONE", Assert.Throws<SecretException>(() => redactor.Resolve(new Secret("env:NONE"))).Message, StringComparison.Ordinal);
+        Assert.Null(Secret.TryParse("file:relative"));
+        Assert.Null(Secret.TryParse("env:"));
+        File.Delete(file);
+    }
+
+    [Fact]
+    public void Reloads_the_rules_file_and_changes_the_definition_when_a_secret_file_changes()
+    {
+        var (rules, secret) = (Path.GetTempFileName(), Path.GetTempFileName());
+        File.WriteAllText(secret, "old");
+        File.WriteAllText(rules, $"receivers.push {{ type = ntfy, topic = x, token = \"file:{secret}\" }}");
+        var file = new RulesFile(rules, _ => null, NotificationTestData.CreateDependencies());
+        var before = file.ReloadIfChanged()!.Channels.ByName["push"];
+        Assert.Null(file.ReloadIfChanged());
+
+        File.WriteAllText(secret, "newer");
+        var after = file.ReloadIfChanged()!.Channels.ByName["push"];
+        Assert.NotEqual(before.Definition, after.Definition);
+        Assert.Null(file.ReloadIfChanged());
+        File.Delete(rules);
+        File.Delete(secret);
+    }
+}

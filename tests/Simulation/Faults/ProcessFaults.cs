@@ -1,0 +1,66 @@
+namespace ClusterMonitor.Simulation.Faults;
+
+internal static class ProcessFaults
+{
+    public static void Kill(Fleet fleet) => Kill(fleet, fleet.PickHost(), fleet.PickDuration(40), "is killed");
+
+    /// <summary>Suspends a process, as SIGSTOP or a VM migration would. Pending work runs when the process resumes.</summary>
+    public static void Pause(Fleet fleet)
+    {
+        var host = fleet.PickHost();
+        var process = fleet.GetProcess(host);
+        if (!process.IsRunning)
+        {
+            return;
+        }
+
+        fleet.Trace.Log(host, "stands still");
+        process.Pause();
+        var duration = fleet.PickDuration(30);
+        fleet.RecordFault(host, duration);
+        fleet.ScheduleFaultEnd(duration, () =>
+        {
+            if (!process.IsDead)
+            {
+                fleet.Trace.Log(host, "goes on");
+                process.Resume();
+            }
+        });
+    }
+
+    /// <summary>Steps a host's wall clock by up to one day in either direction, which must not affect behavior.</summary>
+    public static void StepClock(Fleet fleet)
+    {
+        var host = fleet.PickHost();
+        var jump = TimeSpan.FromHours((fleet.Rng.NextDouble() * 48) - 24);
+        fleet.Trace.Log(host, $"its clock jumps by {jump.TotalHours:0.0} h");
+        fleet.GetWallClock(host).Offset += jump;
+    }
+
+    /// <summary>Kills the seed during a slow commit. Unsynced writes are either lost or persisted without an acknowledgement.</summary>
+    public static void KillDuringCommit(Fleet fleet)
+    {
+        fleet.Disk.CommitMs = 400;
+        var delay = TimeSpan.FromMilliseconds(fleet.Rng.Next(2000));
+        fleet.RecordFault(Fleet.SeedHost, delay);
+        var duration = fleet.PickDuration(10);
+        fleet.ScheduleFaultEnd(delay, () =>
+        {
+            fleet.Disk.CommitMs = 1;
+            Kill(fleet, Fleet.SeedHost, duration, "is killed in the middle of a commit");
+        });
+    }
+
+    private static void Kill(Fleet fleet, string host, TimeSpan duration, string message)
+    {
+        if (fleet.GetProcess(host).IsDead)
+        {
+            return;
+        }
+
+        fleet.Trace.Log(host, message);
+        fleet.Kill(host);
+        fleet.RecordFault(host, duration);
+        fleet.ScheduleFaultEnd(duration, () => fleet.Start(host));
+    }
+}

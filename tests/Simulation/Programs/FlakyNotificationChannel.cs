@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Outbound;
+using Hocon;
+
+namespace ClusterMonitor.Simulation.Programs;
+
+/// <summary>
+/// A notification channel that persists across seed restarts. One in eight attempts is rejected with a transient error, and one in eight is
+/// delivered without an acknowledgement, which causes a retry with the same key. The attempt after a failure always succeeds.
+/// </summary>
+internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : IChannel
+{
+    private bool _lastAttemptFailed;
+
+    public string Destination => "whoever is on call";
+
+    public Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
+    {
+        var completion = new TaskCompletionSource<DeliveryResult>();
+        var outcome = _lastAttemptFailed ? AttemptOutcome.Taken : (AttemptOutcome)random.Next(8);
+        _lastAttemptFailed = outcome is AttemptOutcome.Refused or AttemptOutcome.Unanswered;
+        fleet.Time.After(TimeSpan.FromMilliseconds(random.Next(20, 2000)), () =>
+        {
+            if (outcome != AttemptOutcome.Refused && !(fleet.Options.Sabotage == Sabotage.PagesGetLost && random.Next(4) == 0))
+            {
+                var alert = notification.Alerts.Single();
+                fleet.Trace.Add(new NotificationDelivered(
+                    fleet.Time.Elapsed,
+                    alert.Node,
+                    notification.Key,
+                    alert.Id,
+                    notification.Kind == NotificationKind.Resolved,
+                    outcome != AttemptOutcome.Unanswered));
+            }
+
+            completion.SetResult(outcome is AttemptOutcome.Refused or AttemptOutcome.Unanswered ? DeliveryResult.Retry($"{outcome}") : DeliveryResult.Delivered());
+        });
+        return completion.Task;
+    }
+
+    /// <summary>Values outside the defined range also count as a successful delivery.</summary>
+    private enum AttemptOutcome
+    {
+        Refused,
+        Unanswered,
+        Taken,
+    }
+}
+
+/// <summary>Provides rules that send a separate notification for each unreachable node.</summary>
+internal sealed class FakeRulesFile(FlakyNotificationChannel channel) : IRulesFile
+{
+    private const string RulesConfig =
+        """
+        rules.node-unreachable { state = [unreachable, down], for = 10s, clear-for = 5s, severity = critical, text = "{node} is {state}: {reason}" }
+        grouping { by = [node], interval = 5s }
+        flapping { fires = 100 }
+        receivers.on-call { type = command, run = [true] }
+        routes = [ { receivers = on-call } ]
+        """;
+
+    private bool _isLoaded;
+
+    public RuleSet Default => RuleSet.Empty;
+
+    public void Reset() => _isLoaded = false;
+
+    public RuleSet? ReloadIfChanged()
+    {
+        if (_isLoaded)
+        {
+            return null;
+        }
+
+        _isLoaded = true;
+        var receiver = new Receiver("on-call", "simulated", channel, TimeSpan.FromSeconds(30));
+        return RuleSetReader.Read(HoconReader.Read(RulesConfig, "rules.conf")) with
+        {
+            Channels = new ReceiverSet(ImmutableSortedDictionary<string, Receiver>.Empty.Add(receiver.Name, receiver)),
+        };
+    }
+}
