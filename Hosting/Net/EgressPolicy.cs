@@ -4,7 +4,7 @@ namespace ClusterMonitor.Hosting.Net;
 /// Restricts the addresses that checks can connect to. Cloud metadata endpoints are always blocked. The policy is evaluated for each
 /// resolved address, so DNS names and redirects cannot bypass it.
 /// </summary>
-internal sealed class EgressPolicy
+public sealed class EgressPolicy
 {
     /// <summary>A policy that allows everything except link-local addresses and cloud metadata endpoints.</summary>
     public static readonly EgressPolicy AllowAll = new([]);
@@ -31,6 +31,7 @@ internal sealed class EgressPolicy
 
     private EgressPolicy(AllowRule[] rules) => _rules = rules;
 
+    /// <summary>Whether an allowlist is configured.</summary>
     public bool IsRestricted => _rules.Length > 0;
 
     /// <summary>
@@ -65,6 +66,7 @@ internal sealed class EgressPolicy
     /// <summary>Determines whether a DNS query for the name is allowed, regardless of what the name resolves to.</summary>
     public bool AllowsName(string name) => _rules.Length == 0 || _rules.Any(p => p.MatchesName(name));
 
+    /// <summary>Determines whether the address is link-local or a cloud metadata endpoint, also when embedded in an IPv6 address.</summary>
     public static bool IsBlocked(IPAddress address)
     {
         if (address.AddressFamily == AddressFamily.InterNetworkV6 && IPv4EmbeddingPrefixes.Any(c => c.Contains(address)))

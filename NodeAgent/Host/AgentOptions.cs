@@ -30,7 +30,7 @@ internal sealed record AgentOptions(
     {
         var configuredLabels = settings.GetDictionary("monitor.agent.labels").ToImmutableSortedDictionary(StringComparer.Ordinal);
         var labels = (savedLabels ?? configuredLabels).SetItems(configuredLabels);
-        return Hosting.Labels.Validate(labels) is { } error
+        return Hosting.Settings.Labels.Validate(labels) is { } error
             ? throw new UserError($"monitor.agent.labels (--label): {error}") { ExitCode = ExitCodes.Usage }
             : labels;
     }

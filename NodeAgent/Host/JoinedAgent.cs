@@ -62,7 +62,7 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
             {
                 seeds.Add(seed);
             }
-            else if (keyword == "label" && Hosting.Labels.TryParse(rest, out var label, out _))
+            else if (keyword == "label" && Hosting.Settings.Labels.TryParse(rest, out var label, out _))
             {
                 labels[label.Key] = label.Value;
             }

@@ -41,7 +41,7 @@ internal sealed class SeedSession
     /// <param name="stoppingToken">Signals process shutdown. The outbox is flushed before leaving.</param>
     public async Task RunAsync(CertificateFiles certificate, CancellationToken leaveToken, CancellationToken stoppingToken)
     {
-        var backoff = new Backoff(CreateRandom());
+        var backoff = new ReconnectBackoff(CreateRandom());
         var isFirstAttempt = true;
         while (!leaveToken.IsCancellationRequested)
         {
@@ -251,7 +251,7 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
 }
 
 /// <summary>Exponential backoff with jitter. The first attempt is immediate, then the delay doubles from 0.5 s up to 10 s.</summary>
-internal sealed class Backoff(Random random)
+internal sealed class ReconnectBackoff(Random random)
 {
     public int Attempts { get; private set; }
 

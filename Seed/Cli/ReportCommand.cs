@@ -89,7 +89,7 @@ internal static class ReportCommand
     {
         var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).WithSettings(run.Settings);
         var receiver = options.ReceiverName is { } name ? NotifyCommand.GetReceiver(run, name, dependencies) : null;
-        if (receiver is { Channel: not Alerts.Notify.Channels.EmailChannel })
+        if (receiver is { Channel: not Notifications.Channels.EmailChannel })
         {
             throw new UserError($"{options.ReceiverName} is no receiver of type email: others take no reports");
         }

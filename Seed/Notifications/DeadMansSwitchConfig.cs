@@ -44,7 +44,7 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
             using var request = new HttpRequestMessage(HttpMethod.Get, Url.Resolve(redactor));
             request.Headers.UserAgent.ParseAdd("ClusterMonitor");
             var delivery = await HttpPost.SendAsync(request, HttpService.Generic, Tls, Dependencies, redactor, timeout.Token).ConfigureAwait(false);
-            return delivery.Outcome == DeliveryOutcome.Delivered ? null : Words.TextSanitizer.ToSingleLine(redactor.Scrub(delivery.Reason), 300);
+            return delivery.Outcome == DeliveryOutcome.Delivered ? null : Formatting.TextSanitizer.ToSingleLine(redactor.Scrub(delivery.Reason), 300);
         }
         catch (OperationCanceledException)
         {
@@ -52,7 +52,7 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SecretException)
         {
-            return Words.TextSanitizer.ToSingleLine(redactor.Scrub(e.GetBaseException().Message), 300);
+            return Formatting.TextSanitizer.ToSingleLine(redactor.Scrub(e.GetBaseException().Message), 300);
         }
     }
 }

@@ -38,13 +38,13 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
         : GetStrings(key) is { IsEmpty: false } texts ? texts
         : throw InvalidValueError(key, "a list of at least one");
 
-    public Secret Secret(string key) => OptionalSecret(key) ?? throw MissingKeyError(key, Notify.Secret.Hint);
+    public Secret Secret(string key) => OptionalSecret(key) ?? throw MissingKeyError(key, Outbound.Secret.Hint);
 
     /// <summary>
     /// Reads a secret reference, or returns null if the key is absent. A literal secret is rejected without being echoed in the error.
     /// </summary>
     public Secret? OptionalSecret(string key) => GetOptionalString(key) is not { } text ? null
-        : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Notify.Secret.Hint}");
+        : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Outbound.Secret.Hint}");
 
     /// <summary>Reads a URL. Because URLs often contain secrets, <c>env:</c> and <c>file:</c> references are also accepted.</summary>
     public WebAddress Address(string key, string? defaultValue = null)
@@ -75,7 +75,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
 
     private Secret? ParseSecretReference(string text)
     {
-        var secret = UnsavedSecrets.Contains(text) ? new Secret(text) : Notify.Secret.TryParse(text);
+        var secret = UnsavedSecrets.Contains(text) ? new Secret(text) : Outbound.Secret.TryParse(text);
         if (secret?.FilePath is { } file)
         {
             _secretFiles.Add(file);

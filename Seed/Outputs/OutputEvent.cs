@@ -18,7 +18,7 @@ internal sealed record OutputEvent(
             subject,
             $"{subject}:{checkpoint.TimeMs}:{checkpoint.Count}",
             [isCheck ? "service" : "node", change.To.Word(), name],
-            Encoding.UTF8.GetBytes(Client.Json.Serialize(new EventDto(entry))),
+            Encoding.UTF8.GetBytes(Client.Dtos.Json.Serialize(new EventDto(entry))),
             progress => progress with { Changes = progress.Changes.SetItem(subject, checkpoint) });
     }
 
@@ -27,6 +27,6 @@ internal sealed record OutputEvent(
         $"alert:{alert.Id}",
         $"alert:{alert.Id}:{checkpoint.FiredMs}:{checkpoint.Count}",
         ["alert", alert.State.Word(), alert.Severity.Word(), alert.Rule, alert.Node],
-        Encoding.UTF8.GetBytes(Client.Json.Serialize(new AlertDto(alert))),
+        Encoding.UTF8.GetBytes(Client.Dtos.Json.Serialize(new AlertDto(alert))),
         progress => progress with { Alerts = progress.Alerts.SetItem(alert.Id, checkpoint) });
 }

@@ -132,7 +132,7 @@ internal sealed class ReportReader(ReportSources sources)
 
     private static void AddAlerts(ReportAnswer report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes)
     {
-        if (alerts.Count >= Alerts.Life.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs && oldestFiredMs > report.FromMs)
+        if (alerts.Count >= Alerts.Lifecycle.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs && oldestFiredMs > report.FromMs)
         {
             report.AlertsFromMs = oldestFiredMs;
         }

@@ -75,7 +75,7 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
     private void ClearScreen(Screen screen)
     {
         _previousCells = new Cell[screen.Width * screen.Height];
-        _previousCells.AsSpan().Fill(new Cell(new Terminal.Gui.Drawing.Attribute(Color.None, Color.None), Grapheme: " "));
+        _previousCells.AsSpan().Fill(new Cell(new global::Terminal.Gui.Drawing.Attribute(Color.None, Color.None), Grapheme: " "));
         _previousWidth = screen.Width;
         _previousHeight = screen.Height;
         WriteRaw("\e[0m\e[H\e[2J"u8);

@@ -75,7 +75,7 @@ internal sealed class Screen
         var end = (int)Math.Min(Width, (long)x + Math.Max(0, maxColumns));
         for (var i = 0; i < text.Length;)
         {
-            if (Client.DisplayWidth.IsSimpleAscii(text, i))
+            if (Client.Tables.DisplayWidth.IsSimpleAscii(text, i))
             {
                 if (x >= end)
                 {
@@ -90,7 +90,7 @@ internal sealed class Screen
             var length = StringInfo.GetNextTextElementLength(text[i..]);
             var cluster = text.Slice(i, length);
             i += length;
-            var columns = Client.DisplayWidth.GetGraphemeWidth(cluster);
+            var columns = Client.Tables.DisplayWidth.GetGraphemeWidth(cluster);
             if (columns == 0)
             {
                 continue;
@@ -116,7 +116,7 @@ internal sealed class Screen
             return x;
         }
 
-        if (Client.DisplayWidth.GetTextWidth(text) <= columns)
+        if (Client.Tables.DisplayWidth.GetTextWidth(text) <= columns)
         {
             DrawText(x, y, text, style, columns);
             return x + columns;
@@ -129,7 +129,7 @@ internal sealed class Screen
 
     /// <summary>Draws right-aligned text that ends just before column <paramref name="right"/>.</summary>
     public void DrawTextRight(int right, int y, ReadOnlySpan<char> text, Style style) =>
-        DrawText(right - Client.DisplayWidth.GetTextWidth(text), y, text, style);
+        DrawText(right - Client.Tables.DisplayWidth.GetTextWidth(text), y, text, style);
 
     public string Dump(bool trimRight = false)
     {
@@ -189,7 +189,7 @@ internal sealed class Screen
         foreach (var rune in rest.EnumerateRunes())
         {
             // Tag characters, used in regional flags, are format characters but are safe inside a cluster.
-            if (Client.DisplayWidth.GetRuneWidth(rune) < 0 && rune.Value is not (>= 0xE0020 and <= 0xE007F))
+            if (Client.Tables.DisplayWidth.GetRuneWidth(rune) < 0 && rune.Value is not (>= 0xE0020 and <= 0xE007F))
             {
                 return false;
             }

@@ -103,7 +103,7 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
             ?? (available.Where(w => w.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
         if (command is null)
         {
-            _prompt.Error = $"there is no command {name}{Hosting.DidYouMean.FormatHint(name, available.Select(w => w.Name))}";
+            _prompt.Error = $"there is no command {name}{Hosting.CommandLine.DidYouMean.FormatHint(name, available.Select(w => w.Name))}";
         }
         else if (command.Run(state, arguments) is { } error)
         {

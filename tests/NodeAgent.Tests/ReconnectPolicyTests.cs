@@ -54,7 +54,7 @@ public sealed class ReconnectPolicyTests
     [Fact]
     public void Backoff_grows_from_zero_to_about_ten_seconds()
     {
-        var backoff = new Backoff(new Random(1));
+        var backoff = new ReconnectBackoff(new Random(1));
         var delays = Enumerable.Range(0, 12).Select(_ => backoff.NextDelay().TotalSeconds).ToList();
         Assert.Equal(0, delays[0]);
         Assert.InRange(delays[1], 0.4, 0.6);

@@ -172,7 +172,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         Emit(new SilenceChanged { Silence = silence }, now);
         return new OperatorDone
         {
-            Text = $"{Life.Silence.Describe(silence)} is silenced until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})",
+            Text = $"{Lifecycle.Silence.Describe(silence)} is silenced until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})",
         };
     }
 
@@ -184,7 +184,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
 
         Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);
-        return new OperatorDone { Text = $"{Life.Silence.Describe(silence.Info)} is no longer silenced" };
+        return new OperatorDone { Text = $"{Lifecycle.Silence.Describe(silence.Info)} is no longer silenced" };
     }
 
     private static QueryRefused Reject(string text, QueryRefusal reason = QueryRefusal.Unspecified) =>

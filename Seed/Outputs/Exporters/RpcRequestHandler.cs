@@ -38,5 +38,5 @@ internal static class RpcRequestHandler
         }
     }
 
-    private static byte[] Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Client.Json.GetTypeInfo<T>());
+    private static byte[] Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Client.Dtos.Json.GetTypeInfo<T>());
 }

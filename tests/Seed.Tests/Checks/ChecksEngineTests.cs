@@ -236,7 +236,7 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
                 };
             }
 
-            var replayed = new Seed.Checks.Judging.ChecksState();
+            var replayed = new Seed.Checks.Quorum.ChecksState();
             foreach (var e in scenario.Events)
             {
                 replayed.Apply(e, scenario.Now);

@@ -24,7 +24,7 @@ public sealed class RecurringMaintenanceTests
     [Fact]
     public void Rejects_a_duration_without_a_unit()
     {
-        Assert.Null(new Client.MaintenanceDraft("web-*", "sunday", "18:00", "2", "UTC", "").ToCommand("a", "ann", out var error));
+        Assert.Null(new Client.Fleet.MaintenanceDraft("web-*", "sunday", "18:00", "2", "UTC", "").ToCommand("a", "ann", out var error));
         Assert.Contains("write a unit", error);
     }
 
@@ -35,7 +35,7 @@ public sealed class RecurringMaintenanceTests
     [InlineData("db-* role=db", "web-1", "db", false)]
     public void Command_selects_nodes_by_label(string nodes, string name, string role, bool matches)
     {
-        var command = new Client.MaintenanceDraft(nodes, "sunday", "18:00", "2h", "UTC", "").ToCommand("a", "ann", out _)!;
+        var command = new Client.Fleet.MaintenanceDraft(nodes, "sunday", "18:00", "2h", "UTC", "").ToCommand("a", "ann", out _)!;
         var schedule = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").Maintenance.Single();
         Assert.Equal(matches, schedule.Nodes.Matches(name, new Dictionary<string, string> { ["role"] = role }));
         Assert.Equal(nodes, schedule.ToProto(_now.WallMs).Nodes);
@@ -127,7 +127,7 @@ public sealed class RecurringMaintenanceTests
     [Fact]
     public void Command_accepts_a_multi_day_window()
     {
-        var command = new Client.MaintenanceDraft("web-*", "friday", "18:00", "48h", "UTC", "").ToCommand("a", "ann", out _)!;
+        var command = new Client.Fleet.MaintenanceDraft("web-*", "friday", "18:00", "48h", "UTC", "").ToCommand("a", "ann", out _)!;
         var listed = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").Maintenance.Single().ToProto(_now.WallMs);
         Assert.Equal((ParseClockReading("2026-12-04T18:00Z").WallMs, ParseClockReading("2026-12-06T18:00Z").WallMs), (listed.FromMs, listed.ToMs));
         Assert.Equal("friday 18:00 for 48h, UTC", listed.When);

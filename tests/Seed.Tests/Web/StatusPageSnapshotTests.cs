@@ -92,7 +92,7 @@ public sealed class StatusPageSnapshotTests
         return EmptyHistory.Add("Website", new ServicePast { SinceMs = 1, Spells = { outage } });
     }
 
-    private static JsonElement RenderJson(StatusPageSnapshot state) => JsonDocument.Parse(Client.Json.Serialize(StatusPageMapper.ToDto(state))).RootElement;
+    private static JsonElement RenderJson(StatusPageSnapshot state) => JsonDocument.Parse(Client.Dtos.Json.Serialize(StatusPageMapper.ToDto(state))).RootElement;
 
     private static List<string> GetFeedIds(StatusIncidents store) =>
         [.. RenderFeed(CreateState(store, EmptyHistory)).Descendants(AtomFeed.Atom + "id").Select(id => id.Value)];

@@ -7,7 +7,7 @@ using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.NodeAgent.Sampling;
 using ClusterMonitor.NodeAgent.Uplink;
-using Backoff = ClusterMonitor.NodeAgent.Host.Backoff;
+using ReconnectBackoff = ClusterMonitor.NodeAgent.Host.ReconnectBackoff;
 
 namespace ClusterMonitor.Simulation.Programs;
 
@@ -16,7 +16,7 @@ internal sealed class AgentProgram
 {
     private readonly Fleet _fleet;
     private readonly CountingSource _source;
-    private readonly Backoff _backoff;
+    private readonly ReconnectBackoff _backoff;
     private readonly Sampler _sampler;
     private int _systemCount;
 
@@ -25,7 +25,7 @@ internal sealed class AgentProgram
         (_fleet, Host, Generation) = (fleet, host, generation);
         Process = new SimulatedProcess(fleet.Time, fleet.GetWallClock(host));
         Rng = new Random(fleet.Options.RandomSeed ^ StableHash.Compute($"{host}.{generation}"));
-        _backoff = new Backoff(Rng);
+        _backoff = new ReconnectBackoff(Rng);
         _source = new CountingSource(new Random(Rng.Next()));
 
         // Simulates an OS-assigned port, which may or may not be reused after a restart.
