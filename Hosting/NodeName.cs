@@ -7,7 +7,7 @@ namespace ClusterMonitor.Hosting;
 /// </summary>
 public static partial class NodeName
 {
-    public const string Hint = "1 to 63 letters a-z, digits, '.', '-' or '_', with a letter or digit first";
+    public const string Hint = "1 to 63 ASCII letters, digits, '.', '-' or '_', starting with a letter or digit";
 
     public static bool IsValid(string text) => ValidNameRegex().IsMatch(text);
 

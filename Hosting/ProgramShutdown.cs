@@ -40,7 +40,7 @@ public sealed class ProgramShutdown : IExtension
         {
             if (_reason is null)
             {
-                _system.Log.Warning("Akka shuts down: {Reason}", shutdown.ShutdownReason.GetType().Name);
+                _system.Log.Warning("Akka initiated shutdown: {Reason}", shutdown.ShutdownReason.GetType().Name);
                 await _shutdownStarted.CancelAsync().ConfigureAwait(false);
             }
 

@@ -13,16 +13,16 @@ public static class ActionWords
         var (infinitive, pastTense) = action.Verb switch
         {
             "stop" => ("stop", "stopped"),
-            "end" => ("end process", "ended process"),
+            "end" => ("kill process", "killed process"),
             "run" => ("run", "ran"),
             _ => (action.Verb, action.Verb + "ed"),
         };
         var target = $"{action.Target} on {action.Node}";
         return action switch
         {
-            { EndedMs: 0 } => $"began to {infinitive} {target}",
+            { EndedMs: 0 } => $"requested to {infinitive} {target}",
             { ExitCode: 0 } => $"{pastTense} {target}: {action.Outcome}",
-            _ => $"could not {infinitive} {target}: {action.Outcome}",
+            _ => $"failed to {infinitive} {target}: {action.Outcome}",
         };
     }
 }

@@ -205,14 +205,14 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     public static string ManifestOf(Type type) =>
         Manifests.TryGetValue(type, out var manifest)
             ? manifest
-            : throw new SerializationException($"{type} has no manifest in {nameof(MonitorSerializer)}");
+            : throw new SerializationException($"type {type} is not registered in {nameof(MonitorSerializer)}");
 
     /// <summary>Returns the parser for a manifest.</summary>
     /// <exception cref="SerializationException">The manifest is unknown.</exception>
     public static MessageParser ParserOf(string manifest) =>
         Parsers.TryGetValue(manifest, out var parser)
             ? parser
-            : throw new SerializationException($"unknown manifest '{manifest}': written by a newer version?");
+            : throw new SerializationException($"unknown manifest '{manifest}'; the data may have been written by a newer version");
 
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj) =>
@@ -225,7 +225,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     {
         if (!Parsers.TryGetValue(manifest, out var parser))
         {
-            throw new SerializationException($"unknown manifest '{manifest}': written by a newer version?");
+            throw new SerializationException($"unknown manifest '{manifest}'; the data may have been written by a newer version");
         }
 
         try
@@ -234,7 +234,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new SerializationException($"malformed bytes for manifest '{manifest}': {e.Message}", e);
+            throw new SerializationException($"malformed payload for manifest '{manifest}': {e.Message}", e);
         }
     }
 }

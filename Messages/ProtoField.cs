@@ -21,7 +21,7 @@ internal readonly record struct ProtoField(int Number, int WireType, ulong Integ
         var wireType = (int)(tag & 7);
         if (tag > uint.MaxValue || number == 0)
         {
-            throw new InvalidDataException("a message has a field without a valid number");
+            throw new InvalidDataException("invalid field number in message");
         }
 
         var length = 0UL;
@@ -39,12 +39,12 @@ internal readonly record struct ProtoField(int Number, int WireType, ulong Integ
                 length = sizeof(uint);
                 break;
             default:
-                throw new InvalidDataException($"a message has a field of kind {wireType}");
+                throw new InvalidDataException($"unsupported wire type {wireType} in message");
         }
 
         if (length > (ulong)(buffer.Length - offset))
         {
-            throw new InvalidDataException("a message ends within a field");
+            throw new InvalidDataException("truncated field in message");
         }
 
         var start = offset;

@@ -25,9 +25,9 @@ internal sealed class RejectSerializer : Serializer
 
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj) => throw new NotSupportedException(
-        $"{obj.GetType()} is not registered in {nameof(MonitorSerializer)}: it can neither be sent to another process nor be persisted");
+        $"{obj.GetType()} is not registered in {nameof(MonitorSerializer)} and cannot be sent to another process or persisted");
 
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException($"the bytes name serializer {Identifier}, which writes none");
+        throw new SerializationException($"serializer {Identifier} does not support deserialization");
 }

@@ -42,7 +42,7 @@ public readonly record struct StoredBlock(
             }
         }
 
-        return hasBlock ? stored : throw new InvalidDataException("there is no block in it");
+        return hasBlock ? stored : throw new InvalidDataException("the row does not contain a block");
     }
 
     private static StoredBlock ParseOffered(ReadOnlyMemory<byte> offered)
@@ -70,5 +70,5 @@ public readonly record struct StoredBlock(
     private static ulong ReadFixed64(ReadOnlySpan<byte> value) =>
         value.Length == sizeof(ulong)
             ? BinaryPrimitives.ReadUInt64LittleEndian(value)
-            : throw new InvalidDataException("a number of 64 bits has others");
+            : throw new InvalidDataException("invalid length for a fixed64 field");
 }

@@ -71,8 +71,8 @@ internal static class WindowsProgram
 
         var error = AgentService.Restart();
         context.WriteError(error is null
-            ? $"the service {AgentService.Name} runs, now and after each start of Windows; its log is in {dataDirectory}"
-            : $"the service {AgentService.Name} does not start: {error}; see the log in {dataDirectory}");
+            ? $"service {AgentService.Name} is running and will start automatically with Windows; logs are in {dataDirectory}"
+            : $"failed to start service {AgentService.Name}: {error}; see the log in {dataDirectory}");
         return error is null ? ExitCodes.Success : ExitCodes.Failure;
     }
 
@@ -172,7 +172,7 @@ internal sealed class AgentService : ServiceBase
         if (Task.WaitAny(_ready.Task, _runTask) == 1 && _runTask.Result == ExitCodes.Usage)
         {
             ExitCode = ExitCodes.Usage;
-            throw new UsageError("its log has the reason");
+            throw new UsageError("the agent failed to start; see its log for details");
         }
 
         _ = _runTask.ContinueWith(

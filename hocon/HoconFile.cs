@@ -17,7 +17,7 @@ public static class HoconFile
     public static HoconObject Read(string path, Func<string, string?> environment, HoconObject? fallback, Action<string>? beforeRead)
     {
         path = ExpandHomePath(path, environment);
-        var text = Load(path, beforeRead) ?? throw new HoconException(new HoconOrigin(path, 0, 0), "no such file");
+        var text = Load(path, beforeRead) ?? throw new HoconException(new HoconOrigin(path, 0, 0), "file not found");
         return HoconReader.Read(
             text,
             NormalizePath(path),
@@ -29,7 +29,7 @@ public static class HoconFile
     private static string ExpandHomePath(string path, Func<string, string?> environment)
     {
         var expanded = HomePath.Expand(path, environment, out var error);
-        return error is null ? expanded : throw new HoconException(new HoconOrigin(path, 0, 0), $"this path {error}");
+        return error is null ? expanded : throw new HoconException(new HoconOrigin(path, 0, 0), $"path {error}");
     }
 
     private static HoconSource? ResolveInclude(string including, string requested, Action<string>? beforeRead)
@@ -51,18 +51,18 @@ public static class HoconFile
         {
             if (!File.Exists(path))
             {
-                return Directory.Exists(path) ? throw CreateReadException(path, "it is a folder") : null;
+                return Directory.Exists(path) ? throw CreateReadException(path, "the path is a directory") : null;
             }
 
             beforeRead?.Invoke(path);
             return TextFile.Read(path, HoconLimits.MaxTextLength)
-                ?? throw CreateReadException(path, $"it is longer than {HoconLimits.MaxTextLength} characters, far too long for a configuration");
+                ?? throw CreateReadException(path, $"the file exceeds the limit of {HoconLimits.MaxTextLength} characters");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw CreateReadException(path, e is UnauthorizedAccessException ? "permission denied; make it readable for this user" : e.Message);
+            throw CreateReadException(path, e is UnauthorizedAccessException ? "permission denied; grant the current user read access" : e.Message);
         }
     }
 
-    private static HoconException CreateReadException(string path, string reason) => new(new HoconOrigin(path, 0, 0), $"can't read this file: {reason}");
+    private static HoconException CreateReadException(string path, string reason) => new(new HoconOrigin(path, 0, 0), $"cannot read file: {reason}");
 }

@@ -21,7 +21,7 @@ public static partial class HoconPath
         if (!scanner.IsAtEnd)
         {
             throw new HoconException(
-                scanner.Origin, $"{HoconScanner.FormatChar(scanner.Peek())} does not belong into a path; put the key in quotes");
+                scanner.Origin, $"unexpected {HoconScanner.FormatChar(scanner.Peek())} in path; enclose the key in quotes");
         }
 
         return keys;

@@ -46,7 +46,7 @@ public sealed class HoconScalar : HoconValue
     /// <summary>Gets whether the value is an unquoted <c>null</c>, which marks the key as unset.</summary>
     public bool IsNull { get; }
 
-    public override string Kind => IsNull ? "null" : "a plain value";
+    public override string Kind => IsNull ? "null" : "a scalar value";
 }
 
 public sealed class HoconArray : HoconValue
@@ -171,13 +171,13 @@ public sealed class HoconObject : HoconValue
     {
         if (value.Depth > HoconLimits.MaxDepth)
         {
-            throw new HoconException(value.Origin, $"values are nested more than {HoconLimits.MaxDepth} deep");
+            throw new HoconException(value.Origin, $"nesting exceeds the maximum depth of {HoconLimits.MaxDepth}");
         }
 
         if (value.Size > HoconLimits.MaxResultSize)
         {
             throw new HoconException(
-                value.Origin, $"the configuration grows past {HoconLimits.MaxResultSize} characters here; are substitutions multiplying?");
+                value.Origin, $"configuration exceeds the limit of {HoconLimits.MaxResultSize} characters; check for substitutions that expand exponentially");
         }
 
         return value;

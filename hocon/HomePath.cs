@@ -21,7 +21,7 @@ public static class HomePath
             : null;
         if (string.IsNullOrEmpty(home))
         {
-            problem = "starts with ~, but the home folder is unknown; write the whole path (or ./~ for a folder of that name)";
+            problem = "starts with ~, but the home directory is unknown; use an absolute path (or ./~ for a directory named ~)";
             return path;
         }
 

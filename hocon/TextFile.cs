@@ -76,6 +76,6 @@ public static class TextFile
             // Without write access to the pipe, the waiting thread cannot be unblocked.
         }
 
-        throw new IOException("it is a pipe to which nobody writes");
+        throw new IOException("timed out waiting for a writer on the named pipe");
     }
 }

@@ -63,7 +63,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
         switch (response)
         {
             case ActionsAllowed when time.GetUtcNow() - _createdAt > ActionTickets.Lifetime:
-                Error = "the seed answered too late, so nothing was done: try again";
+                Error = "the seed responded too late and the action was not run; try again";
                 break;
             case ActionsAllowed allowed:
                 _command.Ticket = allowed.Ticket;
@@ -81,16 +81,16 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
                 Error = rejection.Text;
                 break;
             case RequestFailed when _command.Ticket == 0:
-                Error = "the seed does not answer, so nothing was done";
+                Error = "no response from the seed; the action was not run";
                 break;
             case RequestFailed when ++_consecutiveFailures >= MaxConsecutiveFailures:
-                Error = "the seed does not answer: the events will have the outcome";
+                Error = "no response from the seed; check the event log for the result";
                 break;
             case RequestFailed:
                 HasStarted = true; // It may have started; never resend.
                 break;
             default:
-                Error = $"the seed answered with {response.GetType().Name}; are the seed and this program of the same version?";
+                Error = $"unexpected response {response.GetType().Name} from the seed; check that the seed and client versions match";
                 break;
         }
     }

@@ -65,8 +65,8 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             folder.EnsureReadable(
                 file,
-                "on the seed's machine give it the seed's --data; elsewhere join with the line that Seed token create --role dashboard "
-                    + "prints there");
+                "on the seed host, pass the seed's --data directory; on other hosts, run the join command printed by Seed token create --role dashboard "
+                    + "on the seed host");
         }
 
         return certificate;
@@ -142,7 +142,7 @@ internal sealed class SeedLink : IAsyncDisposable
             var error = await _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout).ConfigureAwait(false);
             var detail = error.Text.Length > 0 ? $": {error.Text}" : "";
             throw new UserError(
-                $"no answer from seed {seed} in {effectiveTimeout.TotalSeconds:0} s{detail}; is it running there? Start it with Seed, or name its address "
+                $"no response from seed {seed} within {effectiveTimeout.TotalSeconds:0} s{detail}; check that the seed is running, or specify its address "
                     + "with --seed HOST:PORT");
         }
 
@@ -151,7 +151,7 @@ internal sealed class SeedLink : IAsyncDisposable
             T expected => expected,
             QueryRefused rejection => throw CreateRejectionError(rejection),
             _ => throw new UserError(
-                $"seed {Seed} answered with {response.GetType().Name}; are the seed and this program of the same version?"),
+                $"unexpected response {response.GetType().Name} from seed {Seed}; check that the seed and client versions match"),
         };
     }
 
@@ -214,7 +214,7 @@ internal sealed class SeedLink : IAsyncDisposable
 
                 if (Seed != initialSeed)
                 {
-                    _context.WriteError($"seed {initialSeed} does not answer, {Seed} does");
+                    _context.WriteError($"seed {initialSeed} is not responding; using {Seed}");
                 }
 
                 return response is QueryRefused ? response : null;
@@ -264,7 +264,7 @@ internal sealed class SeedLink : IAsyncDisposable
         }
         catch (SocketException e)
         {
-            throw new UserError($"seed {seed} can't be reached: {e.Message.ToLowerInvariant()}; name its address with --seed HOST:PORT", e);
+            throw new UserError($"cannot reach seed {seed}: {e.Message.ToLowerInvariant()}; specify its address with --seed HOST:PORT", e);
         }
     }
 }

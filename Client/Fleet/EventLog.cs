@@ -36,7 +36,7 @@ internal sealed class EventLog(int capacity = 2000)
             if (_seenEvents.Add((rejection.TimeMs, rejection.ClaimedBy, -1)))
             {
                 newLines.Add(new EventLine(
-                    rejection.TimeMs, "", rejection.Name, 0, 0, $"refused {rejection.ClaimedBy}: {rejection.Reason}", IsRejected: true));
+                    rejection.TimeMs, "", rejection.Name, 0, 0, $"rejected {rejection.ClaimedBy}: {rejection.Reason}", IsRejected: true));
             }
         }
 

@@ -32,10 +32,10 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
     /// <param name="error">The validation error, or null on success.</param>
     public KeepMaintenance? ToCommand(string name, string user, out string? error)
     {
-        error = !TryParseTime(StartTime, out var from) ? $"\"{StartTime}\" is no time of the day such as 02:00"
+        error = !TryParseTime(StartTime, out var from) ? $"invalid time \"{StartTime}\"; expected HH:mm, such as 02:00"
             : !HoconUnits.TryDuration(Duration, out var duration) || duration <= TimeSpan.Zero || duration > MaxDuration
-                ? $"\"{Duration}\" is no length of up to {MaxDuration.Days} days, such as 2h or 3d"
-            : duration < TimeSpan.FromMinutes(1) ? $"\"{Duration}\" is shorter than a minute; write a unit, as in 2h"
+                ? $"invalid duration \"{Duration}\"; expected up to {MaxDuration.Days} days, such as 2h or 3d"
+            : duration < TimeSpan.FromMinutes(1) ? $"duration \"{Duration}\" must be at least 1 minute; include a unit, such as 2h"
             : null;
         if (error is not null)
         {

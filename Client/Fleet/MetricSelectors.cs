@@ -12,14 +12,14 @@ internal static class MetricSelectors
         if (metric.EndsWith('}') && metric.IndexOf('{', StringComparison.Ordinal) is var braceIndex and > 0)
         {
             name = metric[..braceIndex];
-            source = "an attribute of " + metric[..braceIndex];
+            source = "attribute of " + metric[..braceIndex];
             attributes = metric[(braceIndex + 1)..^1].Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         }
 
         if (name.AsSpan().ContainsAny("*?"))
         {
             throw new UsageError(
-                $"\"{name}\" is no metric: * works only in names of nodes; name each metric in full, as `NodeAgent sample` prints them");
+                $"invalid metric \"{name}\": wildcards are only supported in node names; use the full metric name as printed by `NodeAgent sample`");
         }
 
         var selector = new MetricSelector { Metric = name };
@@ -27,7 +27,7 @@ internal static class MetricSelectors
         {
             if (!Labels.TryParse(text, out var attribute, out var error))
             {
-                throw new UsageError($"{source} is \"{text}\"; it {error}");
+                throw new UsageError($"invalid {source} \"{text}\": {error}");
             }
 
             selector.Attributes[attribute.Key] = attribute.Value;

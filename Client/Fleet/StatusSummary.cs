@@ -25,16 +25,16 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
     {
         if (input.Total == 0)
         {
-            return new(StatusLevel.Ok, "no node reports yet");
+            return new(StatusLevel.Ok, "no nodes reporting yet");
         }
 
         if (input.Unavailable > 0)
         {
             var (singular, plural) = input.IsHistorical ? ("was", "were") : ("is", "are");
-            var subject = input.UnavailableNodeName.Length > 0 ? $"{input.UnavailableNodeName} {singular} away" : $"{input.Unavailable} of {input.Total} nodes {plural} away";
+            var subject = input.UnavailableNodeName.Length > 0 ? $"{input.UnavailableNodeName} {singular} down" : $"{input.Unavailable} of {input.Total} nodes {plural} down";
             var labelText = input.CommonLabel.Key is { } key ? $", all in {key} {input.CommonLabel.Value}" : "";
-            var acknowledgment = !input.HasAlerts ? "" : input.AcknowledgedBy.Length > 0 ? $"; {input.AcknowledgedBy} is on it" : "; nobody is on it";
-            var others = FormatCount(input.Firing, "more alert fires", "more alerts fire");
+            var acknowledgment = !input.HasAlerts ? "" : input.AcknowledgedBy.Length > 0 ? $"; acknowledged by {input.AcknowledgedBy}" : "; unacknowledged";
+            var others = FormatCount(input.Firing, "more alert firing", "more alerts firing");
             return new(StatusLevel.Critical, $"{subject}{labelText}, since ", input.SinceMs, acknowledgment + others);
         }
 
@@ -42,21 +42,21 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
         {
             return new(
                 input.IsCritical ? StatusLevel.Critical : StatusLevel.Warning,
-                input.Firing == 1 ? "1 alert fires; nobody is on it" : $"{input.Firing} alerts fire; nobody is on them");
+                input.Firing == 1 ? "1 alert firing; unacknowledged" : $"{input.Firing} alerts firing; unacknowledged");
         }
 
         if (input.Unknown > 0)
         {
             var have = input.Unknown == 1 ? "has" : "have";
-            return new(StatusLevel.Warning, $"{input.Unknown} of {input.Total} nodes {have} not been heard yet");
+            return new(StatusLevel.Warning, $"{input.Unknown} of {input.Total} nodes {have} not reported yet");
         }
 
         return new(
             input.Suspect + input.Acknowledged > 0 ? StatusLevel.Warning : StatusLevel.Ok,
             FormatAvailability(input)
-                + FormatCount(input.Acknowledged, "alert is acknowledged", "alerts are acknowledged")
-                + FormatCount(input.Silenced, "alert is silenced", "alerts are silenced")
-                + FormatCount(input.VersionMismatches, "has another release than the seed", "have another release than the seed"));
+                + FormatCount(input.Acknowledged, "alert acknowledged", "alerts acknowledged")
+                + FormatCount(input.Silenced, "alert silenced", "alerts silenced")
+                + FormatCount(input.VersionMismatches, "agent version mismatch", "agent version mismatches"));
     }
 
     /// <summary>Formats the summary using the time zone of the given clock.</summary>
@@ -74,8 +74,8 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
         var isHealthy = input.HasAlerts && input.Acknowledged + input.Silenced == 0;
         var verb = input.IsHistorical ? "were" : "are";
         return input.Up < input.Total ? $"{input.Up} of {input.Total} nodes {verb} up"
-            : input.Total == 1 ? isHealthy ? "all is well" : input.IsHistorical ? "the only node was up" : "the only node is up"
-            : $"all {input.Total} nodes {verb} {(isHealthy ? "well" : "up")}";
+            : input.Total == 1 ? isHealthy ? "1 node is healthy" : input.IsHistorical ? "1 node was up" : "1 node is up"
+            : $"all {input.Total} nodes {verb} {(isHealthy ? "healthy" : "up")}";
     }
 
     private static string FormatCount(int count, string singular, string plural) => count switch

@@ -13,8 +13,8 @@ internal static class AlertFormatter
 
     public static IEnumerable<string> FormatErrors(IEnumerable<ReceiverTrouble> receivers, string rulesError) =>
     [
-        .. receivers.Select(r => $"{r.Receiver} can't be reached: {r.Error}"),
-        .. rulesError.Length > 0 ? [$"the rules file is not used as it is: {rulesError}"] : Array.Empty<string>(),
+        .. receivers.Select(r => $"receiver {r.Receiver} is unreachable: {r.Error}"),
+        .. rulesError.Length > 0 ? [$"failed to load the rules file: {rulesError}"] : Array.Empty<string>(),
     ];
 
     /// <summary>
@@ -24,7 +24,7 @@ internal static class AlertFormatter
     {
         { SilencedUntilMs: > 0 } => $"silence {alert.SilenceId}",
         { Held: true } => "maintenance",
-        { Cause.Length: > 0 } => $"because of {alert.Cause}",
+        { Cause.Length: > 0 } => $"inhibited by {alert.Cause}",
         _ => "",
     };
 

@@ -20,7 +20,7 @@ internal static class AlertTables
                 a.Rule,
                 a.Text,
             }).ToList();
-            ReportTables.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "WHAT"], rows);
+            ReportTables.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "SUMMARY"], rows);
         }
 
         foreach (var line in currentFrame is null ? [] : GetFooterLines(currentFrame, clock))
@@ -30,7 +30,7 @@ internal static class AlertTables
 
         if (alerts.Count == 0)
         {
-            context.Out.WriteLine(currentFrame is null ? "nothing fired in that time" : "nothing is wrong");
+            context.Out.WriteLine(currentFrame is null ? "no alerts in this time range" : "no active alerts");
         }
     }
 
@@ -53,12 +53,12 @@ internal static class AlertTables
 
         foreach (var receiverError in currentFrame.Troubles)
         {
-            yield return $"receiver {receiverError.Receiver} can't be reached since {FormatTime(receiverError.SinceMs, clock)}: {receiverError.Error}";
+            yield return $"receiver {receiverError.Receiver} unreachable since {FormatTime(receiverError.SinceMs, clock)}: {receiverError.Error}";
         }
 
         if (currentFrame.RulesProblem.Length > 0)
         {
-            yield return $"the rules' file is not used as it is: {currentFrame.RulesProblem}";
+            yield return $"failed to load the rules file: {currentFrame.RulesProblem}";
         }
     }
 

@@ -25,16 +25,16 @@ internal static class CheckTables
         if (rows.Count > 0)
         {
             ReportTables.Write(
-                context, ["SERVICE", "STATE", "SINCE", "24h", "TOOK", "WHAT", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 4);
+                context, ["CHECK", "STATE", "SINCE", "24h", "LATENCY", "TARGET", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 4);
         }
         else if (frame.Problem.Length == 0)
         {
-            context.Out.WriteLine("no service is checked: add one with `Seed checks add https://shop.example/` on the seed's machine");
+            context.Out.WriteLine("no checks configured; run `Seed checks add https://shop.example/` on the seed host to add one");
         }
 
         if (frame.Problem.Length > 0)
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape($"the file of checks is not used as it is: {frame.Problem}"));
+            context.Out.WriteLine(ControlCharEscaper.Escape($"failed to load the checks file: {frame.Problem}"));
         }
 
         if (frame.Differing.Count > 0)
@@ -45,8 +45,8 @@ internal static class CheckTables
 
     /// <summary>Formats the warning for seeds whose checks.conf differs. The file is not replicated between seeds.</summary>
     public static string FormatConfigMismatch(IReadOnlyCollection<string> seeds) =>
-        $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} another checks.conf: "
-            + "copy the right one, so that each seed watches the same";
+        $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} a different checks.conf; "
+            + "copy the correct file to every seed";
 
     public static void WriteDetails(ProgramContext context, ServiceInfo check, Clock clock)
     {
@@ -57,14 +57,14 @@ internal static class CheckTables
         WriteLocations(context, check.Places);
         foreach (var (i, outage) in check.Outages.Index())
         {
-            var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " so far" : "";
+            var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " (ongoing)" : "";
             context.Out.WriteLine(ControlCharEscaper.Escape(
                 $"down {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: {outage.Reason}"));
         }
 
         if (check.Outages.Count == 0)
         {
-            context.Out.WriteLine("no outage in the last 30 days");
+            context.Out.WriteLine("no outages in the last 30 days");
         }
     }
 
@@ -89,7 +89,7 @@ internal static class CheckTables
             p.Last?.Reason ?? "",
         }).ToList();
         ReportTables.Write(
-            context, ["FROM", "SAYS", "DNS", "CONNECT", "TLS", "FIRST BYTE", "ALL", "REASON"], rows, firstNumericColumn: 2, lastNumericColumn: 6);
+            context, ["LOCATION", "RESULT", "DNS", "CONNECT", "TLS", "FIRST BYTE", "TOTAL", "REASON"], rows, firstNumericColumn: 2, lastNumericColumn: 6);
     }
 
     /// <summary>Returns the highest latency in microseconds among the locations where the check passes, or 0 if there are none.</summary>

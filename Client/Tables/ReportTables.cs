@@ -33,14 +33,14 @@ internal static class ReportTables
         context.Out.WriteLine(FormatSummary(fleet, timeSuffix));
         foreach (var member in members.Values)
         {
-            context.Out.WriteLine(ControlCharEscaper.Escape($"in the cluster, but no node: {member.Address} {FormatMember(member)}"));
+            context.Out.WriteLine(ControlCharEscaper.Escape($"cluster member without a node: {member.Address} {FormatMember(member)}"));
         }
 
         if (fleet.Seed.HistoryBytes > 0 && timeSuffix.Length == 0)
         {
             var size = $"history {Quantity.Size(fleet.Seed.HistoryBytes, buffer)}";
             var expected = fleet.Seed.HistoryExpectedBytes > 0
-                ? $", {Quantity.Size(fleet.Seed.HistoryExpectedBytes, buffer)} expected when the history has its full length"
+                ? $", {Quantity.Size(fleet.Seed.HistoryExpectedBytes, buffer)} expected at full retention"
                 : "";
             context.Out.WriteLine(size + expected);
         }
@@ -59,7 +59,7 @@ internal static class ReportTables
         Write(context, ["TIME", "MIN", "AVG", "MAX"], rows, firstNumericColumn: 1, lastNumericColumn: 3);
         var attributes = MetricSelectors.FormatAttributes(series.Selector);
         context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{response.Node}  {series.Selector?.Metric}  {attributes}  unit {series.Unit}, a point each {response.StepMs / 1000.0:0.###} s"));
+            $"{response.Node}  {series.Selector?.Metric}  {attributes}  unit {series.Unit}, step {response.StepMs / 1000.0:0.###} s"));
 
         static string FormatNumber(double value) => value.ToString("G6", CultureInfo.InvariantCulture);
     }
@@ -79,11 +79,11 @@ internal static class ReportTables
         }).ToList();
         Write(context, ["", "NODE", "MEAN", "MAX", "AT", "MIN", "LAST"], rows, firstNumericColumn: 2, lastNumericColumn: 6);
         var selectorText = $"{query.Selector.Metric} {MetricSelectors.FormatAttributes(query.Selector)}".TrimEnd();
-        var noDataText = response.NodesWithout > 0 ? $", {response.NodesWithout} have none of it" : "";
+        var noDataText = response.NodesWithout > 0 ? $", {response.NodesWithout} without data" : "";
         var failedText = response.NodesFailed > 0 ? $", {response.NodesFailed} could not be read" : "";
         var hasAttributes = response.Entries.Any(e => e.Attributes.Count > 0);
         context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{selectorText} by {TopAggregations.GetName(query.By)}{(query.Lowest ? ", the least first" : "")}: "
+            $"{selectorText} by {TopAggregations.GetName(query.By)}{(query.Lowest ? ", lowest first" : "")}: "
                 + $"{response.Entries.Count} {(hasAttributes ? "on" : "of")} {response.Nodes} nodes{noDataText}{failedText}"));
 
         string FormatValue(double value) => Quantity.Measure(value, response.Unit, buffer).ToString();

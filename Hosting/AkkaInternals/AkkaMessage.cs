@@ -79,18 +79,18 @@ internal readonly ref struct AkkaMessage
 
         if (recipient.IsEmpty || message.IsEmpty)
         {
-            throw new InvalidDataException("a message is for nobody, or empty");
+            throw new InvalidDataException("message has no recipient or no payload");
         }
 
         if (!sender.IsEmpty && !WireAddress.StartsWithAddress(sender, remoteAddress, out _))
         {
-            throw new InvalidDataException("a message in another's name");
+            throw new InvalidDataException("message sender does not match the peer address");
         }
 
         var payload = new Payload(message);
         if (sequenceNumber != NoSequenceNumber && payload.Serializer != AkkaSystemMessages.SystemSerializer)
         {
-            throw new InvalidDataException("a number on a message that Akka does not number");
+            throw new InvalidDataException("unexpected sequence number on a non-system message");
         }
 
         var localPath = WireAddress.StartsWithAddress(recipient, localAddress, out var rest) ? TrimUid(rest) : default;

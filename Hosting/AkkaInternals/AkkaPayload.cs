@@ -34,7 +34,7 @@ internal static class AkkaPayload
 
         if (container.IsEmpty == controlMessage.IsEmpty)
         {
-            throw new InvalidDataException("a payload that is neither a message nor an instruction");
+            throw new InvalidDataException("payload must contain either an actor message or a control message");
         }
 
         if (container.IsEmpty)
@@ -71,12 +71,12 @@ internal static class AkkaPayload
 
         if (command is < AssociateCommand or > MaxCommand)
         {
-            throw new InvalidDataException("an instruction that Akka does not know");
+            throw new InvalidDataException("unknown Akka control message");
         }
 
         if (command == AssociateCommand && !WireAddress.MatchesHandshakeOrigin(FieldReader.ReadFirstField(handshake), remoteAddress))
         {
-            throw new InvalidDataException("a handshake in another's name");
+            throw new InvalidDataException("handshake origin does not match the peer address");
         }
     }
 }

@@ -34,7 +34,7 @@ internal ref struct FieldReader(ReadOnlySpan<byte> message, int repeatedField = 
             var bit = 1UL << _field.Number;
             if ((_seenFields & bit) != 0)
             {
-                throw new InvalidDataException("a message has a field twice");
+                throw new InvalidDataException("duplicate field in message");
             }
 
             _seenFields |= bit;
@@ -58,5 +58,5 @@ internal ref struct FieldReader(ReadOnlySpan<byte> message, int repeatedField = 
         return first;
     }
 
-    private static InvalidDataException UnexpectedWireType() => new("a field is of another kind than Akka writes");
+    private static InvalidDataException UnexpectedWireType() => new("unexpected wire type for field");
 }

@@ -14,7 +14,7 @@ public static class OptionValidators
     public static string? ValidatePort(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port <= 65535
             ? null
-            : "must be a port from 0 to 65535";
+            : "must be a port between 0 and 65535";
 
     public static string? ValidateHost(string text) => HostNames.ToAscii(text) is not null ? null : "must be a host name or an IP address";
 
@@ -32,7 +32,7 @@ public static class OptionValidators
     /// <summary>Rejects a duration that is a bare number other than 0, which HOCON reads as milliseconds.</summary>
     public static string? ValidateDurationUnit(string text) =>
         HoconUnits.TryDuration(text, out var value) && value > TimeSpan.Zero && !char.IsLetter(text.TrimEnd()[^1])
-            ? $"needs a unit, such as {text.Trim()}m or {text.Trim()}h"
+            ? $"must include a unit, such as {text.Trim()}m or {text.Trim()}h"
             : null;
 
     public static Func<string, string?> OneOf(params string[] choices) =>
@@ -46,7 +46,7 @@ public static class OptionValidators
         {
             if (validate(token.Value) is { } error)
             {
-                result.AddError($"{name} is \"{token.Value}\"; it {error}");
+                result.AddError($"invalid value \"{token.Value}\" for {name}: {error}");
             }
         }
     };

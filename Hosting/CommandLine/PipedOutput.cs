@@ -57,4 +57,4 @@ public sealed class PipedOutput(TextWriter pipe, Func<bool> isPipeClosed) : Text
 }
 
 /// <summary>The exception that is thrown when the reader closes the output pipe. The command stops without reporting a failure.</summary>
-public sealed class BrokenPipeException() : Exception("the reader of the output has gone");
+public sealed class BrokenPipeException() : Exception("the output pipe was closed");

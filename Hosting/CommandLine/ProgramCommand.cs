@@ -42,7 +42,7 @@ public sealed class ProgramCommand
         var option = new Option<string[]>(name)
         {
             HelpName = valueName,
-            Description = $"{description} (may be repeated)",
+            Description = $"{description} (repeatable)",
             Arity = ArgumentArity.OneOrMore,
         };
         Bind(option, key, null, validate);
@@ -101,7 +101,7 @@ public sealed class ProgramCommand
     {
         if (SettingsLoader.Reference.Find(key) is null)
         {
-            throw new ArgumentException($"{option.Name} sets {key}, which is in no reference.conf", nameof(key));
+            throw new ArgumentException($"option {option.Name} is bound to {key}, which is not defined in any reference.conf", nameof(key));
         }
 
         option.Validators.Add(OptionValidators.CreateValidator(option.Name, validate));

@@ -31,19 +31,19 @@ public sealed class ProgramRunner
 
         Root = new ProgramCommand(_root, context, []);
         Root.AddOption(
-            "--config", SettingsLoader.ConfigKey, "FILE", "Settings in HOCON, over the defaults", OptionValidators.ValidateNotEmpty, recursive: true);
+            "--config", SettingsLoader.ConfigKey, "FILE", "Path to a HOCON configuration file", OptionValidators.ValidateNotEmpty, recursive: true);
         Root.AddOption(
             "--data",
             "monitor.data",
             "DIR",
-            "Folder of certificates, history and logs [default: ./data]",
+            "Directory for certificates, history and logs [default: ./data]",
             OptionValidators.ValidateNotEmpty,
             recursive: true);
         Root.AddOption(
             "--log-level",
             ProgramLogging.LevelKey,
             "LEVEL",
-            "debug, info, warning or error [default: info]",
+            "Log level: debug, info, warning or error [default: info]",
             OptionValidators.OneOf(ProgramLogging.Levels.ToArray()),
             recursive: true);
     }
@@ -97,7 +97,7 @@ public sealed class ProgramRunner
 #pragma warning restore CA1031
         {
             var cause = e is AggregateException { InnerException: { } inner } ? inner : e;
-            _context.WriteError($"unexpected {cause.GetType().Name}: {cause.Message} (run with --log-level debug for the details)");
+            _context.WriteError($"unexpected {cause.GetType().Name}: {cause.Message} (run with --log-level debug for details)");
             WriteExceptionDetails(parseResult, e);
             return ExitCodes.Failure;
         }
@@ -135,8 +135,8 @@ public sealed class ProgramRunner
         var command = parseResult.CommandResult.Command;
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
         return unknownToken.StartsWith('-')
-            ? $"there is no option {unknownToken}{DidYouMean.FormatHint(unknownToken.Split('=')[0], options)}"
-            : $"\"{unknownToken}\" is not expected here{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
+            ? $"unknown option {unknownToken}{DidYouMean.FormatHint(unknownToken.Split('=')[0], options)}"
+            : $"unknown command or argument \"{unknownToken}\"{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
     }
 
     private void WriteExceptionDetails(ParseResult parseResult, Exception e)

@@ -78,7 +78,7 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
 
         if (issued.Refusal.Length > 0)
         {
-            _log.Warning("The seed does not renew this program's certificate: {Refusal}", issued.Refusal);
+            _log.Warning("The seed rejected the certificate renewal: {Refusal}", issued.Refusal);
             return;
         }
 
@@ -88,11 +88,11 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
             using var caCertificate = X509CertificateLoader.LoadCertificate(issued.Authority.Span);
             LocalCertificateFile.Write(_options.Files, certificate, _key, caCertificate, _options.Mode);
             var expiresAt = certificate.NotAfter.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);
-            _log.Info("The certificate of this program was renewed and is valid until {Until}", expiresAt);
+            _log.Info("Certificate renewed; valid until {Until}", expiresAt);
         }
         catch (Exception e) when (e is UserError or CryptographicException or ArgumentException)
         {
-            _log.Error(e, "The renewed certificate could not be kept, will try again: {Why}", e.Message);
+            _log.Error(e, "Failed to save the renewed certificate; will retry: {Error}", e.Message);
             return;
         }
 

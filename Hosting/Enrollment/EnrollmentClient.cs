@@ -67,19 +67,19 @@ public static class EnrollmentClient
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw CreateError(options, $"no answer in {EnrollmentTimeout.TotalSeconds:0} s; is a firewall in between?", e);
+            throw CreateError(options, $"timed out after {EnrollmentTimeout.TotalSeconds:0} s; check that no firewall blocks the port", e);
         }
         catch (SocketException e)
         {
             throw CreateError(
                 options,
-                $"{e.Message.ToLowerInvariant()}; is a seed running there, and does it listen on that address (Seed --host ADDR)?",
+                $"{e.Message.ToLowerInvariant()}; check that the seed is running and listening on that address (Seed --host ADDR)",
                 e);
         }
         catch (Exception e) when (e is AuthenticationException or EndOfStreamException or IOException or InvalidProtocolBufferException
             or CryptographicException)
         {
-            throw CreateError(options, "what answers there does not speak as a seed of ClusterMonitor does (TLS 1.3); check host and port", e);
+            throw CreateError(options, "the server did not respond with the ClusterMonitor protocol over TLS 1.3; check the host and port", e);
         }
         catch (InvalidDataException e)
         {
@@ -114,13 +114,13 @@ public static class EnrollmentClient
             var response = EnrolmentAnswer.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
             if (response.Refusal.Length > 0)
             {
-                throw new InvalidDataException($"the seed refuses: {ControlCharEscaper.Escape(response.Refusal)}");
+                throw new InvalidDataException($"the seed rejected the request: {ControlCharEscaper.Escape(response.Refusal)}");
             }
 
             var certificate = X509CertificateLoader.LoadCertificate(response.Certificate.Span);
             return options.Security.IsIssuedBy(certificate, caCertificate)
                 ? new EnrollmentCredentials(certificate, key, caCertificate, response.Role)
-                : throw new InvalidDataException("the certificate that came is not of this cluster's authority");
+                : throw new InvalidDataException("the issued certificate is not signed by the cluster CA");
         }
         catch
         {
@@ -148,7 +148,7 @@ public static class EnrollmentClient
 
     private static async Task<ReadOnlyMemory<byte>> ReadResponseAsync(FrameReader reader, CancellationToken cancellationToken)
     {
-        const string NotASeedMessage = "what answers there is no seed of ClusterMonitor, or one of another version";
+        const string NotASeedMessage = "the server is not a ClusterMonitor seed, or runs an incompatible version";
         LinkFrame frame;
         try
         {
@@ -162,7 +162,7 @@ public static class EnrollmentClient
         return frame.Kind switch
         {
             FrameKind.Enrollment => frame.Body,
-            FrameKind.Goodbye => throw new InvalidDataException($"the seed refuses: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
+            FrameKind.Goodbye => throw new InvalidDataException($"the seed rejected the connection: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
             _ => throw new InvalidDataException(NotASeedMessage),
         };
     }
@@ -176,7 +176,7 @@ public static class EnrollmentClient
         if (greeting.Version != 1)
         {
             throw new InvalidDataException(
-                $"the seed speaks version {greeting.Version} of joining, and this program 1; upgrade the older one");
+                $"unsupported enrollment protocol version {greeting.Version} (expected 1); upgrade the seed or this program, whichever is older");
         }
 
         var fingerprint = SHA256.HashData(greeting.Authority.Span);
@@ -184,9 +184,9 @@ public static class EnrollmentClient
         {
             throw new InvalidDataException(string.Create(
                 CultureInfo.InvariantCulture,
-                $"what answers there is not the seed that made the token (its authority is {FormatFingerprint(fingerprint)}, the token's "
-                    + $"{FormatFingerprint(options.Token.Fingerprint)}); another cluster, or somebody in between: the token was not sent. Check "
-                    + $"HOST:PORT, and make a token on that very seed"));
+                $"CA fingerprint mismatch (server {FormatFingerprint(fingerprint)}, token "
+                    + $"{FormatFingerprint(options.Token.Fingerprint)}): wrong cluster or possible man-in-the-middle attack; the token was not sent. Check "
+                    + $"HOST:PORT and create the token on that seed"));
         }
 
         var caCertificate = X509CertificateLoader.LoadCertificate(greeting.Authority.Span);
@@ -198,11 +198,11 @@ public static class EnrollmentClient
 
         caCertificate.Dispose();
         throw new InvalidDataException(
-            "what answers there shows the seed's authority but not a seed's certificate; somebody is in between: the token was not sent");
+            "the server presented the cluster CA without a valid seed certificate: possible man-in-the-middle attack; the token was not sent");
     }
 
     private static string FormatFingerprint(ReadOnlySpan<byte> fingerprint) => Convert.ToHexStringLower(fingerprint[..8]);
 
     private static UserError CreateError(EnrollmentOptions options, string reason, Exception cause) =>
-        new($"can't join by seed {options.Seed}: {reason}", cause);
+        new($"failed to join via seed {options.Seed}: {reason}", cause);
 }

@@ -46,7 +46,7 @@ public sealed class JoinToken
         var compact = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
         if (!compact.StartsWith(Prefix, StringComparison.Ordinal))
         {
-            error = $"this is no join token; one starts with {Prefix}: make one on the seed's machine with Seed token create";
+            error = $"invalid join token: expected the prefix \"{Prefix}\"; run Seed token create on the seed host to create one";
             return false;
         }
 
@@ -59,7 +59,7 @@ public sealed class JoinToken
         if (length != FingerprintLength + SecretLength + ChecksumLength
             || !ComputeChecksum(content).SequenceEqual(bytes.AsSpan(content.Length, ChecksumLength)))
         {
-            error = "the join token is cut short or mistyped; copy the whole line again";
+            error = "the join token is truncated or mistyped; copy the entire join command again";
             return false;
         }
 

@@ -78,7 +78,7 @@ public sealed class DataFolder
     /// <param name="nodeName">The node name. It is validated with <see cref="NodeName"/> to prevent path traversal.</param>
     public string GetAgentDirectory(string nodeName) => NodeName.IsValid(nodeName)
         ? System.IO.Path.Combine(AgentsDirectory, nodeName)
-        : throw new UserError($"\"{nodeName}\" can't name a node: a name is {NodeName.Hint}");
+        : throw new UserError($"invalid node name \"{nodeName}\": must be {NodeName.Hint}");
 
     /// <summary>Returns the certificate that the agent obtained by joining, or the shared local certificate if there is none.</summary>
     public CertificateFiles GetAgentCertificate(string nodeName)
@@ -127,14 +127,14 @@ public sealed class DataFolder
         var reason = cause switch
         {
             UnauthorizedAccessException when OperatingSystem.IsWindows() =>
-                "access denied; run PowerShell as administrator, or give --data another folder",
-            UnauthorizedAccessException => $"permission denied; run as the owner of {path}, or give --data another folder",
-            IOException when cause.HResult is NoSpaceLeft or DiskFull => "the disk is full; make room",
+                "access denied; run PowerShell as administrator, or specify a different directory with --data",
+            UnauthorizedAccessException => $"permission denied; run as the owner of {path}, or specify a different directory with --data",
+            IOException when cause.HResult is NoSpaceLeft or DiskFull => "no space left on device; free up disk space",
             IOException when cause.HResult is ReadOnlyFileSystem or WriteProtected =>
-                "the file system is read-only; give --data a folder that can be written",
-            _ => $"{cause.Message.TrimEnd('.')}; give --data a folder that can be used",
+                "read-only file system; specify a writable directory with --data",
+            _ => $"{cause.Message.TrimEnd('.')}; specify a different directory with --data",
         };
-        return new UserError($"can't {operation} {path}: {reason}", cause);
+        return new UserError($"cannot {operation} {path}: {reason}", cause);
     }
 
     // On Linux, .NET reports the errno value as the HResult.

@@ -53,7 +53,7 @@ public static class TrustedPath
 
             if (++linkCount > MaxLinks || new FileInfo(entry).LinkTarget is not { } target)
             {
-                return $"the symbolic link {entry} can't be resolved";
+                return $"cannot resolve symbolic link {entry}";
             }
 
             current = target.StartsWith('/') ? "/" : current;

@@ -41,7 +41,7 @@ public static class WindowsPermissions
             && new DirectoryInfo(path).GetAccessControl(AccessControlSections.Owner).GetOwner(typeof(SecurityIdentifier)) is { } owner
             && !GetTrustedSids().Contains(owner))
         {
-            throw new UserError($"{path} belongs to another user ({owner}), who could change what the agent does; remove it first");
+            throw new UserError($"{path} is owned by another user ({owner}) who could tamper with the agent; remove the directory and try again");
         }
     }
 

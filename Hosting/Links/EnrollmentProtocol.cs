@@ -19,8 +19,8 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
     {
         if (!_limiter.TryAcquire(remoteAddress))
         {
-            onRejected($"connection from {remoteAddress} refused: too many enrolments at once");
-            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "too many machines ask for a certificate at once; try again in a few seconds")
+            onRejected($"connection from {remoteAddress} rejected: too many concurrent enrollments");
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "too many concurrent enrollments; try again in a few seconds")
                 .ConfigureAwait(false);
             return;
         }
@@ -33,8 +33,8 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
             onRejected(
-                $"connection from {remoteAddress} refused: no certificate was shown, and no request for one: "
-                    + $"{(e is OperationCanceledException ? "none came in time" : e.Message)}");
+                $"connection from {remoteAddress} rejected: no client certificate and no enrollment request: "
+                    + $"{(e is OperationCanceledException ? "timed out" : e.Message)}");
         }
         finally
         {
@@ -50,8 +50,8 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
         var request = await reader.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
         if (request.Kind != FrameKind.Enrollment)
         {
-            const string Reason = "no certificate was shown; this machine has to join the cluster first";
-            onRejected($"connection from {remoteAddress} refused: {Reason}");
+            const string Reason = "no client certificate; the node must join the cluster first";
+            onRejected($"connection from {remoteAddress} rejected: {Reason}");
             await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, Reason).ConfigureAwait(false);
             return;
         }

@@ -15,7 +15,7 @@ internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> B
         Body.Length >= 4
             ? BinaryPrimitives.ReadInt32LittleEndian(Body.Span)
             : throw new InvalidDataException(
-                $"a frame of kind {(byte)Kind} has {Body.Length} bytes, too few for the number of its channel");
+                $"frame of kind {(byte)Kind} is too short to contain a channel ID: {Body.Length} bytes");
 
     public ReadOnlyMemory<byte> Payload => Body[4..];
 
@@ -63,7 +63,7 @@ internal readonly record struct LinkFrame(FrameKind Kind, ReadOnlyMemory<byte> B
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException or IOException)
         {
-            throw new InvalidDataException("a frame whose texts are cut off", e);
+            throw new InvalidDataException("truncated string in frame", e);
         }
     }
 }
@@ -109,7 +109,7 @@ internal sealed class FrameReader(Stream stream, int maxFrameSize) : IDisposable
         {
             if (!await FillAsync(cancellationToken).ConfigureAwait(false))
             {
-                throw new EndOfStreamException("it closed the connection without a word");
+                throw new EndOfStreamException("connection closed unexpectedly by peer");
             }
         }
 
@@ -153,7 +153,7 @@ internal sealed class FrameReader(Stream stream, int maxFrameSize) : IDisposable
         var length = BinaryPrimitives.ReadUInt32LittleEndian(_buffer.AsSpan(_start));
         return length >= 1 && length <= MaxFrameSize
             ? (int)length
-            : throw new InvalidDataException($"a frame of {length} bytes, where {MaxFrameSize} are the most");
+            : throw new InvalidDataException($"invalid frame size {length} (maximum {MaxFrameSize} bytes)");
     }
 
     /// <summary>
@@ -315,7 +315,7 @@ internal sealed class FrameWriter(Stream stream, Action<string> onFailure)
                 _drained.TrySetResult();
             }
 
-            onFailure(e is TimeoutException ? $"it has not read for {WriteTimeout.TotalSeconds:0} s" : e.GetBaseException().Message);
+            onFailure(e is TimeoutException ? $"write timed out after {WriteTimeout.TotalSeconds:0} s" : e.GetBaseException().Message);
         }
     }
 }

@@ -89,12 +89,12 @@ public sealed class InboundMessageFilter(
                 return default;
             case AkkaSystemMessages.SystemSerializer:
                 // System messages are sequenced, so dropping one would block all later ones permanently. Close the link instead.
-                return new FilterResult($"an order to an actor, which {PeerRoles.FormatWithArticle(peer.Role)} may not give", ShouldCloseLink: true);
+                return new FilterResult($"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send this system message", ShouldCloseLink: true);
             default:
                 // Invoke the policy anyway so that it records the denial.
                 var denial = authorize(peer, ParsePath(message.LocalPath), new AkkaInternalMessage(message.Serializer));
                 return new FilterResult(
-                    denial?.Reason ?? $"{PeerRoles.FormatWithArticle(peer.Role)} may not send {nameof(AkkaInternalMessage)} there", denial?.Response, GetSender(message));
+                    denial?.Reason ?? $"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send {nameof(AkkaInternalMessage)} to this actor", denial?.Response, GetSender(message));
         }
     }
 
@@ -107,7 +107,7 @@ public sealed class InboundMessageFilter(
         }
         catch (SerializationException)
         {
-            return new FilterResult("a message that can't be read here: does the peer run a newer release?");
+            return new FilterResult("failed to deserialize the message; the peer may be running a newer version");
         }
 
         return authorize(peer, ParsePath(message.LocalPath), content) is { } denial ? new FilterResult(denial.Reason, denial.Response, GetSender(message)) : default;

@@ -119,7 +119,7 @@ internal sealed class Link
     /// <param name="reader">The frame reader, which may already contain buffered frames.</param>
     public async Task RunAsync(FrameReader reader)
     {
-        var end = new LinkEnd("link closed by peer: process ended?", HasLeft: false);
+        var end = new LinkEnd("connection closed by peer", HasLeft: false);
         try
         {
             do
@@ -152,13 +152,13 @@ internal sealed class Link
         }
         catch (InvalidDataException e)
         {
-            end = new LinkEnd("link broken: it sent " + e.Message, HasLeft: false);
+            end = new LinkEnd("protocol error: " + e.Message, HasLeft: false);
             await _stream.SendGoodbyeAndCloseAsync(GoodbyeCode.ProtocolError, e.Message).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // Any exception breaks the link, and the reason is reported to the owner.
-            end = new LinkEnd("link broken: " + e.GetBaseException().Message, HasLeft: false);
+            end = new LinkEnd("connection lost: " + e.GetBaseException().Message, HasLeft: false);
         }
         finally
         {
@@ -279,7 +279,7 @@ internal sealed class Link
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         await timer.WaitForNextTickAsync().ConfigureAwait(false);
-        Terminate(new LinkEnd("link broken: " + reason, HasLeft: false));
+        Terminate(new LinkEnd("connection lost: " + reason, HasLeft: false));
     }
 
     private void DispatchFrame(LinkFrame frame)
@@ -307,7 +307,7 @@ internal sealed class Link
                 end?.HandleFrame(frame.Kind, frame.Payload);
                 break;
             default:
-                throw new InvalidDataException($"a frame of kind {(int)frame.Kind}, which has no place here");
+                throw new InvalidDataException($"unexpected frame kind {(int)frame.Kind}");
         }
     }
 
@@ -347,7 +347,7 @@ internal sealed class Link
 
         if (!isPeerChannelId || !isAvailable)
         {
-            throw new InvalidDataException($"a channel number that is not free ({channel}, {_channels.Count} are open)");
+            throw new InvalidDataException($"channel ID {channel} is invalid or unavailable ({_channels.Count} channels open)");
         }
 
         if (_owner.OnChannelOpened(this, channel, addresses[0], addresses[1]) is { } rejection)

@@ -15,7 +15,7 @@ internal readonly record struct LinkAddress(string Host, int Port)
     public static LinkAddress Parse(string text) =>
         HostPort.TryParse(text, null, out var value, out var error)
             ? From(Address.Parse($"{Protocol}://{AkkaConfig.SystemName}@{value}"))
-            : throw new InvalidDataException($"an address that {error}: {text}");
+            : throw new InvalidDataException($"invalid address \"{text}\": {error}");
 
     public Address ToAddress(string protocol = Protocol) => new(protocol, AkkaConfig.SystemName, Host, Port);
 

@@ -47,7 +47,7 @@ internal sealed class LinkChannel(
                 break;
             case FrameKind.Close:
                 OnClosed();
-                _openResult.TrySetResult("the link ended");
+                _openResult.TrySetResult("the link was closed");
                 Notify(new Disassociated(DisassociateInfo.Unknown));
                 break;
         }

@@ -13,7 +13,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(settings.HandshakeTimeout);
-        var stage = "TCP not connected";
+        var stage = "TCP connection not established";
         Socket? socket = null;
         try
         {
@@ -21,7 +21,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
             await socket.ConnectAsync(seed.Host, seed.Port, timeoutSource.Token).ConfigureAwait(false);
             LinkSockets.Configure(socket);
             var address = (socket.RemoteEndPoint as IPEndPoint)?.Address; // Null if the peer has disconnected.
-            stage = "TCP connected, TLS not answered";
+            stage = "TCP connected, no TLS response";
             var (tlsStream, peerCertificate) = await tls.ConnectAsync(new NetworkStream(socket, ownsSocket: true), seed.Host, now(), timeoutSource.Token)
                 .ConfigureAwait(false);
             PeerIdentity peer;
@@ -30,12 +30,12 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
                 peer = PeerIdentity.FromCertificate(peerCertificate, address);
             }
 
-            stage = "TLS connected, no hello";
+            stage = "TLS connected, no hello received";
             var stream = new LinkStream(socket, tlsStream);
             if (getRejectionReason?.Invoke(peer) is { } reason)
             {
                 stream.Close();
-                throw new LinkException($"{seed} is rejected: {reason}");
+                throw new LinkException($"seed {seed} was rejected: {reason}");
             }
 
             await stream.WriteAsync(new LinkHello(localAddress.ToString(), seed.ToString()).ToFrame(), timeoutSource.Token).ConfigureAwait(false);
@@ -51,13 +51,13 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
             throw new LinkException(
                 e switch
                 {
-                    SocketException socketException => $"no answer from {seed}: {FormatSocketError(socketException)}",
-                    OperationCanceledException when cancellationToken.IsCancellationRequested => $"dialling {seed} was given up",
-                    OperationCanceledException => $"no answer from {seed} in {settings.HandshakeTimeout.TotalSeconds:0.#} s: {stage}",
+                    SocketException socketException => $"cannot connect to {seed}: {FormatSocketError(socketException)}",
+                    OperationCanceledException when cancellationToken.IsCancellationRequested => $"connection attempt to {seed} was canceled",
+                    OperationCanceledException => $"connection to {seed} timed out after {settings.HandshakeTimeout.TotalSeconds:0.#} s: {stage}",
                     AuthenticationException =>
-                        $"no answer from {seed}: TCP connected, TLS failed: {e.GetBaseException().Message}; does it speak TLS 1.3?",
-                    EndOfStreamException => $"no answer from {seed}: TLS connected, and {e.Message}",
-                    _ => $"no answer from {seed}: {e.Message}",
+                        $"cannot connect to {seed}: TLS handshake failed: {e.GetBaseException().Message}; check that the server supports TLS 1.3",
+                    EndOfStreamException => $"cannot connect to {seed}: {e.Message} after the TLS handshake",
+                    _ => $"cannot connect to {seed}: {e.Message}",
                 },
                 e);
         }
@@ -69,19 +69,19 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
         return frame.Kind switch
         {
             FrameKind.Hello => LinkHello.Read(frame.Body),
-            FrameKind.Goodbye => throw new InvalidDataException($"it refuses: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
+            FrameKind.Goodbye => throw new InvalidDataException($"rejected by the seed: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
 
             // A 0.1.0 seed sends either an enrollment greeting or a legacy hello frame.
-            _ => throw new InvalidDataException("it speaks the protocol of an older release: install the new version on the seed first"),
+            _ => throw new InvalidDataException("the seed uses an older protocol version; upgrade the seed first"),
         };
     }
 
     private static string FormatSocketError(SocketException e) => e.SocketErrorCode switch
     {
-        SocketError.ConnectionRefused => "connection refused, nothing listens there",
-        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "the host name is unknown",
-        SocketError.HostUnreachable or SocketError.NetworkUnreachable => "no route to it",
-        SocketError.TimedOut => "TCP timed out",
+        SocketError.ConnectionRefused => "connection refused",
+        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "unknown host",
+        SocketError.HostUnreachable or SocketError.NetworkUnreachable => "no route to host",
+        SocketError.TimedOut => "connection timed out",
         _ => e.Message,
     };
 }

@@ -18,8 +18,8 @@ internal sealed record LinkHello(string SenderAddress, string TargetAddress)
         if (body.IsEmpty || body.Span[0] != ProtocolVersion)
         {
             throw new InvalidDataException(
-                $"it speaks version {(body.IsEmpty ? 0 : body.Span[0])} of the protocol, and this is version {ProtocolVersion}: install the same "
-                    + "release on both machines");
+                $"unsupported protocol version {(body.IsEmpty ? 0 : body.Span[0])} (expected {ProtocolVersion}); install the same "
+                    + "version on both hosts");
         }
 
         var fields = LinkFrame.ReadStrings(body[1..], 2);

@@ -52,7 +52,7 @@ internal sealed class LinkListener : IDisposable
             catch (SocketException e)
             {
                 // The error may be transient (descriptor or memory exhaustion, or an aborted connection), so keep accepting.
-                _onRejected($"a connection could not be accepted: {e.Message}");
+                _onRejected($"failed to accept a connection: {e.Message}");
                 using var delayTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
                 await delayTimer.WaitForNextTickAsync().ConfigureAwait(false);
             }
@@ -69,7 +69,7 @@ internal sealed class LinkListener : IDisposable
         if (!_limiter.TryAcquire(remoteAddress))
         {
             socket.Dispose();
-            _onRejected($"connection from {remoteAddress} refused: too many handshakes at once");
+            _onRejected($"connection from {remoteAddress} rejected: too many concurrent handshakes");
             return;
         }
 
@@ -107,7 +107,7 @@ internal sealed class LinkListener : IDisposable
             var reason = e is OperationCanceledException
                 ? $"no {(peer is null ? "TLS handshake" : "hello")} within {_settings.HandshakeTimeout.TotalSeconds:0.#} s"
                 : e.GetBaseException().Message;
-            _onRejected($"connection from {peer?.Name ?? ""}{(peer is null ? remoteAddress : $" ({peer.Description})")} refused: {reason}");
+            _onRejected($"connection from {peer?.Name ?? ""}{(peer is null ? remoteAddress : $" ({peer.Description})")} rejected: {reason}");
             if (stream is not null && e is InvalidDataException)
             {
                 await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, reason).ConfigureAwait(false);
@@ -133,7 +133,7 @@ internal sealed class LinkListener : IDisposable
             catch (Exception e) when (e is IOException or InvalidDataException or ObjectDisposedException)
             {
                 // The peer advertised an invalid address or disconnected before the hello response was sent.
-                _onRejected($"connection from {peer!.Name} ({peer.Description}) refused: {e.Message}");
+                _onRejected($"connection from {peer!.Name} ({peer.Description}) rejected: {e.Message}");
                 await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, e.Message).ConfigureAwait(false);
             }
         }
@@ -143,7 +143,7 @@ internal sealed class LinkListener : IDisposable
         }
         else
         {
-            _onRejected($"connection from {peer.Name} ({peer.Description}) refused: {rejection}");
+            _onRejected($"connection from {peer.Name} ({peer.Description}) rejected: {rejection}");
             await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, rejection!).ConfigureAwait(false);
         }
     }
@@ -156,8 +156,8 @@ internal sealed class LinkListener : IDisposable
         {
             FrameKind.Hello => LinkHello.Read(frame.Body),
             FrameKind.LegacyHello => throw new InvalidDataException(
-                "this seed is of a newer release: install the new version on this machine; samples are kept until then"),
-            _ => throw new InvalidDataException($"it starts with a frame of kind {(int)frame.Kind}"),
+                "the seed runs a newer version; upgrade this node (samples are retained until then)"),
+            _ => throw new InvalidDataException($"expected a hello frame, got frame kind {(int)frame.Kind}"),
         };
         reader.MaxFrameSize = _settings.MaxFrameSize;
         return (hello, reader);

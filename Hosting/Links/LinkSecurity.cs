@@ -46,7 +46,7 @@ public abstract class LocalPrivateKey : IDisposable
 internal abstract class TlsClient
 {
     /// <summary>Gets the server certificate context. Only seeds accept connections, and seeds run only on Linux.</summary>
-    public virtual SslStreamCertificateContext ServerContext => throw new PlatformNotSupportedException("seeds run on Linux");
+    public virtual SslStreamCertificateContext ServerContext => throw new PlatformNotSupportedException("seeds are only supported on Linux");
 
     /// <param name="policy">The chain policy for the peer's certificate, or null if <paramref name="validateCertificate"/> does not need a chain.</param>
     /// <param name="validateCertificate">Invoked during the handshake. Returning false aborts the handshake.</param>

@@ -28,7 +28,7 @@ internal sealed class LinkTls
         {
             var certificates = new X509Certificate2Collection();
             certificates.ImportFromPemFile(path);
-            return certificates.Count > 0 ? certificates : throw new CryptographicException("it holds no PEM certificate");
+            return certificates.Count > 0 ? certificates : throw new CryptographicException("no PEM certificate found");
         });
         return new LinkTls(
             ReadFile(files.Certificate, _ => (security ?? LinkSecurity.Default).CreateClient(pkcs12, caCertificates)), caCertificates);
@@ -40,7 +40,7 @@ internal sealed class LinkTls
     /// <returns>The peer's certificate, if any, and the rejection reason, which is null if the peer is accepted.</returns>
     public async Task<(X509Certificate2? Shown, string? Refusal)> AcceptAsync(SslStream tls, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was shown");
+        (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was presented");
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = _client.ServerContext,
@@ -70,7 +70,7 @@ internal sealed class LinkTls
     public async Task<(Stream Stream, X509Certificate2 Shown)> ConnectAsync(
         Stream socket, string host, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was shown");
+        (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was presented");
         try
         {
             var tls = await _client.ConnectAsync(
@@ -82,7 +82,7 @@ internal sealed class LinkTls
                     peer = ValidateCertificate(certificate as X509Certificate2, chain, errors, now);
                     if (peer.Refusal is null && CertificateNames.GetRole(peer.Shown!) is var role && role != AkkaConfig.SeedRole)
                     {
-                        peer.Refusal = $"its certificate is for the role '{role}', not '{AkkaConfig.SeedRole}'";
+                        peer.Refusal = $"peer certificate has role '{role}', expected '{AkkaConfig.SeedRole}'";
                     }
 
                     return peer.Refusal is null;
@@ -92,7 +92,7 @@ internal sealed class LinkTls
         }
         catch (AuthenticationException) when (peer.Refusal is not null)
         {
-            throw new InvalidDataException($"TCP connected, TLS refused: {peer.Refusal}");
+            throw new InvalidDataException($"TLS certificate verification failed: {peer.Refusal}");
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class LinkTls
     {
         if (certificate is null)
         {
-            return (null, "no certificate was shown");
+            return (null, "no certificate was presented");
         }
 
         // Copy the certificate, because the handshake disposes of the original.
@@ -119,8 +119,8 @@ internal sealed class LinkTls
         if (utcNow < notBefore || utcNow > notAfter)
         {
             var state = utcNow < notBefore ? "not yet valid" : "expired";
-            return $"certificate {state}: valid from {notBefore:yyyy-MM-dd HH:mm} to {notAfter:yyyy-MM-dd HH:mm} UTC, and it is "
-                + $"{utcNow:yyyy-MM-dd HH:mm} UTC here; is a clock wrong?";
+            return $"certificate {state}: valid from {notBefore:yyyy-MM-dd HH:mm} to {notAfter:yyyy-MM-dd HH:mm} UTC, current time is "
+                + $"{utcNow:yyyy-MM-dd HH:mm} UTC; check the system clocks";
         }
 
         const X509ChainStatusFlags UntrustedFlags = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot
@@ -128,7 +128,7 @@ internal sealed class LinkTls
         var statuses = chain?.ChainStatus ?? [];
         return statuses.Length == 0 || Array.Exists(statuses, s => (s.Status & UntrustedFlags) != 0)
             ? "certificate not signed by this cluster's CA"
-            : "certificate refused: " + string.Join(", ", statuses.Select(s => s.Status));
+            : "certificate rejected: " + string.Join(", ", statuses.Select(s => s.Status));
     }
 
     private static T ReadFile<T>(string path, Func<string, T> read)
@@ -139,7 +139,7 @@ internal sealed class LinkTls
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't read the certificate {path}: {e.Message}", e);
+            throw new UserError($"cannot read certificate {path}: {e.Message}", e);
         }
     }
 

@@ -66,7 +66,7 @@ public sealed class LinkTransport : Transport
             }
 
             var rejection = channel.Id == 0
-                ? "the link ended"
+                ? "the link was closed"
                 : await channel.OpenResult.WaitAsync(Links.Settings.HandshakeTimeout).ConfigureAwait(false);
             return rejection is null ? channel : throw new InvalidAssociationException($"{remoteAddress}: {rejection}");
         }
@@ -90,7 +90,7 @@ public sealed class LinkTransport : Transport
         {
             if (!_listener.Task.IsCompletedSuccessfully)
             {
-                return "it has just started";
+                return "the actor system is still starting";
             }
 
             var association = new LinkChannel(link, _localAddress.ToAddress(Scheme), from.ToAddress(Scheme), CreateInboundFilter(link, from))
@@ -106,7 +106,7 @@ public sealed class LinkTransport : Transport
 
         if (link.Peer.Role != PeerRoles.Agent || Links.Find(to) is not { Peer.Role: PeerRoles.Agent } targetLink)
         {
-            return $"{to} has no link here";
+            return $"no link to {to}";
         }
 
         var source = from.ToAddress();
@@ -115,7 +115,7 @@ public sealed class LinkTransport : Transport
         var channelId = targetLink.OpenChannel(returnRelay, to.ToString(), from.ToString());
         if (channelId == 0)
         {
-            return "its link has just ended";
+            return "the link to the destination was closed";
         }
 
         link.AcceptChannel(channel, new RelayChannel(targetLink, channelId, source, target));
@@ -168,7 +168,7 @@ public sealed class LinkTransport : Transport
     /// <returns>Always false, so that the payload is dropped.</returns>
     private bool HandleRejection(Link link, FilterResult result)
     {
-        Links.Rejections.Add($"message from {link.Peer.Name} ({link.Peer.Description}) refused: {result.Reason}");
+        Links.Rejections.Add($"message from {link.Peer.Name} ({link.Peer.Description}) rejected: {result.Reason}");
         if (result.ShouldCloseLink)
         {
             throw new InvalidDataException(result.Reason);

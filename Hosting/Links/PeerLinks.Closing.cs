@@ -27,7 +27,7 @@ public sealed partial class PeerLinks
         _listener?.Dispose();
         return Task.WhenAll(_links.Values
             .Where(link => link.Peer.Role != PeerRoles.Seed)
-            .Select(link => link.CloseAsync(GoodbyeCode.Restarting, "this seed ends, others go on")));
+            .Select(link => link.CloseAsync(GoodbyeCode.Restarting, "seed is shutting down; other seeds are available")));
     }
 
     /// <summary>Unregisters an actor system. If that system owns the links, all links are closed gracefully.</summary>
@@ -49,7 +49,7 @@ public sealed partial class PeerLinks
         _reservedSocket?.Dispose();
         await Task.WhenAll(
             _links.Values.Select(link => IsLeaving
-                ? link.CloseAsync(GoodbyeCode.Leaving, "it said goodbye")
-                : link.CloseAsync(GoodbyeCode.Restarting, "it restarts"))).ConfigureAwait(false);
+                ? link.CloseAsync(GoodbyeCode.Leaving, "peer shut down")
+                : link.CloseAsync(GoodbyeCode.Restarting, "peer is restarting"))).ConfigureAwait(false);
     }
 }

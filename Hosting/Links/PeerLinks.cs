@@ -93,7 +93,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     {
         if (_listener is not { } listener || _authorizer is not null)
         {
-            throw new InvalidOperationException("only a seed opens its door, and only once");
+            throw new InvalidOperationException("Only a seed can accept connections, and it can only start accepting once.");
         }
 
         _authorizer = authorizer;
@@ -207,17 +207,17 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
             }
 
             _dialTargets.TryRemove(LinkAddress.From(address), out _);
-            throw new LinkException($"the seed at {seed} calls itself {dialedLink.Address}, not {address}");
+            throw new LinkException($"the seed at {seed} advertises {dialedLink.Address}, expected {address}");
         }
 
         if (Settings.IsListener)
         {
-            throw new LinkException($"{address} has no link here");
+            throw new LinkException($"no link to {address}");
         }
 
         if (address.Host == SharedSystemHost && _links.IsEmpty)
         {
-            throw new LinkException($"the link by which {address} is reached has ended");
+            throw new LinkException($"the link to {address} was closed");
         }
 
         // An agent reaches other agents through its seed. If there is no link yet, the address must belong to a seed.
@@ -234,7 +234,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         var source = LinkAddress.Parse(from);
         var target = LinkAddress.Parse(to);
         return Settings.IsListener && source != LinkAddress.From(link.Address)
-            ? $"you are {link.Address}, not {source}"
+            ? $"source address {source} does not match link address {link.Address}"
             : (_systems.GetValueOrDefault(target) ?? _systems[LocalAddress])(link, channel, target, source);
     }
 
@@ -290,7 +290,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         if (address == LocalAddress || _closed)
         {
             stream.Close();
-            throw new LinkException(_closed ? "this system ends" : $"{seed} is this very process");
+            throw new LinkException(_closed ? "the actor system is shutting down" : $"{seed} is the address of this process");
         }
 
         var link = new Link(this, stream, peer, address.ToAddress(), isOutbound: true);
@@ -299,8 +299,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         if (_closed)
         {
             // The links were closed before this one was registered.
-            await link.CloseAsync(GoodbyeCode.Restarting, "it restarts").ConfigureAwait(false);
-            throw new LinkException("this system ends");
+            await link.CloseAsync(GoodbyeCode.Restarting, "peer is restarting").ConfigureAwait(false);
+            throw new LinkException("the actor system is shutting down");
         }
 
         ScheduleHeartbeats(Settings.HeartbeatInterval);
@@ -351,21 +351,21 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         var address = LinkAddress.Parse(hello.SenderAddress);
         if (GetAddressConflict(peer, address) is { } reason)
         {
-            Rejections.Add($"connection from {peer.Name} ({peer.Description}) refused: {reason}");
+            Rejections.Add($"connection from {peer.Name} ({peer.Description}) rejected: {reason}");
             await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, reason).ConfigureAwait(false);
             return;
         }
 
         if (peer.Role == PeerRoles.Seed && await IsSimultaneousDialAsync(address).ConfigureAwait(false))
         {
-            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "this seed has just dialled you").ConfigureAwait(false);
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "duplicate connection: an outbound link already exists").ConfigureAwait(false);
             return;
         }
 
         var (link, previous) = await AcceptLinkAsync(stream, peer, address).ConfigureAwait(false);
         if (previous is not null)
         {
-            await previous.CloseAsync(GoodbyeCode.Rejected, "a newer connection takes its place").ConfigureAwait(false);
+            await previous.CloseAsync(GoodbyeCode.Rejected, "replaced by a newer connection").ConfigureAwait(false);
         }
 
         _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
@@ -394,7 +394,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 
         var isSameIdentity = (existing.Peer.Name, existing.Peer.Role, existing.Peer.NodeId) == (peer.Name, peer.Role, peer.NodeId);
         var canTakeOver = Equals(existing.Peer.Address, peer.Address) || NowMs - existing.LastReceivedMs > LivenessTimeoutMs;
-        return isSameIdentity && canTakeOver ? null : $"the address {address} is in use by {existing.Peer.Name} ({existing.Peer.Description}), which is alive";
+        return isSameIdentity && canTakeOver ? null : $"address {address} is already in use by {existing.Peer.Name} ({existing.Peer.Description})";
     }
 
     private sealed class Provider : ExtensionIdProvider<PeerLinks>

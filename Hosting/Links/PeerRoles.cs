@@ -22,13 +22,13 @@ public static class PeerRoles
 
     /// <summary>Formats a role with its indefinite article, such as "an agent".</summary>
     public static string FormatWithArticle(string role) =>
-        !All.Contains(role) ? "a peer of an unknown role" : role is Agent or Operator ? $"an {role}" : $"a {role}";
+        !All.Contains(role) ? "a peer with an unknown role" : role is Agent or Operator ? $"an {role}" : $"a {role}";
 
     public static void Validate(string role)
     {
         if (!All.Contains(role))
         {
-            throw new UserError($"there is no role \"{role}\"; it must be one of {string.Join(", ", All)}");
+            throw new UserError($"unknown role \"{role}\"; must be one of {string.Join(", ", All)}");
         }
     }
 

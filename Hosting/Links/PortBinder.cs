@@ -28,11 +28,11 @@ internal static class PortBinder
                 e.SocketErrorCode switch
                 {
                     SocketError.AddressAlreadyInUse =>
-                        $"port {endpoint.Port} of {endpoint.Host} is in use: give --port another, or stop what listens there",
-                    SocketError.AccessDenied => $"port {endpoint.Port} may not be used without privileges: give --port one above 1023",
+                        $"port {endpoint.Port} on {endpoint.Host} is already in use; specify a different --port or stop the other process",
+                    SocketError.AccessDenied => $"permission denied for port {endpoint.Port}; specify a --port above 1023",
                     SocketError.AddressNotAvailable =>
-                        $"{endpoint.Host} is no address of this machine: give --host one that is, or 0.0.0.0 for all",
-                    _ => $"can't listen on {endpoint}: {e.Message}; give --host an address of this machine",
+                        $"{endpoint.Host} is not a local address; set --host to a local address, or to 0.0.0.0 for all interfaces",
+                    _ => $"cannot listen on {endpoint}: {e.Message}; set --host to a local address",
                 },
                 e);
         }
@@ -51,7 +51,7 @@ internal static class PortBinder
         catch (SocketException e)
         {
             socket.Dispose();
-            throw new UserError($"can't use this machine's address {endpoint.Address}: {e.Message}; check its network", e);
+            throw new UserError($"cannot bind to local address {endpoint.Address}: {e.Message}; check the network configuration", e);
         }
     }
 }

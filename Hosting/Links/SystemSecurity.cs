@@ -35,7 +35,7 @@ internal sealed class SystemSecurity : LinkSecurity
         var certificate = X509CertificateLoader.LoadPkcs12(pkcs12, null);
         if (!certificate.HasPrivateKey)
         {
-            throw new CryptographicException("it holds no private key; remove it and join again");
+            throw new CryptographicException("the file contains no private key; delete it and join again");
         }
 
         // The CA signs all certificates directly, so there are no intermediates to send or to look up in the system trust store.

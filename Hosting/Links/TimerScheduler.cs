@@ -69,7 +69,7 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         }
         catch (Exception e)
         {
-            Log.Error(e, "Something that was scheduled has failed: {Why}", e.Message);
+            Log.Error(e, "Scheduled action failed: {Error}", e.Message);
         }
     }
 }

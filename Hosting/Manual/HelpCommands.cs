@@ -17,8 +17,8 @@ internal static class HelpCommands
         }
 
         var shell = new Argument<string>("SHELL") { Description = string.Join(", ", ShellCompletion.Shells) };
-        shell.Validators.Add(OptionValidators.CreateValidator("the shell", OptionValidators.OneOf(ShellCompletion.Shells)));
-        var completion = new Command("completion", "Prints the script by which a shell completes this program's verbs and options")
+        shell.Validators.Add(OptionValidators.CreateValidator("SHELL", OptionValidators.OneOf(ShellCompletion.Shells)));
+        var completion = new Command("completion", "Generate a shell completion script")
         {
             shell,
         };
@@ -27,7 +27,7 @@ internal static class HelpCommands
         root.Add(completion);
 
         // Hidden because this command is only used to generate the man page for packages.
-        var manual = new Command("manual", "Prints the man page") { Hidden = true };
+        var manual = new Command("manual", "Generate the man page") { Hidden = true };
         manual.SetAction(_ => context.Out.Write(ManPage.Render(names, ProgramContext.Version, CommandHelp.GetAll(root), examples)));
         root.Add(manual);
     }

@@ -38,9 +38,9 @@ internal static class ManPage
         }
 
         AppendSection(page, "EXIT STATUS");
-        AppendEntry(page, ExitCodes.Success.ToString(CultureInfo.InvariantCulture), "Done.");
-        AppendEntry(page, ExitCodes.Failure.ToString(CultureInfo.InvariantCulture), "It failed; the last line on standard error has the reason.");
-        AppendEntry(page, ExitCodes.Usage.ToString(CultureInfo.InvariantCulture), "The command line or the configuration is wrong.");
+        AppendEntry(page, ExitCodes.Success.ToString(CultureInfo.InvariantCulture), "Success.");
+        AppendEntry(page, ExitCodes.Failure.ToString(CultureInfo.InvariantCulture), "Failure. The last line on standard error gives the reason.");
+        AppendEntry(page, ExitCodes.Usage.ToString(CultureInfo.InvariantCulture), "Invalid command line or configuration.");
         return page.ToString();
     }
 

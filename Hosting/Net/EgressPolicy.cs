@@ -59,9 +59,9 @@ public sealed class EgressPolicy
     /// <summary>Returns the reason that a connection is denied, or null if it is allowed.</summary>
     /// <param name="port">The destination port, or 0 for protocols without ports, such as ICMP.</param>
     public string? GetDenialReason(string host, IPAddress address, int port) =>
-        IsBlocked(address) ? $"{host} is at {address}, where clouds keep secrets of their machines: agents look at no link-local address"
+        IsBlocked(address) ? $"{host} resolves to {address}, which is blocked: link-local addresses and cloud metadata endpoints are not allowed"
         : _rules.Length == 0 || _rules.Any(p => p.Matches(host, address, port)) ? null
-        : $"monitor.agent.checks of this machine does not allow {(port == 0 ? host : new HostPort(host, port).ToString())}";
+        : $"{(port == 0 ? host : new HostPort(host, port).ToString())} is not allowed by monitor.agent.checks on this node";
 
     /// <summary>Determines whether a DNS query for the name is allowed, regardless of what the name resolves to.</summary>
     public bool AllowsName(string name) => _rules.Length == 0 || _rules.Any(p => p.MatchesName(name));

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Hosting.Net;
 /// <param name="Port">The port number, from 1 to 65535.</param>
 public readonly partial record struct HostPort(string Host, int Port)
 {
-    public const string Hint = "HOST:PORT, as in 10.0.0.5:4053, seed.example:4053 or [::1]:4053";
+    public const string Hint = "HOST:PORT, such as 10.0.0.5:4053, seed.example:4053 or [::1]:4053";
 
     /// <summary>Parses <c>HOST:PORT</c>, or <c>HOST</c> if a default port is given.</summary>
     /// <param name="text">The text to parse. IPv6 addresses must be enclosed in brackets.</param>
@@ -20,27 +20,27 @@ public readonly partial record struct HostPort(string Host, int Port)
         if (host is null)
         {
             error = IPAddress.TryParse(text, out _)
-                ? $"must have the IPv6 address in brackets: [{text}]:{defaultPort ?? 4053}"
+                ? $"must enclose the IPv6 address in brackets: [{text}]:{defaultPort ?? 4053}"
                 : $"must be {Hint}";
             return false;
         }
 
         if (HostNames.ToAscii(host) is not { } ascii)
         {
-            error = host.Length == 0 ? $"has no host; it must be {Hint}" : $"names no valid host; it must be {Hint}";
+            error = host.Length == 0 ? $"must include a host; expected {Hint}" : $"must have a valid host; expected {Hint}";
             return false;
         }
 
         if (port is null && defaultPort is null)
         {
-            error = $"has no port; write {text}:4053";
+            error = $"must include a port, such as {text}:4053";
             return false;
         }
 
         var number = defaultPort ?? 0;
         if (port is not null && !TryParsePort(port, out number))
         {
-            error = "must have a port from 1 to 65535 behind the colon";
+            error = "must have a port between 1 and 65535";
             return false;
         }
 

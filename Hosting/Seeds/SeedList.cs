@@ -46,7 +46,7 @@ public sealed class SeedList(SeedRoster roster)
     {
         var text = string.Concat(roster
             .ToLines()
-            .Prepend("# The seeds of this cluster, as seeds reported them; rewritten whenever the list changes.")
+            .Prepend("# Known seeds in this cluster. This file is overwritten whenever the list changes.")
             .Select(l => l + "\n"));
         FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes(text), mode);
     }

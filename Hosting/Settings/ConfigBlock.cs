@@ -43,7 +43,7 @@ public class ConfigBlock(HoconObject block, string path)
             key,
             (string t, out int v) =>
                 int.TryParse(t, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out v) && v >= min && v <= max,
-            max == int.MaxValue ? $"a whole number of at least {min}" : $"a whole number from {min} to {max}") ?? defaultValue;
+            max == int.MaxValue ? $"an integer of at least {min}" : $"an integer between {min} and {max}") ?? defaultValue;
 
     /// <summary>Returns a finite duration within the specified inclusive range.</summary>
     public TimeSpan GetDuration(string key, TimeSpan defaultValue, TimeSpan min, TimeSpan max)
@@ -57,8 +57,8 @@ public class ConfigBlock(HoconObject block, string path)
             return value;
         }
 
-        var allowed = max == TimeSpan.MaxValue ? $"at least {FormatDuration(min)}" : $"a duration from {FormatDuration(min)} to {FormatDuration(max)}";
-        throw InvalidValueError(key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed}; without a unit it is milliseconds" : allowed);
+        var allowed = max == TimeSpan.MaxValue ? $"at least {FormatDuration(min)}" : $"a duration between {FormatDuration(min)} and {FormatDuration(max)}";
+        throw InvalidValueError(key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed} (a number without a unit is in milliseconds)" : allowed);
     }
 
     public string GetChoice(string key, string defaultValue, params ReadOnlySpan<string> allowed)
@@ -118,7 +118,7 @@ public class ConfigBlock(HoconObject block, string path)
             if (!_knownKeys.Contains(key))
             {
                 throw new HoconException(
-                    value.Origin, $"{GetFullPath(key)} is no key{DidYouMean.FormatHint(key, _knownKeys)}; allowed here: {string.Join(", ", _knownKeys)}");
+                    value.Origin, $"unknown key \"{Join(key)}\"{DidYouMean.FormatHint(key, _knownKeys)} (valid keys: {string.Join(", ", _knownKeys)})");
             }
         }
     }
@@ -132,17 +132,17 @@ public class ConfigBlock(HoconObject block, string path)
         {
             if (DidYouMean.FormatHint(key, keys) is { Length: > 0 } hint)
             {
-                return new HoconException(value.Origin, $"{GetFullPath(key)} is no key{hint}");
+                return new HoconException(value.Origin, $"unknown key \"{GetFullPath(key)}\"{hint}");
             }
         }
 
         return CreateError(message);
     }
 
-    public HoconException MissingKeyError(string key, string expected = "set") => new(block.Origin, $"{path} has no {key}; it must be {expected}");
+    public HoconException MissingKeyError(string key, string expected = "set") => new(block.Origin, $"{path}: missing key \"{key}\", which must be {expected}");
 
     public HoconException InvalidValueError(string key, string expected) =>
-        Find(key) is { } value ? InvalidValueError(key, value, expected) : new(block.Origin, $"{GetFullPath(key)} is not set; it must be {expected}");
+        Find(key) is { } value ? InvalidValueError(key, value, expected) : new(block.Origin, $"missing key \"{GetFullPath(key)}\", which must be {expected}");
 
     /// <summary>Creates an error for a key.</summary>
     /// <param name="message">The text that follows the key in the error message.</param>
@@ -157,21 +157,21 @@ public class ConfigBlock(HoconObject block, string path)
     protected IEnumerable<HoconScalar> GetScalars(string key) => Find(key) switch
     {
         null => [],
-        HoconArray array => array.Items.Select(i => i as HoconScalar ?? throw InvalidValueError(key, i, "a text")),
-        var value => [value as HoconScalar ?? throw InvalidValueError(key, value, "a text or a list of texts")],
+        HoconArray array => array.Items.Select(i => i as HoconScalar ?? throw InvalidValueError(key, i, "a string")),
+        var value => [value as HoconScalar ?? throw InvalidValueError(key, value, "a string or a list of strings")],
     };
 
     /// <summary>Returns the text of a value. Derived classes can override this method to add validation.</summary>
     protected virtual string ReadString(string key, HoconValue value) =>
-        value is HoconScalar { IsNull: false } scalar ? scalar.Text : throw InvalidValueError(key, value, "a text");
+        value is HoconScalar { IsNull: false } scalar ? scalar.Text : throw InvalidValueError(key, value, "a string");
 
     private HoconException InvalidValueError(string key, HoconValue value, string expected) =>
-        CreateError(key, value, $"is {(value is HoconScalar { IsNull: false } s ? $"\"{s.Text}\"" : value.Kind)}; it must be {expected}");
+        CreateError(key, value, $"must be {expected}, got {(value is HoconScalar { IsNull: false } s ? $"\"{s.Text}\"" : value.Kind)}");
 
     private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort) =>
         HostPort.TryParse(value.Text, defaultPort, out var endpoint, out var message)
             ? endpoint
-            : throw CreateError(key, value, $"is \"{value.Text}\"; it {message}");
+            : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
 
     private static string FormatChoices(IEnumerable<string> choices) => "one of " + string.Join(", ", choices);
 

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Hosting.Settings;
 public static partial class Labels
 {
     public const string Hint =
-        "KEY=VALUE with a key of letters, digits, '.', '-', '_', '/' and a value of at most 255 printable characters";
+        "KEY=VALUE, where KEY contains only letters, digits, '.', '-', '_' or '/' and VALUE has at most 255 printable characters";
 
     private const int MaxLabels = 64;
     private const int MaxKeyLength = 128;
@@ -21,20 +21,20 @@ public static partial class Labels
     {
         if (labels.Count > MaxLabels)
         {
-            return $"there are {labels.Count} labels; a node has at most {MaxLabels}";
+            return $"too many labels: {labels.Count} (maximum {MaxLabels})";
         }
 
         foreach (var (key, value) in labels)
         {
             if (key.Length is 0 or > MaxKeyLength || key.Any(char.IsControl) || key != key.Trim())
             {
-                return $"the label \"{ControlCharEscaper.Escape(key[..Math.Min(key.Length, MaxKeyLength)])}\" has no valid key: it must have 1 to "
-                    + $"{MaxKeyLength} characters, none of them a control character, and no blank at either end";
+                return $"invalid label key \"{ControlCharEscaper.Escape(key[..Math.Min(key.Length, MaxKeyLength)])}\": must be 1 to "
+                    + $"{MaxKeyLength} characters long, with no control characters or surrounding whitespace";
             }
 
             if (value.Length > MaxValueLength)
             {
-                return $"the value of label {key} has {value.Length} characters; at most {MaxValueLength} are allowed";
+                return $"value of label {key} is too long: {value.Length} characters (maximum {MaxValueLength})";
             }
         }
 

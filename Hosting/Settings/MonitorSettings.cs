@@ -62,7 +62,7 @@ public sealed class MonitorSettings
     public IReadOnlyDictionary<string, string> GetDictionary(string key) => Read(key, (block, name) => block.GetDictionary(name));
 
     /// <summary>Returns a block with user-defined content.</summary>
-    public HoconObject GetObject(string key) => Find(key) as HoconObject ?? throw InvalidValueError(key, "a group { … }");
+    public HoconObject GetObject(string key) => Find(key) as HoconObject ?? throw InvalidValueError(key, "a block: { … }");
 
     public string GetHost(string key) =>
         HostNames.ToAscii(GetString(key)) ?? throw InvalidValueError(key, "a host name or an IP address");
@@ -96,7 +96,7 @@ public sealed class MonitorSettings
     private static UserError ToUsageError(HoconException e) => new(e.Message, e) { ExitCode = ExitCodes.Usage };
 
     private HoconValue Find(string key) =>
-        _root.Find(key) ?? throw new InvalidOperationException($"{key} is in no reference.conf");
+        _root.Find(key) ?? throw new InvalidOperationException($"{key} is not defined in any reference.conf");
 
     private T Read<T>(string key, Func<ConfigBlock, string, T> read)
     {

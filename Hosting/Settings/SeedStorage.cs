@@ -28,7 +28,7 @@ public sealed record SeedStorage(string Provider, string? ConnectionString, bool
 
         if (connection is not null)
         {
-            throw CreateInvalidStoreError(settings, $"empty, as {ConnectionStringKey} names a database too: remove one of the two");
+            throw CreateInvalidStoreError(settings, $"empty when {ConnectionStringKey} is set; remove one of the two settings");
         }
 
         var shared = StoreAddress.ToConnectionString(store, out var expected) ?? throw CreateInvalidStoreError(settings, expected);
@@ -40,5 +40,5 @@ public sealed record SeedStorage(string Provider, string? ConnectionString, bool
 
     // Omit the value, because the password could appear anywhere in a malformed URL.
     private static UserError CreateInvalidStoreError(MonitorSettings settings, string expected) =>
-        new($"{settings.GetOrigin(StoreKey)}: {StoreKey} is invalid; it must be {expected}") { ExitCode = ExitCodes.Usage };
+        new($"{settings.GetOrigin(StoreKey)}: invalid {StoreKey}: must be {expected}") { ExitCode = ExitCodes.Usage };
 }

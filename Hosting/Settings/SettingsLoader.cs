@@ -11,7 +11,7 @@ public static class SettingsLoader
     public const string ConfigKey = "monitor.config";
 
     private const string EnvironmentPrefix = "MONITOR_";
-    private const string ObsoleteSettingWarning = "has no effect; remove it";
+    private const string ObsoleteSettingWarning = "is obsolete and has no effect; remove it";
 
     /// <summary>The settings that contain paths, in which a leading <c>~</c> is expanded.</summary>
     private static readonly string[] PathKeys =
@@ -60,7 +60,7 @@ public static class SettingsLoader
         }
         catch (HoconException e)
         {
-            var sourceHint = e.Origin.Line == 0 && file is not null ? $" (named by {file.Origin})" : "";
+            var sourceHint = e.Origin.Line == 0 && file is not null ? $" (specified by {file.Origin})" : "";
             throw new UserError(e.Message + sourceHint, e) { ExitCode = ExitCodes.Usage };
         }
     }
@@ -84,7 +84,7 @@ public static class SettingsLoader
             : ("", "");
         return unit.Length == 0 || defaultValue.Text.All(char.IsAsciiDigit)
             ? null
-            : $"{value.Origin}: {key} is {value.Text}, which is {value.Text} {unit}; write a unit, as in {value.Text}{example}";
+            : $"{value.Origin}: {key} = {value.Text} is interpreted as {value.Text} {unit}; specify a unit, such as {value.Text}{example}";
     }
 
     private static HoconObject ExpandHomePath(HoconObject settings, string key, IReadOnlyDictionary<string, string> environment)
@@ -97,7 +97,7 @@ public static class SettingsLoader
         var expanded = HomePath.Expand(path.Text, environment.GetValueOrDefault, out var error);
         return error is null
             ? CreateTree(key, new HoconScalar(expanded, quoted: true, path.Origin)).Over(settings)
-            : throw new HoconException(path.Origin, $"{key} is \"{path.Text}\"; it {error}");
+            : throw new HoconException(path.Origin, $"invalid value \"{path.Text}\" for {key}: {error}");
     }
 
     /// <summary>
@@ -128,7 +128,7 @@ public static class SettingsLoader
     /// </summary>
     private static HoconScalar CreateScalar(string key, string text, HoconOrigin origin) => text is ['\u201c' or '\u201d' or '\u201e', ..]
         ? throw new UserError(
-            $"{origin}: {key} is {(SeedStorage.IsSecret(key) ? "in curly quotes" : text)}; curly quotes do not quote, write straight ones")
+            $"{origin}: value of {key} is {(SeedStorage.IsSecret(key) ? "enclosed in curly quotes" : text)}; use straight quotes instead of curly quotes")
         {
             ExitCode = ExitCodes.Usage,
         }
@@ -141,7 +141,7 @@ public static class SettingsLoader
         {
             if (!Labels.TryParse(text, out var label, out var error))
             {
-                throw new UserError($"{origin}: {key} has \"{text}\"; it {error}") { ExitCode = ExitCodes.Usage };
+                throw new UserError($"{origin}: invalid value \"{text}\" for {key}: {error}") { ExitCode = ExitCodes.Usage };
             }
 
             fields[label.Key] = CreateScalar($"{key}.{label.Key}", label.Value, origin);
@@ -160,8 +160,8 @@ public static class SettingsLoader
         {
             if (!keys.TryGetValue(name, out var key))
             {
-                var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name) ? ObsoleteSettingWarning : $"sets nothing{DidYouMean.FormatHint(name, keys.Keys)}";
-                warnings.Add($"the environment variable {name} {warning}");
+                var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name) ? ObsoleteSettingWarning : $"does not match any setting{DidYouMean.FormatHint(name, keys.Keys)}";
+                warnings.Add($"environment variable {name} {warning}");
                 continue;
             }
 
@@ -184,7 +184,7 @@ public static class SettingsLoader
         {
             if (DidYouMean.FindClosest(key, knownKeys) is { } suggestion)
             {
-                throw new HoconException(value.Origin, $"there is no group {key}; did you mean {suggestion}?");
+                throw new HoconException(value.Origin, $"unknown top-level key \"{key}\"; did you mean {suggestion}?");
             }
         }
     }
@@ -205,7 +205,7 @@ public static class SettingsLoader
             var name = HoconPath.Render(keyPath);
             if (!ObsoleteKeys.Contains(name))
             {
-                throw new HoconException(value.Origin, $"there is no setting {name}{DidYouMean.FormatHint(name, GetKeys())}");
+                throw new HoconException(value.Origin, $"unknown setting \"{name}\"{DidYouMean.FormatHint(name, GetKeys())}");
             }
         }
     }
@@ -216,7 +216,7 @@ public static class SettingsLoader
         switch (defaultValue, value)
         {
             case (HoconScalar, HoconScalar { IsNull: true }):
-                throw new HoconException(value.Origin, $"{name} has no value; write one, or remove the line for the default");
+                throw new HoconException(value.Origin, $"{name} has no value; specify one, or remove the line to use the default");
             case (HoconObject { Fields.Count: 0 }, HoconObject):
                 return;
             case (HoconObject group, HoconObject fields):
@@ -225,13 +225,13 @@ public static class SettingsLoader
             case (HoconScalar, HoconArray) when ScalarOrListKeys.Contains(name):
                 return;
             case (HoconScalar, HoconScalar) when name == ConfigKey:
-                throw new HoconException(value.Origin, "a configuration file can't name another one here; write include \"file\"");
+                throw new HoconException(value.Origin, "monitor.config cannot be set in a configuration file; use include \"file\" instead");
         }
 
         if (defaultValue.GetType() != value.GetType())
         {
-            var expected = defaultValue is HoconScalar ? "a single value" : defaultValue is HoconArray ? "a list [a, b]" : "a group { … }";
-            throw new HoconException(value.Origin, $"{name} is {value.Kind}; it must be {expected}");
+            var expected = defaultValue is HoconScalar ? "a single value" : defaultValue is HoconArray ? "a list: [a, b]" : "a block: { … }";
+            throw new HoconException(value.Origin, $"{name} must be {expected}, got {value.Kind}");
         }
     }
 
@@ -246,7 +246,7 @@ public static class SettingsLoader
         foreach (var name in ReferenceNames.Select(r => $"{r}.reference.conf"))
         {
             using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream(name)
-                ?? throw new InvalidOperationException($"{name} is not embedded");
+                ?? throw new InvalidOperationException($"embedded resource {name} not found");
             using var reader = new StreamReader(stream);
             merged = HoconReader.Read(reader.ReadToEnd(), name).Over(merged);
         }

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Hosting.Settings;
 /// </summary>
 public static partial class StoreAddress
 {
-    private const string ExpectedFormat = "postgres://HOST:PORT/DATABASE, with USER:PASSWORD and an at sign before the host; "
+    private const string ExpectedFormat = "postgres://HOST:PORT/DATABASE, with USER:PASSWORD and \"@\" before the host; "
         + "percent-encode special characters in USER and PASSWORD";
 
     private const string TargetSessionAttributesKey = "Target Session Attributes";
@@ -50,7 +50,7 @@ public static partial class StoreAddress
         {
             if (!s_parameters.TryGetValue(name, out var parameter))
             {
-                expected = $"an address with no parameters but {string.Join(", ", s_parameters.Keys)}";
+                expected = $"a URL that uses only these parameters: {string.Join(", ", s_parameters.Keys)}";
                 return null;
             }
 
@@ -58,7 +58,7 @@ public static partial class StoreAddress
             {
                 if (parameter.Convert(text) is not { } value)
                 {
-                    expected = $"an address whose {name} is {parameter.AllowedValues}";
+                    expected = $"a URL in which {name} is {parameter.AllowedValues}";
                     return null;
                 }
 
@@ -114,7 +114,7 @@ public static partial class StoreAddress
         ];
     }
 
-    private static Parameter IntegerParameter(string key, int min, int max) => new(key, $"a number from {min} to {max}")
+    private static Parameter IntegerParameter(string key, int min, int max) => new(key, $"an integer between {min} and {max}")
     {
         Convert = text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= min && n <= max
             ? text

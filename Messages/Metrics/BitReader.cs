@@ -56,7 +56,7 @@ internal ref struct BitReader
                 var trailingZeros = System.Numerics.BitOperations.TrailingZeroCount(window);
                 zeros += trailingZeros;
                 Skip(trailingZeros + 1);
-                return zeros <= maxZeros ? zeros : throw new InvalidDataException($"a run of {zeros} zero bits where at most {maxZeros} can be");
+                return zeros <= maxZeros ? zeros : throw new InvalidDataException($"run of {zeros} zero bits exceeds the maximum of {maxZeros}");
             }
 
             zeros += 56;
@@ -171,5 +171,5 @@ internal ref struct BitReader
         return word >> (int)(Position & 7);
     }
 
-    private static InvalidDataException CreateTruncatedException() => new("a sample block ends before its data does");
+    private static InvalidDataException CreateTruncatedException() => new("unexpected end of sample block");
 }

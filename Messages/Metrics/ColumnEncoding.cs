@@ -31,7 +31,7 @@ internal record struct ColumnEncoding(int Model, bool IsSigned, bool UsesGolomb,
         var model = header & 3;
         if (model > DeltaOfDelta || model >= count)
         {
-            throw new InvalidDataException($"a column of {count} values uses model {model}");
+            throw new InvalidDataException($"invalid model {model} for a column of {count} values");
         }
 
         var isSigned = (header & 4) != 0;

@@ -100,7 +100,7 @@ internal sealed class IntegerColumn
         header = reader.Read(2);
         if (header == 0b11)
         {
-            throw new InvalidDataException("a column marks missing values twice");
+            throw new InvalidDataException("column has a nested missing-value bitmap");
         }
 
         // Decode into the end of the span so that the values can be expanded in place.

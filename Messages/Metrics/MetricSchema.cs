@@ -19,7 +19,7 @@ public sealed class MetricSchema
         Descriptors = [.. descriptors];
         if (Descriptors.Length > MaxColumns)
         {
-            throw new ArgumentException($"a schema has at most {MaxColumns} columns, not {Descriptors.Length}", nameof(descriptors));
+            throw new ArgumentException($"schema has {Descriptors.Length} columns; the maximum is {MaxColumns}", nameof(descriptors));
         }
 
         _index = new Dictionary<MetricDescriptor, int>(Descriptors.Length);
@@ -28,12 +28,12 @@ public sealed class MetricSchema
             if (Descriptors[i].Scale is < -12 or > 12)
             {
                 throw new ArgumentException(
-                    $"{Descriptors[i]} has scale {Descriptors[i].Scale}; -12 to 12 is allowed", nameof(descriptors));
+                    $"invalid scale {Descriptors[i].Scale} for {Descriptors[i]}: must be between -12 and 12", nameof(descriptors));
             }
 
             if (!_index.TryAdd(Descriptors[i], i))
             {
-                throw new ArgumentException($"{Descriptors[i]} is in the schema twice", nameof(descriptors));
+                throw new ArgumentException($"duplicate series {Descriptors[i]} in schema", nameof(descriptors));
             }
         }
 
@@ -95,7 +95,7 @@ public sealed class MetricSchema
 
         return schema.Hash == proto.Hash
             ? schema
-            : throw new InvalidDataException($"schema hash {proto.Hash:x16} is not that of its columns, {schema.Hash:x16}");
+            : throw new InvalidDataException($"schema hash mismatch: received {proto.Hash:x16}, computed {schema.Hash:x16}");
     }
 
     /// <summary>Converts a descriptor to its protobuf message.</summary>

@@ -25,7 +25,7 @@ internal sealed class PlainBlockReader : SampleBlockReader
         var options = (byte)reader.Read(8);
         if ((options & ~(SampleBlock.HasFlags | SampleBlock.HasIndex | SampleBlock.HasProcesses)) != 0)
         {
-            throw new InvalidDataException($"a sample block has options {options:x2}, which this program does not know");
+            throw new InvalidDataException($"unsupported sample block options {options:x2}");
         }
 
         SchemaHash = reader.Read(64);
@@ -36,7 +36,7 @@ internal sealed class PlainBlockReader : SampleBlockReader
         if (count is < 1 or > SampleBlock.MaxSamples || columns is < 0 or > MetricSchema.MaxColumns
             || count * columns > SampleBlock.MaxValues || columns * 2 > body.Length * 8L)
         {
-            throw new InvalidDataException($"a sample block claims {count} samples of {columns} columns in {body.Length} bytes");
+            throw new InvalidDataException($"invalid sample block size: {count} samples and {columns} columns in {body.Length} bytes");
         }
 
         Count = (int)count;
@@ -111,7 +111,7 @@ internal sealed class PlainBlockReader : SampleBlockReader
             offsets[c] = start;
             if (length < 0 || length > end - start)
             {
-                throw new InvalidDataException($"column {c} of a sample block claims {length} bits, more than there are");
+                throw new InvalidDataException($"invalid length for column {c} of sample block: {length} bits");
             }
 
             start += length;

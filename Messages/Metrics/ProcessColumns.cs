@@ -40,7 +40,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         var counts = samples.Select(s => s.IsDefault ? 0L : s.Length).ToArray();
         if (counts.Any(c => c > MaxPerSample))
         {
-            throw new ArgumentException($"a sample has at most {MaxPerSample} processes, not {counts.Max()}", nameof(samples));
+            throw new ArgumentException($"sample has {counts.Max()} processes; the maximum is {MaxPerSample}", nameof(samples));
         }
 
         var entries = samples.Where(s => !s.IsDefault).SelectMany(s => s).ToArray();
@@ -59,7 +59,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
         var bytes = names.Keys.Select(Encoding.UTF8.GetBytes).ToArray();
         if (Array.Find(bytes, b => b.Length > MaxNameBytes) is { } tooLong)
         {
-            throw new ArgumentException($"a process name has at most {MaxNameBytes} bytes, not {tooLong.Length}", nameof(samples));
+            throw new ArgumentException($"process name is {tooLong.Length} bytes long; the maximum is {MaxNameBytes}", nameof(samples));
         }
 
         var byProcess = SortByProcess(processIndexes, processes.Count);
@@ -91,7 +91,7 @@ internal sealed record ProcessColumns(long[] Counts, byte[][] Names)
     /// <exception cref="InvalidDataException">The value is out of range.</exception>
     public static int CheckRange(long value, long min, long max) => value >= min && value <= max
         ? (int)value
-        : throw new InvalidDataException($"the process table of a sample block has {value} where {min} to {max} can be");
+        : throw new InvalidDataException($"invalid value {value} in process table: must be between {min} and {max}");
 
     /// <summary>Converts the columns to per-sample process lists.</summary>
     /// <exception cref="InvalidDataException">A column contains an out-of-range value.</exception>

@@ -73,6 +73,6 @@ internal static class ProcessTable
         var count = reader.ReadNumber();
         return count >= 0 && count <= maxCount
             ? (int)count
-            : throw new InvalidDataException($"the process table of a sample block claims {count} {fieldName} for {maxCount} entries");
+            : throw new InvalidDataException($"invalid process table: {count} {fieldName} for {maxCount} entries");
     }
 }

@@ -69,19 +69,19 @@ public static class SampleBlock
         var bytes = block.Span;
         if (bytes.Length < 2 + ChecksumBytes)
         {
-            throw new InvalidDataException($"a sample block of {bytes.Length} bytes is too short to be one");
+            throw new InvalidDataException($"sample block is too short: {bytes.Length} bytes");
         }
 
         if (bytes[0] is not (Version1 or Version3))
         {
-            throw new InvalidDataException($"a sample block of version {bytes[0]}; this program knows versions {Version1} and {Version3}");
+            throw new InvalidDataException($"unsupported sample block version {bytes[0]}; expected {Version1} or {Version3}");
         }
 
         var storedChecksum = BinaryPrimitives.ReadUInt32LittleEndian(bytes[^ChecksumBytes..]);
         var computedChecksum = Crc32C(bytes[..^ChecksumBytes]);
         if (storedChecksum != computedChecksum)
         {
-            throw new InvalidDataException($"a sample block is damaged: its checksum is {computedChecksum:x8}, not {storedChecksum:x8}");
+            throw new InvalidDataException($"sample block checksum mismatch: expected {storedChecksum:x8}, got {computedChecksum:x8}");
         }
 
         var body = block[..^ChecksumBytes];
@@ -164,7 +164,7 @@ public static class SampleBlock
         if (samples.Count is 0 or > MaxSamples || (long)samples.Count * schema.Count > MaxValues)
         {
             throw new ArgumentException(
-                $"a block has 1 to {MaxSamples} samples and at most {MaxValues} values, not {samples.Count} samples of {schema.Count}",
+                $"a block must have 1 to {MaxSamples} samples and at most {MaxValues} values; got {samples.Count} samples of {schema.Count} columns",
                 nameof(samples));
         }
 
@@ -173,12 +173,12 @@ public static class SampleBlock
             if (samples[i].Values.Length != schema.Count)
             {
                 throw new ArgumentException(
-                    $"sample {i} has {samples[i].Values.Length} values; its schema has {schema.Count} columns", nameof(samples));
+                    $"sample {i} has {samples[i].Values.Length} values; expected {schema.Count}", nameof(samples));
             }
 
             if (i > 0 && samples[i].TimeMs <= samples[i - 1].TimeMs)
             {
-                throw new ArgumentException($"sample {i} is at {samples[i].TimeMs}, not after the one before it", nameof(samples));
+                throw new ArgumentException($"sample {i} has out-of-order timestamp {samples[i].TimeMs}", nameof(samples));
             }
         }
     }

@@ -60,7 +60,7 @@ public abstract class SampleBlockReader
         {
             if (timestamps[i] <= timestamps[i - 1])
             {
-                throw new InvalidDataException("the times of a sample block do not ascend");
+                throw new InvalidDataException("sample block has out-of-order timestamps");
             }
         }
 
@@ -75,7 +75,7 @@ public abstract class SampleBlockReader
         {
             _flags[i] = flags[i] is >= 0 and <= byte.MaxValue
                 ? (SampleFlags)flags[i]
-                : throw new InvalidDataException($"a sample of a block has flags {flags[i]}");
+                : throw new InvalidDataException($"invalid sample flags {flags[i]}");
         }
     }
 

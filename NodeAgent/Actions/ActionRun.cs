@@ -53,7 +53,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
         {
             if (!IsLog && (_isTruncated || _length + line.Length > MaxActionOutputChars))
             {
-                line = "(it prints more than 1 MiB: the rest is not kept)";
+                line = "(output truncated at 1 MiB)";
                 if (_isTruncated)
                 {
                     return;
@@ -107,7 +107,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
             after = after < 0 ? _lines.NextLineNumber : Math.Min(after, _lines.NextLineNumber);
             if (after < _lines.FirstLineNumber)
             {
-                output.Lines.Add($"({_lines.FirstLineNumber - after} lines are no longer buffered by the agent)");
+                output.Lines.Add($"({_lines.FirstLineNumber - after} line(s) dropped from the agent's buffer)");
                 after = _lines.FirstLineNumber;
             }
 

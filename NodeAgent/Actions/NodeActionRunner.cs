@@ -44,7 +44,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
                     Output = await GetRun(request.Next.Id).ReadAsync(request.Next.After, PollTimeout).ConfigureAwait(false),
                 },
                 ActionAsked.RequestOneofCase.Stop => new ActionAnswered { Output = await StopAsync(request.Stop.Id).ConfigureAwait(false) },
-                _ => new ActionAnswered { Refused = "its agent is of an older version and can't do this: upgrade it" },
+                _ => new ActionAnswered { Refused = "the agent does not support this request; upgrade the agent" },
             };
         }
         catch (IOException e)
@@ -58,7 +58,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         var allowed = new ActionsAllowed { Ticket = _tickets.Issue() };
         if (!helper.IsAvailable)
         {
-            allowed.Problem = "this machine allows no actions: they need the helper of the agent's package for Linux";
+            allowed.Problem = "actions are unavailable on this node: they require the helper from the agent's Linux package";
             return allowed;
         }
 
@@ -72,7 +72,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
             allowed.Actions.Add(lines.Where(line => line.Verb.Length > 0));
             allowed.Problem = lines.Count > 0
                 ? string.Join("; ", lines.Where(line => line.Verb.Length == 0).Select(line => line.State))
-                : $"this machine allows no actions: its owner can set {ActionPermissions.ConfigKey}";
+                : $"no actions are allowed on this node; set {ActionPermissions.ConfigKey} to enable them";
         }
         catch (IOException e)
         {
@@ -90,7 +90,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         {
             if (!_tickets.TryRedeem(ticket))
             {
-                throw new IOException("it arrived too late, so it was not begun");
+                throw new IOException("the request expired before the action could start");
             }
 
             Prune();
@@ -99,7 +99,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
             run = duplicate ?? CreateRun(action);
             if (!_runs.TryAdd(action.Ticket, run))
             {
-                throw new IOException("it was begun before");
+                throw new IOException("the action has already been started");
             }
         }
 
@@ -124,16 +124,16 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         var activeRuns = _runs.Values.Where(r => !r.IsCompleted).ToList();
         if (activeRuns.Find(r => !r.IsLog && action.Verb != ActionNames.Log && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
         {
-            throw new IOException($"{conflicting.Who} has begun another action on it: {conflicting.Verb} {conflicting.Target}");
+            throw new IOException($"another action by {conflicting.Who} is in progress on this target: {conflicting.Verb} {conflicting.Target}");
         }
 
         if (activeRuns.Count >= MaxConcurrentRuns)
         {
-            throw new IOException($"{MaxConcurrentRuns} actions are going on here: wait for one of them");
+            throw new IOException($"too many concurrent actions (limit {MaxConcurrentRuns}); wait for one to finish");
         }
 
         return action.Verb == ActionNames.Kill && action.Target == Environment.ProcessId.ToString(CultureInfo.InvariantCulture)
-            ? throw new IOException("that is the agent, which would have to end itself")
+            ? throw new IOException("cannot kill the agent's own process")
             : new ActionRun(action, timeProvider);
     }
 
@@ -200,12 +200,12 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
             }
             else
             {
-                run.Complete(1, "the helper did not say how it ended: are agent and helper of the same version?");
+                run.Complete(1, "the helper did not return an exit status; check that the agent and helper versions match");
             }
         }
         catch (OperationCanceledException)
         {
-            run.Complete(0, "ended");
+            run.Complete(0, "stopped");
         }
         catch (IOException e)
         {
@@ -233,7 +233,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     {
         lock (_runs)
         {
-            return _runs.GetValueOrDefault(id) ?? throw new IOException("it was not begun here, or has ended long ago");
+            return _runs.GetValueOrDefault(id) ?? throw new IOException("action not found; it was never started on this node or has expired");
         }
     }
 }

@@ -246,7 +246,7 @@ internal sealed class Outbox(OutboxLimits limits)
             if (loss > _loggedLossLevel)
             {
                 _loggedLossLevel = loss;
-                Log($"{_bytes >> 20} MiB of samples wait for a seed; {DescribeLoss(loss)}");
+                Log($"Outbox is full ({_bytes >> 20} MiB awaiting delivery to a seed); {DescribeLoss(loss)}");
             }
         }
     }
@@ -263,9 +263,9 @@ internal sealed class Outbox(OutboxLimits limits)
 
     private static string DescribeLoss(LossLevel loss) => loss switch
     {
-        LossLevel.Seconds => "the oldest seconds become means of 10 s",
-        LossLevel.Means => "the oldest means are kept at longer intervals, so that a day fits",
-        _ => "the oldest are deleted",
+        LossLevel.Seconds => "downsampling the oldest samples to 10s averages",
+        LossLevel.Means => "downsampling the oldest averages further to retain one day",
+        _ => "dropping the oldest samples",
     };
 
     /// <summary>

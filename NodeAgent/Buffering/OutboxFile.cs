@@ -43,7 +43,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             logWarning(
-                $"{state.Blocks.Sum(b => b.Samples)} samples that no seed has are lost: "
+                $"Failed to save the outbox; {state.Blocks.Sum(b => b.Samples)} undelivered sample(s) lost: "
                     + $"{DataFolder.CreateIOError(FilePath, "write", e).Message}");
         }
     }
@@ -76,7 +76,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logWarning($"what an earlier process left for the seed is not sent: {DataFolder.CreateIOError(FilePath, "use", e).Message}");
+            logWarning($"Failed to restore the saved outbox; its samples will not be sent: {DataFolder.CreateIOError(FilePath, "use", e).Message}");
         }
 
         return null;
@@ -86,7 +86,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     {
         if (file.Length is < HashBytes or > MaxFileBytes)
         {
-            throw new InvalidDataException($"it has {file.Length} bytes");
+            throw new InvalidDataException($"invalid file size: {file.Length} bytes");
         }
 
         var content = new byte[file.Length];
@@ -143,23 +143,23 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         var content = file.AsSpan(0, file.Length - HashBytes);
         if (content.StartsWith(_consumedMarker))
         {
-            throw new InvalidDataException("it was taken up before");
+            throw new InvalidDataException("file was already restored");
         }
 
         if (!content.StartsWith(_magic) || !SHA256.HashData(content).AsSpan().SequenceEqual(file.AsSpan(content.Length)))
         {
-            throw new InvalidDataException("its checksum does not fit");
+            throw new InvalidDataException("checksum mismatch");
         }
 
         using var reader = new BinaryReader(new MemoryStream(file, _magic.Length, content.Length - _magic.Length), Encoding.UTF8);
         if (reader.ReadByte() is var version and not Version)
         {
-            throw new InvalidDataException($"it is of version {version}");
+            throw new InvalidDataException($"unsupported version {version}");
         }
 
         if (reader.ReadString() != nodeId)
         {
-            throw new InvalidDataException("it is of another node");
+            throw new InvalidDataException("file belongs to a different node");
         }
 
         var incarnation = reader.ReadUInt64();
@@ -199,7 +199,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     private void QuarantineFile(string reason)
     {
         var corruptPath = Path.Combine(folder, CorruptFileName);
-        logWarning($"what an earlier process left for the seed can't be used, and is set aside as {corruptPath}: {reason}");
+        logWarning($"Saved outbox is invalid; moving it to {corruptPath}: {reason}");
         try
         {
             File.Move(FilePath, corruptPath, overwrite: true);

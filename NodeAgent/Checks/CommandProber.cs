@@ -15,7 +15,7 @@ internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands
         if (!commands.TryGetValue(context.Task.Target, out var command))
         {
             throw CheckException.Skipped(
-                $"this machine has no command {context.Task.Target}: write it into monitor.agent.commands of its agent");
+                $"command {context.Task.Target} is not configured on this node; add it to monitor.agent.commands");
         }
 
         context.BeginStep("command");

@@ -20,7 +20,7 @@ internal sealed class DecompressedBody
     {
         if (encodings.Count > MaxEncodings)
         {
-            throw CheckException.Failed($"the body is packed {encodings.Count} times");
+            throw CheckException.Failed($"too many content encodings: {encodings.Count}");
         }
 
         _encodings = encodings;
@@ -57,7 +57,7 @@ internal sealed class DecompressedBody
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)
         {
-            return IsTruncated ? 0 : throw CheckException.Failed($"the body is not {string.Join(", ", _encodings)}, though its header says so");
+            return IsTruncated ? 0 : throw CheckException.Failed($"failed to decode response body with Content-Encoding {string.Join(", ", _encodings)}");
         }
     }
 

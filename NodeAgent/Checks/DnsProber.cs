@@ -33,7 +33,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
             : context.Task.Target;
         if (!egressPolicy.AllowsName(context.Task.Target))
         {
-            throw CheckException.Skipped($"monitor.agent.checks of this machine does not allow {context.Task.Target}");
+            throw CheckException.Skipped($"{context.Task.Target} is not allowed by monitor.agent.checks on this node");
         }
 
         var client = await GetClientAsync(expected.Server, context).ConfigureAwait(false);
@@ -42,7 +42,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
         context.Result.Reason = string.Join(", ", records);
         if (records.Count == 0 || !MatchesExpected(records, expected, types[0]))
         {
-            var outcome = records.Count == 0 ? $"has no {string.Join(" or ", types)} record" : $"is {context.Result.Reason}";
+            var outcome = records.Count == 0 ? $"has no {string.Join(" or ", types)} record" : $"resolves to {context.Result.Reason}";
             var qualifier = expected.Match == "any" ? "one of " : "";
             throw CheckException.Failed(
                 $"{name} {outcome}" + (expected.Values.Count == 0 ? "" : $"; expected {qualifier}{string.Join(", ", expected.Values)}"));
@@ -65,7 +65,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
 
     private static QueryType[] ParseQueryTypes(string type) => type.Length == 0 ? [QueryType.A, QueryType.AAAA]
         : Enum.TryParse<QueryType>(type, ignoreCase: true, out var queryType) && Enum.IsDefined(queryType) ? [queryType]
-        : throw CheckException.Skipped($"{ReasonText.Quote(type)} is no type of DNS records; it must be one as A, AAAA, CNAME, MX, TXT");
+        : throw CheckException.Skipped($"unknown DNS record type {ReasonText.Quote(type)}; expected a type such as A, AAAA, CNAME, MX or TXT");
 
     private async ValueTask<LookupClient> GetClientAsync(string server, ProbeContext context)
     {
@@ -76,7 +76,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
 
         var (host, port) = HostPort.TryParse(server, DefaultPort, out var endpoint, out var error)
             ? endpoint
-            : throw CheckException.Skipped($"the name server is {ReasonText.Quote(server)}; it {error}");
+            : throw CheckException.Skipped($"invalid name server {ReasonText.Quote(server)}: {error}");
         var addresses = await dialer.ResolveAsync(host, port, context).ConfigureAwait(false);
         return new LookupClient(new LookupClientOptions([.. addresses.Select(a => new IPEndPoint(a, port))]) { UseCache = false });
     }
@@ -127,13 +127,13 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
                 DnsHeaderResponseCode.NoError => response.Answers
                     .Where(a => type == QueryType.ANY || (int)a.RecordType == (int)type)
                     .Select(DnsValue.Format),
-                DnsHeaderResponseCode.NotExistentDomain => throw CheckException.Failed($"there is no name {name}"),
-                var code => throw CheckException.Failed($"the name server answers {code}"),
+                DnsHeaderResponseCode.NotExistentDomain => throw CheckException.Failed($"{name} does not exist (NXDOMAIN)"),
+                var code => throw CheckException.Failed($"name server returned {code}"),
             };
         }
         catch (DnsResponseException e) when (e.Code == DnsResponseCode.ConnectionTimeout && !cancellationToken.IsCancellationRequested)
         {
-            throw CheckException.Failed("no name server answers");
+            throw CheckException.Failed("no response from any name server");
         }
     }
 }

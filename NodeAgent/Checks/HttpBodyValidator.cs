@@ -94,17 +94,17 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         var qualifier = _isTruncated && headers.ContentLength is null ? "at least " : "";
         if (size < expected.MinBytes)
         {
-            throw CheckException.Failed($"the body has {qualifier}{size} bytes; expected at least {expected.MinBytes}");
+            throw CheckException.Failed($"response body is {qualifier}{size} bytes; expected at least {expected.MinBytes}");
         }
 
         if (expected.MaxBytes > 0 && size > expected.MaxBytes)
         {
-            throw CheckException.Failed($"the body has {qualifier}{size} bytes; expected at most {expected.MaxBytes}");
+            throw CheckException.Failed($"response body is {qualifier}{size} bytes; expected at most {expected.MaxBytes}");
         }
 
         if (!_textFinder.IsFound)
         {
-            throw CheckException.Failed($"{ReasonText.Quote(expected.Text)} is not in the {(_isTruncated ? "first 4 MiB of the " : "")}body{FormatUnsupportedEncodings()}");
+            throw CheckException.Failed($"{ReasonText.Quote(expected.Text)} not found in the {(_isTruncated ? "first 4 MiB of the " : "")}response body{FormatUnsupportedEncodings()}");
         }
 
         ValidateJson();
@@ -112,7 +112,7 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
 
     /// <summary>Returns a message suffix that lists unsupported content encodings, or an empty string if there are none.</summary>
     private string FormatUnsupportedEncodings() => headers.ContentEncoding.Where(c => !DecompressedBody.IsSupportedEncoding(c)).ToList() is { Count: > 0 } unsupported
-        ? $", which came packed as {ReasonText.Quote(string.Join(", ", unsupported))}"
+        ? $" (unsupported Content-Encoding {ReasonText.Quote(string.Join(", ", unsupported))})"
         : "";
 
     private void ValidateJson()
@@ -124,7 +124,7 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
 
         if (_jsonFinder.Value is not { } value)
         {
-            throw CheckException.Failed(_jsonError ?? $"the body has no {expected.JsonPath}");
+            throw CheckException.Failed(_jsonError ?? $"JSON path {expected.JsonPath} not found in the response body");
         }
 
         if (expected.JsonValue.Length > 0 && value != expected.JsonValue)
@@ -151,8 +151,8 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         catch (JsonException e)
         {
             _jsonError = chunk.TrimStart(" \t\r\n"u8).StartsWith("<"u8)
-                ? $"the body is no JSON, it starts with {ReasonText.Quote(Encoding.UTF8.GetString(chunk).Trim().Split('\n')[0].Trim())}"
-                : $"the body is no JSON: {e.Message}";
+                ? $"response body is not JSON; it starts with {ReasonText.Quote(Encoding.UTF8.GetString(chunk).Trim().Split('\n')[0].Trim())}"
+                : $"invalid JSON in response body: {e.Message}";
         }
     }
 

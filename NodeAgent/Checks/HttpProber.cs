@@ -40,7 +40,7 @@ internal sealed class HttpProber : IProber
         if (!HostNames.TryParseUrl(context.Task.Target, out var target))
         {
             throw CheckException.Skipped(
-                $"the target is {ReasonText.Quote(context.Task.Target)}; it must be a URL that starts with http:// or https://");
+                $"invalid target {ReasonText.Quote(context.Task.Target)}: must be an http:// or https:// URL");
         }
 
         var expected = context.Task.Http ?? DefaultExpectations;
@@ -73,7 +73,7 @@ internal sealed class HttpProber : IProber
 
             if (redirects == MaxRedirects)
             {
-                throw CheckException.Failed($"more than {MaxRedirects} redirects, the last to {ReasonText.Quote(redirectUrl.ToString())}");
+                throw CheckException.Failed($"stopped after {MaxRedirects} redirects; last location was {ReasonText.Quote(redirectUrl.ToString())}");
             }
 
             method = GetRedirectMethod(method, context.Result.Status);
@@ -108,7 +108,7 @@ internal sealed class HttpProber : IProber
             request.Headers.Remove(name);
             if (!request.Headers.TryAddWithoutValidation(name, value))
             {
-                throw CheckException.Skipped($"{ReasonText.Quote(name)} is no header that can be sent");
+                throw CheckException.Skipped($"invalid request header {ReasonText.Quote(name)}");
             }
         }
 
@@ -133,7 +133,7 @@ internal sealed class HttpProber : IProber
             && GetHeaderValues(response, "Location").FirstOrDefault(l => l.Length > 0) is { } location
             ? Uri.TryCreate(url, location, out var redirectUrl) && HostNames.TryParseUrl(redirectUrl.AbsoluteUri, out redirectUrl)
                 ? redirectUrl
-                : throw CheckException.Failed($"redirects to {ReasonText.Quote(location)}, which is no page")
+                : throw CheckException.Failed($"invalid redirect location {ReasonText.Quote(location)}")
             : null;
 
     // Only 307 and 308 redirects repeat a POST (RFC 9110, section 15.4).
@@ -147,12 +147,12 @@ internal sealed class HttpProber : IProber
         var actualValues = GetHeaderValues(response, name).ToList();
         if (actualValues.Count == 0)
         {
-            throw CheckException.Failed($"the answer has no header {name}");
+            throw CheckException.Failed($"missing response header {name}");
         }
 
         if (value.Length > 0 && !actualValues.Contains(value))
         {
-            throw CheckException.Failed($"the header {name} is {ReasonText.Quote(string.Join(", ", actualValues))}; expected {ReasonText.Quote(value)}");
+            throw CheckException.Failed($"response header {name} is {ReasonText.Quote(string.Join(", ", actualValues))}; expected {ReasonText.Quote(value)}");
         }
     }
 
@@ -202,7 +202,7 @@ internal sealed class HttpProber : IProber
         request.Options.TryGetValue(ConnectionInfoKey, out var connectionInfo);
         if (connectionInfo.Page.Scheme == Uri.UriSchemeHttp && await _dialer.DetectTlsAsync(connectionInfo.At, connectionInfo.Page.IdnHost, context).ConfigureAwait(false))
         {
-            throw CheckException.Failed($"port {connectionInfo.At.Port} wants TLS: start the address with https://");
+            throw CheckException.Failed($"port {connectionInfo.At.Port} requires TLS; use an https:// URL");
         }
     }
 

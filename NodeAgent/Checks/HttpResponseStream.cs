@@ -45,7 +45,7 @@ internal sealed class HttpResponseStream(Stream connection) : ReadFilterStream(c
             if (bytesRead == 0)
             {
                 // Some servers close the connection instead of sending the empty line.
-                headersEnd = received.Length > 0 ? (int)received.Length : throw new InvalidHttpResponseException("the connection was closed without an answer");
+                headersEnd = received.Length > 0 ? (int)received.Length : throw new InvalidHttpResponseException("connection closed before a response was received");
                 break;
             }
 
@@ -72,7 +72,7 @@ internal sealed class HttpResponseStream(Stream connection) : ReadFilterStream(c
     {
         if (headerBytes.Length > MaxHeadersKilobytes * 1024)
         {
-            throw new IOException($"its headers are longer than {MaxHeadersKilobytes} KiB");
+            throw new IOException($"response headers exceed {MaxHeadersKilobytes} KiB");
         }
 
         // Fail early, because a server that uses another protocol may be waiting for a reply to its greeting.
@@ -83,7 +83,7 @@ internal sealed class HttpResponseStream(Stream connection) : ReadFilterStream(c
     }
 
     private static InvalidHttpResponseException CreateInvalidResponseException(ReadOnlySpan<byte> bytes) =>
-        new($"it is no HTTP but {ReasonText.Quote(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]).Split('\n')[0].Trim())}");
+        new($"malformed HTTP response {ReasonText.Quote(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]).Split('\n')[0].Trim())}");
 }
 
 internal sealed class InvalidHttpResponseException(string message) : IOException(message);

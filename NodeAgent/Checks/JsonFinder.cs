@@ -67,7 +67,7 @@ internal sealed partial class JsonFinder(string path, string? charset = null)
         _length -= consumed;
         if (_length > MaxTokenBytes && !IsDone)
         {
-            throw new JsonException($"it has a text of more than {MaxTokenBytes / 1024} KiB");
+            throw new JsonException($"token exceeds {MaxTokenBytes / 1024} KiB");
         }
     }
 

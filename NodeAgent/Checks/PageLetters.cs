@@ -61,5 +61,5 @@ internal sealed class LatinEncoding(int codePage) : Encoding(codePage)
     public override int GetByteCount(char[] chars, int index, int count) => count;
 
     public override int GetBytes(char[] chars, int charIndex, int charCount, byte[] bytes, int byteIndex) =>
-        throw new NotSupportedException("pages are only read");
+        throw new NotSupportedException("this encoding supports decoding only");
 }

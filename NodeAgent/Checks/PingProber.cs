@@ -25,7 +25,7 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
     {
         var host = HostPort.IsValidHost(context.Task.Target)
             ? context.Task.Target
-            : throw CheckException.Skipped($"the target is {ReasonText.Quote(context.Task.Target)}; it must be a host name or an IP address");
+            : throw CheckException.Skipped($"invalid target {ReasonText.Quote(context.Task.Target)}: must be a host name or an IP address");
         var address = (await dialer.ResolveAsync(host, 0, context).ConfigureAwait(false))[0];
         if (systemPing is not null)
         {
@@ -103,7 +103,7 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
         throw CreateNoReplyException();
     }
 
-    private static CheckException CreateNoReplyException() => CheckException.Failed($"no answer to {MaxAttempts} pings");
+    private static CheckException CreateNoReplyException() => CheckException.Failed($"no reply to {MaxAttempts} pings");
 
     /// <summary>
     /// Measures the round trip with a TCP connection attempt, which requires no privileges and works even if the connection is refused.
@@ -113,7 +113,7 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
         if (context.Task.Peer.Length == 0)
         {
             throw CheckException.Skipped(
-                "the agent is not permitted to send pings: give it CAP_NET_RAW, or allow pings for all users with "
+                "ICMP not permitted; grant the agent CAP_NET_RAW, or allow ping for all users with "
                     + "sysctl -w net.ipv4.ping_group_range=\"0 2147483647\"");
         }
 

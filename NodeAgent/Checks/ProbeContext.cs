@@ -18,7 +18,7 @@ internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, Ca
     };
 
     /// <summary>Gets the name of the current step, such as "connect", for use in error messages.</summary>
-    public string CurrentStep { get; private set; } = "look";
+    public string CurrentStep { get; private set; } = "probe";
 
     public DateTimeOffset Now => timeProvider.GetUtcNow();
 

@@ -93,7 +93,7 @@ internal sealed class ProbeDialer(EgressPolicy egressPolicy, SystemHostResolver 
     /// <summary>Resolves a host to one or more allowed addresses, alternating between IPv6 and IPv4.</summary>
     public async Task<IPAddress[]> ResolveAsync(string host, int port, ProbeContext context)
     {
-        var startTimestamp = context.BeginStep("name lookup");
+        var startTimestamp = context.BeginStep("DNS lookup");
         var resolved = await resolver.ResolveAsync(host, context.TimeoutToken).ConfigureAwait(false);
         if (!IPAddress.TryParse(host, out _))
         {

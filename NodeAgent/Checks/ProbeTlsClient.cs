@@ -47,7 +47,7 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
         var expected = context.Task.Tls ?? DefaultExpectations;
         var name = (expected.Name.Length > 0 ? expected.Name : host).TrimEnd('.');
         var startTimestamp = context.BeginStep("TLS handshake");
-        var error = (string?)"it shows no certificate";
+        var error = (string?)"server did not present a certificate";
         string? warning = null;
         var recorder = new PrefixRecordingStream(connection);
         var stream = new SslStream(recorder);
@@ -88,8 +88,8 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
             if (e is AuthenticationException or IOException && recorder.IsPlaintext)
             {
                 throw CheckException.Failed(
-                    $"TLS handshake failed: this port speaks without TLS and answered {ReasonText.Quote(recorder.FirstLine)}; "
-                        + "the address of a page there starts with http://");
+                    $"TLS handshake failed: server sent the plaintext response {ReasonText.Quote(recorder.FirstLine)}; "
+                        + "use http:// for URLs on this port");
             }
 
             throw;
@@ -126,12 +126,12 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
         var now = timeProvider.GetUtcNow();
         if (expiresAt < now)
         {
-            return $"the certificate ended {FormatDays(now - expiresAt)} ago, on {FormatDate(expiresAt)}";
+            return $"certificate expired {FormatDays(now - expiresAt)} ago, on {FormatDate(expiresAt)}";
         }
 
         if (certificate.NotBefore.ToUniversalTime() > now)
         {
-            return $"the certificate is valid from {FormatDate(certificate.NotBefore.ToUniversalTime())} on: is the clock right?";
+            return $"certificate is not valid until {FormatDate(certificate.NotBefore.ToUniversalTime())}; check the system clock";
         }
 
         if (ValidateName(certificate, errors, expected, name) is { } nameError)
@@ -142,7 +142,7 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
         if ((errors & SslPolicyErrors.RemoteCertificateChainErrors) != 0 && !expected.AnyChain
             && !(chain is not null && trustedRoots.VerifyWithAllRoots(chain, certificate)))
         {
-            return $"the certificate is not trusted here: {DescribeChainError(certificate, chain)}";
+            return $"certificate is not trusted: {DescribeChainError(certificate, chain)}";
         }
 
         return null;
@@ -161,7 +161,7 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
             return null;
         }
 
-        return $"the certificate {(earliestExpiring.Equals(certificate) ? "" : $"of its authority {FormatSubjectName(earliestExpiring)} ")}ends in {FormatDays(remaining)}, "
+        return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} expires in {FormatDays(remaining)}, "
             + $"on {FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $"; expected at least {expected.Days}")}";
     }
 
@@ -178,20 +178,20 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
     /// </summary>
     private static string? ValidateName(X509Certificate2 certificate, SslPolicyErrors errors, TlsExpected expected, string name) =>
         (errors & SslPolicyErrors.RemoteCertificateNameMismatch) != 0
-            ? $"the certificate is for {ReasonText.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, not for {name}"
+            ? $"certificate is valid for {ReasonText.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, not {name}"
         : !expected.AnyChain && !certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any()
-            ? $"the certificate has no subjectAltName, so browsers refuse it: have one made that has {name} there"
+            ? $"certificate has no subjectAltName, which browsers require; reissue it with {name} as a subjectAltName"
         : null;
 
     private string DescribeChainError(X509Certificate2 certificate, X509Chain? chain)
     {
         var statusFlags = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (sum, s) => sum | s.Status);
-        return certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData) ? "it is signed by itself"
+        return certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData) ? "self-signed certificate"
             : (statusFlags & (X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) != 0
-                ? $"its authority {ReasonText.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true))} is unknown, or the "
-                    + "server leaves out a part of the chain"
+                ? $"unknown issuer {ReasonText.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true))} "
+                    + "or incomplete certificate chain"
             : chain?.ChainElements.Select(e => e.Certificate).FirstOrDefault(c => GetExpiry(c) < timeProvider.GetUtcNow()) is { } expired
-                ? $"the certificate of its authority {FormatSubjectName(expired)} ended on {FormatDate(GetExpiry(expired))}"
+                ? $"CA certificate {FormatSubjectName(expired)} expired on {FormatDate(GetExpiry(expired))}"
             : statusFlags.ToString();
     }
 

@@ -15,7 +15,7 @@ internal sealed class Prober
         _timeProvider = timeProvider;
         if (permissions.Egress is not { } egressPolicy)
         {
-            var disabledProber = new Lazy<IProber>(() => throw CheckException.Skipped("monitor.agent.checks is off on this machine"));
+            var disabledProber = new Lazy<IProber>(() => throw CheckException.Skipped("checks are disabled on this node (monitor.agent.checks is off)"));
             _probers = Enum.GetValues<CheckKind>().ToDictionary(k => k, _ => disabledProber);
             return;
         }
@@ -39,7 +39,7 @@ internal sealed class Prober
         using var timeoutSource = new CancellationTokenSource(TimeSpan.FromMilliseconds(task.TimeoutMs), _timeProvider);
         var context = new ProbeContext(task, _timeProvider, timeoutSource.Token);
         var result = context.Result;
-        var startTimestamp = context.BeginStep("look");
+        var startTimestamp = context.BeginStep("probe");
         try
         {
             await GetProber(task.Kind).ProbeAsync(context).ConfigureAwait(false);
@@ -86,17 +86,17 @@ internal sealed class Prober
     {
         SocketError.ConnectionRefused => "connection refused",
         SocketError.ConnectionReset => "connection reset",
-        SocketError.HostNotFound => "no such name",
-        SocketError.NoData => "the name has no address",
-        SocketError.TryAgain => "no name server answers",
+        SocketError.HostNotFound => "no such host",
+        SocketError.NoData => "host has no IP address",
+        SocketError.TryAgain => "no response from any name server",
         SocketError.NetworkUnreachable => "network unreachable",
         SocketError.HostUnreachable => "no route to host",
-        SocketError.TimedOut => "no answer",
+        SocketError.TimedOut => "connection timed out",
         _ => e.Message,
     };
 
     private static string FormatSeconds(int ms) => (ms / 1000.0).ToString("0.###", CultureInfo.InvariantCulture) + "s";
 
     private IProber GetProber(CheckKind kind) => _probers.GetValueOrDefault(kind)?.Value
-        ?? throw CheckException.Skipped($"this agent ({ProgramContext.Version}) does not know this kind of check: update it");
+        ?? throw CheckException.Skipped($"agent version {ProgramContext.Version} does not support this check type; upgrade the agent");
 }

@@ -9,12 +9,12 @@ internal sealed class ProcessProber(IMachine machine) : IProber
         var target = context.Task.Target;
         if (!WatchedCommands.IsValidName(target))
         {
-            throw CheckException.Skipped($"the target is {ReasonText.Quote(target)}; it must be the name of a program");
+            throw CheckException.Skipped($"invalid target {ReasonText.Quote(target)}: must be a program name");
         }
 
         var count = machine.CountProcesses(target)
-            ?? throw CheckException.Skipped($"no access to the command line of a process that may be {target}; name only the .exe file");
+            ?? throw CheckException.Skipped($"cannot read the command line of a process that may match {target}; specify only the .exe file name");
         context.Result.Reason = count == 1 ? "1 process" : string.Create(CultureInfo.InvariantCulture, $"{count} processes");
-        return count > 0 ? Task.CompletedTask : throw CheckException.Failed($"no process is {target}");
+        return count > 0 ? Task.CompletedTask : throw CheckException.Failed($"no running process matches {target}");
     }
 }

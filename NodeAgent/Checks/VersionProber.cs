@@ -13,22 +13,22 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
     public async Task ProbeAsync(ProbeContext context)
     {
         var current = ExtractVersion(context.Task.Version)
-            ?? throw CheckException.Skipped($"the version that runs is {ReasonText.Quote(context.Task.Version)}; it must have a number");
+            ?? throw CheckException.Skipped($"invalid current version {ReasonText.Quote(context.Task.Version)}: must contain a version number");
         var body = await _httpProber.FetchAsync(context, captureBody: true).ConfigureAwait(false);
         var (text, marker) = body.JsonValue is { } value ? (value, "") : (body.CapturedText, context.Task.Http?.Text ?? "");
         var start = Math.Max(0, text.IndexOf(marker, StringComparison.Ordinal)) + marker.Length;
-        var latest = ExtractVersion(text[start..], preferStable: !IsPrerelease(current)) ?? throw CheckException.Failed("the page names no version");
+        var latest = ExtractVersion(text[start..], preferStable: !IsPrerelease(current)) ?? throw CheckException.Failed("no version found in the response");
         if (Compare(latest, current) <= 0)
         {
-            context.Result.Reason = $"{current} is the newest";
+            context.Result.Reason = $"{current} is the latest version";
         }
         else if (IsPrerelease(latest) && !IsPrerelease(current))
         {
-            context.Result.Reason = $"{current} is the newest except for {latest}";
+            context.Result.Reason = $"{current} is the latest stable version; prerelease {latest} is available";
         }
         else
         {
-            context.SetWarning(CheckWarningKind.Version, $"{latest} is out; {current} runs here");
+            context.SetWarning(CheckWarningKind.Version, $"version {latest} is available; running {current}");
         }
     }
 

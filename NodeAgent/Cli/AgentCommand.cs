@@ -21,23 +21,23 @@ internal static class AgentCommand
 
     public static ProgramRunner Build(ProgramContext context)
     {
-        var runner = new ProgramRunner(context, "Samples this machine once a second and reports to a ClusterMonitor seed");
+        var runner = new ProgramRunner(context, "Collect metrics from this node every second and send them to a ClusterMonitor seed");
         var root = runner.Root;
-        root.AddListOption("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to [default: the one it joined by]", OptionValidators.ValidateAddress);
+        root.AddListOption("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to [default: the seed used to join]", OptionValidators.ValidateAddress);
         AddNodeOptions(root);
         root.SetHandler(RunAsync);
         JoinAgentCommand.AddTo(root, AddNodeOptions, RunAgentAsync);
 
-        var sample = root.AddCommand("sample", "Prints what this machine would report; needs no seed");
+        var sample = root.AddCommand("sample", "Print this node's metrics without connecting to a seed");
         var count = new Option<int>("--count")
         {
             HelpName = "N",
-            Description = "Number of samples, one a second",
+            Description = "Number of samples to collect, one per second",
             DefaultValueFactory = _ => 1,
         };
         count.Validators.Add(OptionValidators.CreateValidator(
-            count.Name, text => int.TryParse(text, out var n) && n >= 1 ? null : "must be a number of at least 1"));
-        var json = new Option<bool>("--json") { Description = "One JSON object a line" };
+            count.Name, text => int.TryParse(text, out var n) && n >= 1 ? null : "must be a positive integer"));
+        var json = new Option<bool>("--json") { Description = "Print one JSON object per line" };
         sample.Add(count, json);
         sample.SetHandler(run => RunSampleAsync(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
         HelperCommand.AddTo(root);
@@ -45,20 +45,20 @@ internal static class AgentCommand
         HardwareCommand.AddTo(root);
 
         runner.AddExample(
-            "NodeAgent join seed.example:4053 --token cm1.…", "Joins, and reports from now on; Seed token create prints the line");
-        runner.AddExample("NodeAgent join seed.example:4053 --token cm1.… --label rack=r12", "The same, with a label to filter by");
-        runner.AddExample("NodeAgent", "Goes on after a restart, when it has joined");
-        runner.AddExample("NodeAgent job backup -- /usr/local/bin/backup /srv", "In a crontab: alerts tell when it fails or is late");
-        runner.AddExample("NodeAgent sample --json", "Prints what this machine would report");
+            "NodeAgent join seed.example:4053 --token cm1.…", "Join a cluster and start reporting; get this command from Seed token create");
+        runner.AddExample("NodeAgent join seed.example:4053 --token cm1.… --label rack=r12", "Join with a label for filtering");
+        runner.AddExample("NodeAgent", "Start an agent that has already joined");
+        runner.AddExample("NodeAgent job backup -- /usr/local/bin/backup /srv", "Monitor a cron job and alert if it fails or is late");
+        runner.AddExample("NodeAgent sample --json", "Print this node's metrics as JSON");
         return runner;
     }
 
     private static void AddNodeOptions(ProgramCommand command)
     {
-        command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: the machine's]", OptionValidators.ValidateNodeName);
-        command.AddOption("--host", "monitor.agent.host", "ADDR", "Without effect: agents listen on no port", OptionValidators.ValidateHost);
-        command.AddOption("--port", "monitor.agent.port", "PORT", "Without effect: agents listen on no port", OptionValidators.ValidatePort);
-        command.AddListOption("--label", "monitor.agent.labels", "KEY=VALUE", "Label shown with the node", OptionValidators.ValidateLabel);
+        command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: host name]", OptionValidators.ValidateNodeName);
+        command.AddOption("--host", "monitor.agent.host", "ADDR", "Ignored; agents do not listen on a port", OptionValidators.ValidateHost);
+        command.AddOption("--port", "monitor.agent.port", "PORT", "Ignored; agents do not listen on a port", OptionValidators.ValidatePort);
+        command.AddListOption("--label", "monitor.agent.labels", "KEY=VALUE", "Label to attach to this node", OptionValidators.ValidateLabel);
     }
 
     private static async Task<int> RunSampleAsync(ProgramRun run, int count, bool json)
@@ -103,7 +103,7 @@ internal static class AgentCommand
         using var memoryTrimTimer = context.Time.CreateTimer(_ => StartupMemoryTrimmer.Release(), null, MemoryTrimDelay, Timeout.InfiniteTimeSpan);
         context.OnReady();
         systemdNotifier.NotifyReady($"node {options.Name}, seeds {string.Join(", ", options.Seeds)}");
-        log.Info(AgentHost.LogSource, $"node {options.Name} ({identity.NodeId}), seeds {string.Join(", ", options.Seeds)}");
+        log.Info(AgentHost.LogSource, $"Starting node {options.Name} ({identity.NodeId}) with seeds {string.Join(", ", options.Seeds)}");
         try
         {
             await new AgentHost(options, state, environment).RunAsync(stopSource.Token).ConfigureAwait(false);
@@ -114,7 +114,7 @@ internal static class AgentCommand
         }
         finally
         {
-            log.Info(AgentHost.LogSource, $"took {state.SampleCount} samples, {state.MissedTicks} seconds have none");
+            log.Info(AgentHost.LogSource, $"Collected {state.SampleCount} samples; missed {state.MissedTicks} sampling intervals");
 
             // Save undelivered blocks so that they are sent after the next start.
             var unsent = state.Outbox.CreateSnapshot();
@@ -123,7 +123,7 @@ internal static class AgentCommand
             {
                 log.Info(
                     AgentHost.LogSource,
-                    $"leaves to the next start what no seed has: {unsent.Blocks.Sum(b => b.Samples)} samples from "
+                    $"Saved {unsent.Blocks.Sum(b => b.Samples)} undelivered samples for the next start, from "
                         + $"{FormatTimestamp(unsent.Blocks[0].FirstMs)} to {FormatTimestamp(unsent.Blocks[^1].LastMs)}");
             }
         }

@@ -10,19 +10,19 @@ internal static class HardwareCommand
 {
     public static void AddTo(ProgramCommand root)
     {
-        var hardware = root.AddCommand("hardware", "Lists the arrays, disks, GPUs and other parts that the agent expects on this machine");
+        var hardware = root.AddCommand("hardware", "List the RAID arrays, disks, GPUs and other hardware expected on this node");
         hardware.SetHandler(run => PrintAsync(run, "", QueryInventories(run, inventory => inventory.GetAll())));
 
-        var forget = hardware.AddCommand("forget", "Forgets a part that was removed on purpose, which resolves its alert");
-        var partArgument = new Argument<string>("PART") { Description = "Its name or id, as NodeAgent hardware lists it" };
+        var forget = hardware.AddCommand("forget", "Remove a part from the inventory and resolve its alert");
+        var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by NodeAgent hardware" };
         forget.Add(partArgument);
         forget.SetHandler(run =>
         {
             var name = run.Arguments.GetValue(partArgument)!;
             var removed = QueryInventories(run, inventory => inventory.RemoveByNameOrId(name));
             return removed.Count > 0
-                ? PrintAsync(run, "forgot ", removed)
-                : throw new UserError($"no part has the name or id {ShellQuoting.QuoteIfNeeded(name)}; NodeAgent hardware lists them");
+                ? PrintAsync(run, "Removed ", removed)
+                : throw new UserError($"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run NodeAgent hardware to list the parts");
         });
     }
 
@@ -42,7 +42,7 @@ internal static class HardwareCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't use {agentsDirectory}: {e.Message} Run this as root, or pass the agent's folder with --data");
+            throw new UserError($"cannot access {agentsDirectory}: {e.Message} Run as root, or specify the agent's data directory with --data");
         }
     }
 

@@ -9,7 +9,7 @@ namespace ClusterMonitor.NodeAgent.Cli;
 internal static class HelperCommand
 {
     public static void AddTo(ProgramCommand root) => root
-        .AddCommand("helper", "Answers one request of the agent with rights that the agent lacks; systemd starts it")
+        .AddCommand("helper", "Handle one privileged request from the agent (started by systemd)")
         .SetHandlerWithLoader(RunAsync);
 
     private static async Task<int> RunAsync(ProgramContext context, Func<Action<string>, MonitorSettings> loadSettings)
@@ -32,7 +32,7 @@ internal static class HelperCommand
         catch (Exception e) when (e is SocketException or IOException)
         {
             throw new UserError(
-                "there is no request: systemd starts this verb for each; run systemctl start clustermonitor-helper.socket");
+                "this command must be started by systemd socket activation; run systemctl start clustermonitor-helper.socket");
         }
     }
 }

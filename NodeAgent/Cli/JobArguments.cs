@@ -28,7 +28,7 @@ internal static class JobArguments
                 var value = parts.Length > 1 ? parts[1] : index + 1 < args.Length && args[index + 1] != "--" ? args[++index] : "";
                 if (validate(value) is { } error)
                 {
-                    warnings.Add($"ignoring {parts[0]}: it {error}");
+                    warnings.Add($"ignoring {parts[0]}: value {error}");
                 }
                 else
                 {

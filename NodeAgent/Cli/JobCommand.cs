@@ -19,7 +19,7 @@ internal sealed class JobCommand(ProgramContext context)
     private const int CannotExecuteExitCode = 126;
     private const int NotFoundExitCode = 127;
 
-    private const string UsageMessage = "either a command, as in job NAME -- COMMAND, or --forget is required";
+    private const string UsageMessage = "specify either a command (job NAME -- COMMAND) or --forget";
     private const string ConfigVariable = "MONITOR_CONFIG";
     private const string SocketVariable = "MONITOR_AGENT_JOBS_SOCKET";
 
@@ -32,14 +32,14 @@ internal sealed class JobCommand(ProgramContext context)
 
     public static void AddTo(ProgramCommand root)
     {
-        var jobCommand = root.AddCommand("job", "Runs a command and reports the run: alerts tell when it fails, is late, or ends too soon");
-        var name = new Argument<string>("NAME") { Description = "What the job is called" };
+        var jobCommand = root.AddCommand("job", "Run a command and alert if it fails, is late, or finishes too early");
+        var name = new Argument<string>("NAME") { Description = "Name of the job" };
         var command = new Argument<string[]>("COMMAND")
         {
-            Description = "The program and its arguments, behind --",
+            Description = "Program and arguments to run, after --",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var forget = new Option<bool>("--forget") { Description = "Remove the job and its alerts instead", Arity = ArgumentArity.Zero };
+        var forget = new Option<bool>("--forget") { Description = "Remove the job and its alerts instead of running a command", Arity = ArgumentArity.Zero };
         jobCommand.Add(name, command, forget);
         jobCommand.Command.Validators.Add(result =>
         {
@@ -78,8 +78,8 @@ internal sealed class JobCommand(ProgramContext context)
         return agent is var (reports, _) && reports.TrySendRemove(name)
             ? ExitCodes.Success
             : throw new UserError(agent is null
-                ? $"cannot remove the job {name}: {JobReportSocket.SocketPathKey} is empty"
-                : $"cannot remove the job {name}: no agent listens at {agent.Value.Socket}");
+                ? $"cannot remove job {name}: {JobReportSocket.SocketPathKey} is not set"
+                : $"cannot remove job {name}: no agent is listening on {agent.Value.Socket}");
     }
 
     private async Task<int> RunAsync(string name, string[] command, string? configPath)
@@ -97,7 +97,7 @@ internal sealed class JobCommand(ProgramContext context)
         var isStartReported = TryReport(agent, name, 0, null, "");
         if (!isStartReported && agent is not null)
         {
-            Warn($"runs {name} without reporting it: no agent listens at {agent.Value.Socket}");
+            Warn($"running {name} without reporting: no agent is listening on {agent.Value.Socket}");
         }
 
         var stderr = new JobOutput();

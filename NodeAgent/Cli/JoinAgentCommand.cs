@@ -15,16 +15,16 @@ internal static class JoinAgentCommand
         ProgramCommand root, Action<ProgramCommand> addNodeOptions, Func<ProgramRun, AgentOptions, AgentIdentity, Task<int>> runAgent)
     {
         var command = root.AddCommand(
-            "join", "Joins a cluster by a seed, and runs; Seed token create on the seed's machine prints the line to paste");
-        var seed = new Argument<string>("HOST:PORT") { Description = "The seed" };
-        seed.Validators.Add(OptionValidators.CreateValidator("the seed", OptionValidators.ValidateAddress));
+            "join", "Join a cluster and start the agent; run Seed token create on the seed to get the join command");
+        var seed = new Argument<string>("HOST:PORT") { Description = "Address of the seed" };
+        seed.Validators.Add(OptionValidators.CreateValidator("seed address", OptionValidators.ValidateAddress));
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "The token, from Seed token create",
+            Description = "Join token from Seed token create",
             Required = true,
         };
-        var noRun = new Option<bool>("--no-run") { Description = "Join without running the agent: a service does that" };
+        var noRun = new Option<bool>("--no-run") { Description = "Join without starting the agent, for example when it runs as a service" };
         command.Add(seed, token, noRun);
         addNodeOptions(command);
         command.SetHandler(async run =>
@@ -53,8 +53,8 @@ internal static class JoinAgentCommand
         {
             joinedAgent.Write(options.Data, options.Name);
             context.WriteError(
-                $"{options.Name} has joined this cluster already; the token was not used. To join again, first remove {certificateFiles.Certificate} "
-                    + $"and, on the seed, Seed cert revoke {options.Name}");
+                $"{options.Name} has already joined this cluster; the token was not used. To rejoin, remove {certificateFiles.Certificate} "
+                    + $"and run Seed cert revoke {options.Name} on the seed");
             return;
         }
 
@@ -65,7 +65,7 @@ internal static class JoinAgentCommand
         LocalCertificateFile.Write(certificateFiles, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
         joinedAgent.Write(options.Data, options.Name);
         context.WriteError(
-            $"joined as {options.Name}; key and certificate are in {options.Data.GetAgentDirectory(options.Name)}, and from now on plain NodeAgent "
-                + "with the same --data is enough");
+            $"joined as {options.Name}; saved the key and certificate in {options.Data.GetAgentDirectory(options.Name)}. To start the agent later, run NodeAgent "
+                + "with the same --data option");
     }
 }

@@ -91,7 +91,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
             if (slot.IsDisabled)
             {
                 slot.IsDisabled = false;
-                log($"collector {slot.Collector.Name} is back");
+                log($"Collector {slot.Collector.Name} recovered");
             }
 
             LogErrorChanges(slot);
@@ -122,12 +122,12 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         string[] current = [.. slot.LastSeenErrors.Select(f => f.Length > MaxErrorLength ? f[..MaxErrorLength] : f)];
         foreach (var error in current.Except(slot.Errors))
         {
-            log($"collector {slot.Collector.Name} reports an error: {error}");
+            log($"Collector {slot.Collector.Name} reported an error: {error}");
         }
 
         foreach (var resolved in slot.Errors.Except(current))
         {
-            log($"collector {slot.Collector.Name} no longer reports: {resolved}");
+            log($"Collector {slot.Collector.Name} error resolved: {resolved}");
         }
 
         slot.Errors = current;
@@ -137,7 +137,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
     {
         if (!slot.IsDisabled)
         {
-            log($"collector {slot.Collector.Name} is off, tried again every {RetryIntervalTicks} s: {reason}");
+            log($"Collector {slot.Collector.Name} failed; retrying every {RetryIntervalTicks}s: {reason}");
         }
 
         slot.IsDisabled = true;
@@ -154,7 +154,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         {
             if (nextColumn + slot.Columns.Length > MetricSchema.MaxColumns)
             {
-                Disable(slot, $"its {slot.Columns.Length} columns are too many");
+                Disable(slot, $"too many series ({slot.Columns.Length})");
                 slot.Columns = [];
             }
 

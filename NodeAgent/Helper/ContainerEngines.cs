@@ -81,8 +81,8 @@ internal static class ContainerEngines
             catch (Exception e) when (e is HttpRequestException or JsonException or InvalidOperationException or KeyNotFoundException
                 || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
             {
-                var reason = e is OperationCanceledException ? $"timeout after {RequestTimeout.TotalSeconds} s" : e.Message;
-                return (null, new IOException($"the engine at {socket} does not answer: {reason}", e));
+                var reason = e is OperationCanceledException ? $"timed out after {RequestTimeout.TotalSeconds}s" : e.Message;
+                return (null, new IOException($"failed to query the container engine at {socket}: {reason}", e));
             }
         }
     }

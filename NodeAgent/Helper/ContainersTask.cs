@@ -15,7 +15,7 @@ internal static class ContainersTask
             [] => new EngineReport(await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)),
             [var sinceText, var untilText] when TryParseTime(sinceText, out var since) && TryParseTime(untilText, out var until) =>
                 await ContainerEngines.GetReportAsync(request.Root, new EventWindow(since, until), request.CancellationToken).ConfigureAwait(false),
-            _ => throw new IOException("the arguments must be a start and an end time in Unix seconds"),
+            _ => throw new IOException("invalid arguments: expected a start and an end time in Unix seconds"),
         };
         foreach (var line in report.ToLines())
         {

@@ -120,7 +120,7 @@ internal static class DisksTask
         }
         catch (JsonException e)
         {
-            request.Log($"smartctl printed invalid JSON for {disk}: {e.Message}");
+            request.Log($"smartctl returned invalid JSON for {disk}: {e.Message}");
             return null;
         }
 

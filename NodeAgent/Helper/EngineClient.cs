@@ -82,7 +82,7 @@ internal static class EngineClient
         }
         catch (HttpRequestException e)
         {
-            throw new IOException($"the engine does not answer: {e.Message}", e);
+            throw new IOException($"container engine request failed: {e.Message}", e);
         }
     }
 

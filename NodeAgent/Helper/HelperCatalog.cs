@@ -81,4 +81,4 @@ internal sealed record HelperRequest(ImmutableArray<string> Arguments, string Ro
 /// <param name="operation">A description of the operation, such as "restart of nginx.service".</param>
 /// <param name="configKey">The config key that controls the operation.</param>
 internal sealed class NotAllowedException(string operation, string configKey) : Exception(
-    $"the owner of this machine doesn't allow the {operation}: {configKey} in its agent.conf lists what is allowed");
+    $"{operation} is not allowed on this node; see {configKey} in agent.conf");

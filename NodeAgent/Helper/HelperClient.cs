@@ -28,7 +28,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
         }
         catch (OperationCanceledException e)
         {
-            throw new IOException($"the helper does not answer: {e.Message}", e);
+            throw new IOException($"helper request timed out: {e.Message}", e);
         }
 
         return lines;
@@ -47,8 +47,8 @@ internal sealed class HelperClient(string root, TimeProvider time)
         }
         catch (SocketException e)
         {
-            var reason = IsAvailable ? e.Message : "it is not installed; it comes with the agent's package for Linux";
-            throw new IOException($"the helper does not answer: {reason}", e);
+            var reason = IsAvailable ? e.Message : "not installed; the helper is included in the Linux agent package";
+            throw new IOException($"cannot connect to the helper: {reason}", e);
         }
 
         using var stream = new NetworkStream(socket);
@@ -65,7 +65,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
             yield return responseLine.StartsWith(' ') ? responseLine[1..] : throw new HelperException(responseLine);
         }
 
-        throw new IOException("the helper's answer was cut off: journalctl -u 'clustermonitor-helper@*' on its machine has the reason");
+        throw new IOException("the helper response was truncated; run journalctl -u 'clustermonitor-helper@*' on the node for details");
     }
 }
 

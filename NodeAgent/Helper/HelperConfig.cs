@@ -17,7 +17,7 @@ internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, st
         {
             if (TrustedPath.Validate(path) is { } trustError)
             {
-                throw new UserError($"{path} is ignored because it grants root access and others can change it: {trustError}");
+                throw new UserError($"refusing to load {path} because it grants root access and is writable by other users: {trustError}");
             }
         });
         return new HelperConfig(

@@ -22,7 +22,7 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         {
             var statusLine = await ReadRequestAsync(connection, cancellationToken).ConfigureAwait(false) is { } line
                 ? await RunTaskAsync(line.Split('\t'), connection, cancellationToken).ConfigureAwait(false)
-                : $"{RefusedPrefix}a request is one line of at most {MaxRequestBytes} bytes";
+                : $"{RefusedPrefix}the request must be a single line of at most {MaxRequestBytes} bytes";
             await WriteLineAsync(connection, statusLine, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
@@ -36,7 +36,7 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         var operatorTask = HelperCatalog.OperatorTasks.FirstOrDefault(t => t.Name == fields[0]);
         if ((operatorTask ?? HelperCatalog.CollectorTasks.FirstOrDefault(t => t.Name == fields[0])) is not { } task)
         {
-            return $"{RefusedPrefix}this version of the helper has no task \"{fields[0]}\"";
+            return $"{RefusedPrefix}unknown task \"{fields[0]}\" in this helper version";
         }
 
         HelperConfig config;
@@ -52,8 +52,8 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
 
         if (operatorTask is null && !config.AllowedTasks.Contains(task.Name))
         {
-            log($"refused {task.Name}: {HelperCatalog.AllowedTasksKey} doesn't have it");
-            return $"{RefusedPrefix}the owner of this machine doesn't allow it: add {task.Name} to {HelperCatalog.AllowedTasksKey}";
+            log($"refused {task.Name}: not listed in {HelperCatalog.AllowedTasksKey}");
+            return $"{RefusedPrefix}the task is not allowed on this node; add {task.Name} to {HelperCatalog.AllowedTasksKey}";
         }
 
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

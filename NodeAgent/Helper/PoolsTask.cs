@@ -19,7 +19,7 @@ internal static class PoolsTask
         var pools = Parse(output);
         if (exitCode != 0 && pools.Count == 0)
         {
-            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool status -p exits with {exitCode}"));
+            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"zpool status -p exited with code {exitCode}"));
         }
 
         foreach (var pool in pools)

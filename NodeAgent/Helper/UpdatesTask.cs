@@ -67,7 +67,7 @@ internal static class UpdatesTask
             var command = $"{Path.GetFileName(tool.Path)} {string.Join(' ', arguments)}";
             return exitCode == 0 || exitCode == allowedExitCode
                 ? output
-                : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"{command} exits with {exitCode}"));
+                : throw new IOException(string.Create(CultureInfo.InvariantCulture, $"{command} exited with code {exitCode}"));
         }
     }
 

@@ -52,7 +52,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             .ToList();
         foreach (var (key, session) in _sessions.Where(p => !seeds.Contains(p.Key)).ToList())
         {
-            environment.LogInfo($"seed {key} has another address, or left this cluster: disconnects from it");
+            environment.LogInfo($"Disconnecting from seed {key}: the seed changed its address or left the cluster");
             _sessions.TryRemove(key, out _);
             await session.LeaveSource.CancelAsync().ConfigureAwait(false);
             await session.Completion.ConfigureAwait(false);
@@ -80,7 +80,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
     {
         foreach (var session in _sessions.Values)
         {
-            session.Session.Restart("its certificate was renewed");
+            session.Session.Restart("certificate renewed");
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            environment.Log?.Warning(LogSource, $"which seeds there are is not remembered: {DataFolder.CreateIOError(file, "write", e).Message}");
+            environment.Log?.Warning(LogSource, $"Failed to save the seed list: {DataFolder.CreateIOError(file, "write", e).Message}");
         }
     }
 
@@ -106,10 +106,10 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             {
                 options.Data.EnsureReadable(
                     files.Certificate,
-                    "join with the line that Seed token create prints on the seed's machine, or, on that machine, start Seed with the same "
+                    "run the join command printed by Seed token create on the seed host, or, if this is the seed host, start Seed with the same "
                         + "--data");
                 options.Data.EnsureReadable(
-                    files.CaCertificate, "it belongs beside the certificate: join again, or start Seed with the same --data");
+                    files.CaCertificate, "the CA certificate must be in the same directory as the agent certificate; join again, or start Seed with the same --data");
                 return files;
             }
             catch (UserError e) when (e.InnerException is FileNotFoundException or DirectoryNotFoundException)
@@ -117,7 +117,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
                 if (!hasLogged)
                 {
                     hasLogged = true;
-                    environment.Log?.Warning(LogSource, $"waits for its certificate: {e.Message}");
+                    environment.Log?.Warning(LogSource, $"Waiting for the agent certificate: {e.Message}");
                 }
             }
 

@@ -21,7 +21,7 @@ internal sealed record AgentOptions(
             .. settings.GetPort("monitor.agent.port") == 0 ? [] : new[] { "monitor.agent.port (--port)" },
         ];
         return obsoleteKeys.Select(
-            key => $"{key} has no effect: an agent dials its seed and listens on no port. Take it out of the configuration");
+            key => $"{key} is ignored because agents only make outbound connections; remove it from the configuration");
     }
 
     /// <summary>Merges the configured labels with those saved at join time. Configured labels take precedence.</summary>
@@ -51,8 +51,8 @@ internal sealed record AgentOptions(
         if (seeds.Count == 0)
         {
             throw new UsageError(
-                "no seed to report to: give --seed HOST:PORT on the seed's own machine, or join with the line that Seed token create "
-                    + "prints there");
+                "no seed configured; use --seed HOST:PORT on the seed host, or run the join command printed by Seed token create "
+                    + "on the seed host");
         }
 
         return new AgentOptions(seeds, name, GetLabels(settings, joined?.Labels), data, settings);

@@ -25,7 +25,7 @@ internal static class LocalAddress
             }
             catch (SocketException e)
             {
-                error = $"no way to seed {seed}: {e.Message}";
+                error = $"no route to seed {seed}: {e.Message}";
             }
         }
 

@@ -44,7 +44,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
             _failedRedirect = (address, environment.Time.GetTimestamp());
-            environment.LogInfo($"stays with {_lastAddress}: {address} keeps this node, but can't be reached");
+            environment.LogInfo($"Staying connected to {_lastAddress}: this node is assigned to {address}, which is unreachable");
             return;
         }
 
@@ -60,7 +60,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     public Task<Address> ConnectAsync(ActorSystem system, CancellationToken cancellationToken) => RetryAsync(
         async () =>
         {
-            var error = "no seed is known";
+            var error = "no seed address available";
             var preferredAddress = _preferredAddress;
             _preferredAddress = null;
             foreach (var address in getSeedAddresses().OrderBy(a => a != preferredAddress).ThenBy(a => a == _unresponsiveAddress).ThenBy(GetSortKey))
@@ -103,7 +103,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
 
             if (error != lastLoggedError)
             {
-                environment.LogInfo($"{error}; still trying");
+                environment.LogInfo($"{error}; retrying");
                 lastLoggedError = error;
             }
 

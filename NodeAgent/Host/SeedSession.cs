@@ -66,7 +66,7 @@ internal sealed class SeedSession
             catch (Exception e) when (!isFirstAttempt && e is not OperationCanceledException)
             {
                 // After a successful start, errors are treated as transient: the local address can disappear while a cable is unplugged.
-                _environment.LogInfo($"cannot restart yet: {e.Message}");
+                _environment.LogInfo($"Failed to restart the actor system; retrying: {e.Message}");
             }
             catch (Exception e) when (e is RemoteTransportException or ConfigurationException)
             {
@@ -96,7 +96,7 @@ internal sealed class SeedSession
             var cluster = Cluster.Get(system);
             var self = cluster.SelfAddress;
             var seed = await _connector.ConnectAsync(system, leaveToken).ConfigureAwait(false);
-            cluster.RegisterOnMemberRemoved(() => restartRequested.TrySetResult("it is no longer a member of the cluster"));
+            cluster.RegisterOnMemberRemoved(() => restartRequested.TrySetResult("removed from the cluster"));
             Action<string> requestRestart = reason => restartRequested.TrySetResult(reason);
             _requestRestart = requestRestart;
             system.ActorOf(Props.Create(() => new QuarantineWatcher(seed, requestRestart)), "system-watch");
@@ -106,7 +106,7 @@ internal sealed class SeedSession
                 Seed = _seed,
                 HasPeerSeeds = _connector.HasPeerSeeds,
                 PingSeed = () => PeerLinks.Get(system).ProbeIfIdle(seed),
-                Redirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"{address} keeps this node")),
+                Redirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),
                 Join = () => cluster.JoinSeedNodes([seed]),
                 RoundTripUs = () => PeerLinks.Get(system).RoundTrips.FirstOrDefault().Microseconds,
             };
@@ -121,13 +121,13 @@ internal sealed class SeedSession
                 system.ActorOf(Props.Create(() => new CertificateRenewal(renewal, onCertificateRenewed)), "renewal");
             }
 
-            using (ProgramShutdown.Get(system).ShutdownStarted.Register(() => requestRestart("Akka has shut its actor system down")))
+            using (ProgramShutdown.Get(system).ShutdownStarted.Register(() => requestRestart("actor system shut down by Akka")))
             using (leaveToken.Register(() => restartRequested.TrySetResult("")))
             {
                 var reason = await restartRequested.Task.ConfigureAwait(false);
                 if (reason.Length > 0)
                 {
-                    _environment.LogInfo($"joins the cluster of {_seed} again: {reason}");
+                    _environment.LogInfo($"Rejoining the cluster of {_seed}: {reason}");
                 }
             }
         }
@@ -183,8 +183,8 @@ internal sealed class QuarantineWatcher : ReceiveActor
 {
     public QuarantineWatcher(Address seed, Action<string> requestRestart)
     {
-        Receive<ThisActorSystemQuarantinedEvent>(e => requestRestart($"{e.RemoteAddress} has quarantined it"), e => e.RemoteAddress.Equals(seed));
-        Receive<QuarantinedEvent>(e => requestRestart($"it has quarantined {e.Address}"), e => e.Address.Equals(seed));
+        Receive<ThisActorSystemQuarantinedEvent>(e => requestRestart($"quarantined by {e.RemoteAddress}"), e => e.RemoteAddress.Equals(seed));
+        Receive<QuarantinedEvent>(e => requestRestart($"quarantined remote system {e.Address}"), e => e.Address.Equals(seed));
     }
 
     protected override void PreStart()
@@ -234,17 +234,17 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
                 _disconnectedAt ??= time.GetTimestamp();
                 break;
             case UplinkReport.SeedReplaced:
-                Abort("the seed was restarted");
+                Abort("seed restarted");
                 break;
             case UplinkReport.SeedTerminated:
-                Abort("the seed has ended");
+                Abort("seed shut down");
                 break;
             case UplinkReport.SeedUnresponsive:
                 OnSeedUnresponsive();
-                Abort("the seed is silent, others may answer");
+                Abort("seed not responding; trying other seeds");
                 break;
             case UplinkReport.Unanswered when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > ReconnectTimeout:
-                requestRestart("no seed has answered for a minute");
+                requestRestart("no response from any seed for 1 minute");
                 break;
         }
     }

@@ -83,7 +83,7 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
         catch (IOException e) when (File.Exists(path))
         {
             throw new UserError(
-                $"an agent named {name} already runs with this data folder; give this one another --name or another --data", e);
+                $"an agent named {name} is already running with this data directory; use a different --name or --data", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -110,7 +110,7 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
             return id.Length == IdLength && id.All(char.IsAsciiHexDigitLower)
                 ? id
                 : throw new UserError(
-                    $"{path} holds no node id ({IdLength} digits 0-9, a-f); restore it, or remove it to make this a new node");
+                    $"invalid node ID in {path}: expected {IdLength} lowercase hexadecimal digits; restore the file, or delete it to register as a new node");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -50,7 +50,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<BlockSealed>(_ => SendBlocks());
         Receive<HelloAccepted>(HandleHelloAccepted);
         Receive<HelloRefused>(HandleHelloRefused);
-        Receive<HelloWanted>(_ => Disconnect("the seed asks for a hello"), _ => _seed is null || Sender.Equals(_seed));
+        Receive<HelloWanted>(_ => Disconnect("seed requested a new handshake"), _ => _seed is null || Sender.Equals(_seed));
         Receive<WatchProcesses>(watch => _state.WatchedProcesses.Update(watch.Commands, watch.Units));
         Receive<ChecksAssigned>(assigned => _state.Checks?.Assign(_settings.Seed, assigned.Tasks.Concat(assigned.Peers)));
         Receive<SeedsKnown>(known =>
@@ -83,8 +83,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<BlockAcked>(HandleBlockAcked);
         Receive<TimerKind>(OnTimer);
         Receive<FlushOutbox>(_ => Flush());
-        Receive<Terminated>(t => Disconnect("the seed's side of this node has ended"), t => t.ActorRef.Equals(_seed));
-        Receive<DisassociatedEvent>(e => Disconnect("the link is broken"), e => IsSeedAddress(e.RemoteAddress));
+        Receive<Terminated>(t => Disconnect("node actor on the seed terminated"), t => t.ActorRef.Equals(_seed));
+        Receive<DisassociatedEvent>(e => Disconnect("link closed"), e => IsSeedAddress(e.RemoteAddress));
         Receive<AssociationErrorEvent>(e => HandleAssociationError(e), e => IsRegistryAddress(e.RemoteAddress));
         ReceiveAny(_ => { });
     }
@@ -121,7 +121,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             // If the link is alive, the seed is only busy. Failing over would add load because all seeds depend on the same singleton.
             _report(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.Unanswered);
-            _log.LogOnce($"no answer from {CurrentRegistry}; still trying");
+            _log.LogOnce($"No response from {CurrentRegistry}; retrying");
             _registryIndex++;
             _helloAttempts = 1;
         }
@@ -167,7 +167,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Context.Watch(_seed);
         Timers.Cancel(TimerKind.Hello);
         _log.Reset();
-        _log.LogOnce($"reporting to {accepted.SeedName} at {CurrentRegistry}");
+        _log.LogOnce($"Connected to {accepted.SeedName} at {CurrentRegistry}");
         _report(UplinkReport.Accepted);
         _state.Seeds.Update(seeds => seeds.WithName(_settings.Seed, accepted.SeedName));
 
@@ -203,7 +203,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _log.LogOnce($"refused by {CurrentRegistry}: {refused.Text}", isWarning: true);
+        _log.LogOnce($"Rejected by {CurrentRegistry}: {refused.Text}", isWarning: true);
         Disconnect(null);
         _report(UplinkReport.Refused);
         _registryIndex++;
@@ -220,7 +220,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _report(UplinkReport.Lost);
             if (reason is not null)
             {
-                _log.LogOnce($"lost {CurrentRegistry}: {reason}");
+                _log.LogOnce($"Lost connection to {CurrentRegistry}: {reason}");
             }
         }
         else if (reason is null || Timers.IsTimerActive(TimerKind.Hello))
@@ -237,10 +237,10 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private void HandleAssociationError(AssociationErrorEvent e)
     {
         var cause = e.Cause.GetBaseException();
-        _log.LogOnce($"{e.RemoteAddress} cannot be reached: {cause.Message}; still trying");
+        _log.LogOnce($"Failed to connect to {e.RemoteAddress}: {cause.Message}; retrying");
         if (IsSeedAddress(e.RemoteAddress))
         {
-            Disconnect("the link failed");
+            Disconnect("link failed");
         }
 
         if (_seedIncarnation != 0 && cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
@@ -285,7 +285,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             && _outbox.HasInFlight)
         {
             _lastAckTimeoutTimestamp = _time.GetTimestamp();
-            Disconnect("it has acked nothing for a while");
+            Disconnect("timed out waiting for an acknowledgment");
         }
     }
 

@@ -66,7 +66,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     private static QueryRefused CreateRejection(string reason) => new() { Text = reason };
 
     private void ReceiveRequest<T>(Func<T, Task<IMessage>> handler) => Receive<T>(request => handler(request).PipeTo(
-        Sender, Self, failure: e => CreateRejection($"the seed can't do this: {e.Message}")));
+        Sender, Self, failure: e => CreateRejection($"failed to process the request: {e.Message}")));
 
     private async Task<IMessage> WithNodeAsync(string nameOrId, Func<FleetNode, Task<IMessage>> handler)
     {
@@ -88,7 +88,7 @@ internal sealed class ActionCoordinator : ReceiveActor
             // A link or proxy may repeat a request. A duplicate receives the output of the original action.
             return _trackedActions.ContainsKey(action.Ticket)
                 ? new ActionOutput { Id = action.Ticket }
-                : CreateRejection("this arrived too late, so it was not done: try again");
+                : CreateRejection("the request expired and was not executed; try again");
         }
 
         foreach (var expired in _trackedActions.Values.Where(a => a.EndedMs > 0 && a.EndedMs < NowMs - ResultRetention.TotalMilliseconds))
@@ -200,10 +200,10 @@ internal sealed class ActionCoordinator : ReceiveActor
                     lastResponseTimestamp = _dependencies.Clock.GetTimestamp();
                     continue;
                 case QueryRefused { Reason: not QueryRefusal.NoAgent } when elapsed > 2 * ActionTickets.Lifetime:
-                    await CompleteAsync(action, 1, "its agent has started again since, and can't tell").ConfigureAwait(false);
+                    await CompleteAsync(action, 1, "result unknown: the agent restarted").ConfigureAwait(false);
                     return;
                 case QueryRefused when elapsed > ResultRetention:
-                    await CompleteAsync(action, 1, "the link to its agent was cut, so the outcome is not known").ConfigureAwait(false);
+                    await CompleteAsync(action, 1, "result unknown: the agent connection was lost").ConfigureAwait(false);
                     return;
             }
 
@@ -226,7 +226,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         }
         catch (AskTimeoutException)
         {
-            return CreateRejection("this can't be written down now, so it was not done");
+            return CreateRejection("the action was not executed because writing the audit log timed out");
         }
     }
 
@@ -239,7 +239,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         }
         catch (AskTimeoutException)
         {
-            return new QueryRefused { Reason = QueryRefusal.NoAgent, Text = "its agent did not answer" };
+            return new QueryRefused { Reason = QueryRefusal.NoAgent, Text = "the agent did not respond" };
         }
     }
 }

@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Alerts;
 /// </summary>
 internal sealed class AlertEngine
 {
-    private const string RuleChangedReason = "the rule no longer covers it";
+    private const string RuleChangedReason = "rule no longer applies";
 
     private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _unevaluatedSinceMs = new(StringComparer.Ordinal);
@@ -31,8 +31,8 @@ internal sealed class AlertEngine
     public IReadOnlyCollection<ReceiverTrouble> ReceiverErrors => _receiverErrors.Values;
 
     /// <summary>The reason why no notification can be delivered, or null if at least one receiver is healthy.</summary>
-    public string? NotificationBlockedReason => Evaluator.Rules.Receivers.Count == 0 ? "there are no receivers of alerts"
-        : Evaluator.Rules.Receivers.Keys.All(_receiverErrors.ContainsKey) ? "no receiver of alerts can be reached"
+    public string? NotificationBlockedReason => Evaluator.Rules.Receivers.Count == 0 ? "no receivers are configured"
+        : Evaluator.Rules.Receivers.Keys.All(_receiverErrors.ContainsKey) ? "all receivers are unreachable"
         : null;
 
     private bool HasRemediations => Evaluator.Rules.Rules.Any(r => r.Remediation is not null);
@@ -65,11 +65,11 @@ internal sealed class AlertEngine
     public void ResolveOrphanedAlerts(ClockReading now)
     {
         var rules = Evaluator.Rules;
-        ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && rules.Find(a.Rule) is null, "the rule was removed", now);
+        ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && rules.Find(a.Rule) is null, "rule removed", now);
         ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && !Evaluator.RuleAppliesTo(a), RuleChangedReason, now);
         ResolveWhere(
             a => a.Rule == Rule.ReceiverFailureRuleName && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute, "")),
-            "the receiver was removed",
+            "receiver removed",
             now);
     }
 
@@ -106,7 +106,7 @@ internal sealed class AlertEngine
 
         ResolveWhere(
             a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal) && !ids.Contains(a.NodeId),
-            "its check was removed",
+            "check removed",
             now);
     }
 
@@ -114,7 +114,7 @@ internal sealed class AlertEngine
     {
         Evaluator.RemoveNode(nodeId);
         _bootTimes.Remove(nodeId);
-        ResolveWhere(a => a.NodeId == nodeId, "the node was forgotten", now);
+        ResolveWhere(a => a.NodeId == nodeId, "node removed", now);
     }
 
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
@@ -135,7 +135,7 @@ internal sealed class AlertEngine
             AckAlert ack => Lifecycle.Acknowledge(ack, now),
             SetSilence set => CreateSilence(set, now),
             EndSilence end => Lifecycle.ExpireSilence(end, now),
-            _ => throw new ArgumentException($"no command: {request.Descriptor.Name}", nameof(request)),
+            _ => throw new ArgumentException($"unsupported command: {request.Descriptor.Name}", nameof(request)),
         };
     }
 
@@ -152,7 +152,7 @@ internal sealed class AlertEngine
         _hasChanges |= _receiverErrors.Remove(receiver);
         if (State.Find(AlertLifecycle.GetReceiverFailureKey(receiver)) is { } failureAlert)
         {
-            Lifecycle.Resolve(failureAlert, "it works again", now);
+            Lifecycle.Resolve(failureAlert, "receiver recovered", now);
             _hasChanges = true;
         }
     }
@@ -179,7 +179,7 @@ internal sealed class AlertEngine
             else if (!_unevaluatedSinceMs.TryAdd(alert.Id, now.MonoMs) && now.MonoMs - _unevaluatedSinceMs[alert.Id] >= Evaluator.StaleTimeoutMs)
             {
                 _unevaluatedSinceMs.Remove(alert.Id);
-                Lifecycle.Resolve(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer there", now);
+                Lifecycle.Resolve(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer reported", now);
                 _hasChanges = true;
             }
         }

@@ -10,7 +10,7 @@ internal static class AlertHistoryQuery
     {
         if (query.ToMs < query.FromMs)
         {
-            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the range ends before it starts" };
+            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: end is before start" };
         }
 
         var state = suppressions.State;

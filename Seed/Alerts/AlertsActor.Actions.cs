@@ -8,7 +8,7 @@ internal sealed partial class AlertsActor
     {
         if (action.EndedMs == 0 && JournalError is not null)
         {
-            Sender.Tell(new QueryRefused { Text = "the journal can't be written now, and no action begins before it is written down" });
+            Sender.Tell(new QueryRefused { Text = "cannot start the action because the journal is not writable; actions must be recorded before they run" });
             return;
         }
 

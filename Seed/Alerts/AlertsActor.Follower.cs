@@ -69,7 +69,7 @@ internal sealed partial class AlertsActor
     /// <summary>Forwards an operator request to the leader and pipes the response back to the sender.</summary>
     private void ForwardToLeader(object request)
     {
-        var unavailable = new QueryRefused { Text = "the seed that keeps the alerts does not answer now: try again in a moment" };
+        var unavailable = new QueryRefused { Text = "the leader seed is not responding; try again shortly" };
         if (_leader?.Address is { } address)
         {
             Context.ActorSelection($"{address}/user/{SeedPaths.Alerts}")

@@ -85,15 +85,15 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     {
         if (error is not null)
         {
-            _log.Error("Alerts are not written down: {Trouble}", error);
+            _log.Error("Failed to persist alerts: {Error}", error);
         }
         else if (_hadPersistenceError)
         {
-            _log.Info("Alerts are written down again");
+            _log.Info("Alert persistence recovered");
         }
 
         _hadPersistenceError = error is not null;
-        _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts, error is null ? "" : "alerts are not written down: " + error), Self);
+        _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts, error is null ? "" : "failed to persist alerts: " + error), Self);
     }
 
     /// <summary>Rejects or stashes messages until the alert state has been recovered.</summary>
@@ -105,7 +105,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         {
             Sender.Tell(new QueryRefused
             {
-                Text = "alerts are not read from the journal yet; if that lasts, the reason is in the seed's log",
+                Text = "alerts are still loading from the journal; if this persists, check the seed log",
             });
         }
         else if (message is LeaderElected elected)
@@ -188,7 +188,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
-        _log.Info(IsFollower ? "Seed {Seed} speaks to people, this one does not" : "This seed, {Seed}, speaks to people now", elected.Name);
+        _log.Info(IsFollower ? "Seed {Seed} is the notification leader; this seed is a follower" : "This seed ({Seed}) is now the notification leader", elected.Name);
         EnterRole();
         if (!IsFollower)
         {
@@ -248,7 +248,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _backfill.Apply(history, _engine.Evaluator);
             if (history.Error is not null)
             {
-                _log.Debug("Trends of {Node} start without a past: {Problem}", history.NodeId, history.Error);
+                _log.Debug("Failed to backfill trends for {Node}: {Error}", history.NodeId, history.Error);
             }
         });
         Receive<TimerKind>(_ => Tick(), timer => timer == TimerKind.Tick);

@@ -64,19 +64,19 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         {
             if (await _alerts.Ask<object>(new CanNotifyQuery(), AskTimeout).ConfigureAwait(false) is not CanNotify response)
             {
-                return "it is withheld, as alerts are not read from the journal";
+                return "skipped because alerts are still loading from the journal";
             }
 
             if (response.Error is not null)
             {
-                return $"it is withheld, as {response.Error}";
+                return $"skipped because {response.Error}";
             }
 
             await _membership.Ask<object>(new ReadyQuery(), AskTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {
-            return "it is withheld, as the seed is too slow to judge";
+            return "skipped because the seed's health check timed out";
         }
 
         return await config.SendAsync().ConfigureAwait(false);
@@ -93,7 +93,7 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         {
             if (!_hasLoggedSuccess || _consecutiveFailures > 1)
             {
-                _log.Info("A sign of life reaches {0} each {1}", _config.Url.DisplayText, Durations.Say((long)_config.Interval.TotalMilliseconds));
+                _log.Info("Sending a heartbeat to {0} every {1}", _config.Url.DisplayText, Durations.Say((long)_config.Interval.TotalMilliseconds));
                 SetWarning("");
             }
 
@@ -106,12 +106,12 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         // A single failure is not reported, because the retry normally succeeds before the external monitor times out.
         if (++_consecutiveFailures == 2)
         {
-            _log.Warning("No sign of life reaches {0}: {1}", _config.Url.DisplayText, result.Error);
+            _log.Warning("Failed to send heartbeat to {0}: {1}", _config.Url.DisplayText, result.Error);
         }
 
         if (_consecutiveFailures > 1)
         {
-            SetWarning($"no sign of life reaches {_config.Url.DisplayText}: {result.Error}");
+            SetWarning($"failed to send heartbeat to {_config.Url.DisplayText}: {result.Error}");
         }
 
         ScheduleNext(_config.Interval < RetryDelay ? _config.Interval : RetryDelay);

@@ -13,8 +13,8 @@ namespace ClusterMonitor.Seed.Alerts;
 internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> subjects)
 {
     private readonly Scope _nodes = new("node", [AlertSubject.Seed, .. subjects.Where(s => !s.IsCheck)]);
-    private readonly Scope _checks = new("service", [.. subjects.Where(s => s.IsCheck)]);
-    private readonly Scope _all = new("node or service", [AlertSubject.Seed, .. subjects]);
+    private readonly Scope _checks = new("check", [.. subjects.Where(s => s.IsCheck)]);
+    private readonly Scope _all = new("node or check", [AlertSubject.Seed, .. subjects]);
 
     /// <summary>Queries a running seed for its nodes and checks.</summary>
     /// <exception cref="UserError">The seed does not respond.</exception>
@@ -91,7 +91,7 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> 
             || KnownMetric.All.Values.Any(m => m.Attributes.Contains(key))
             || (!labels.Exists(l => l.ContainsKey(key))
                 && rules.Rules.Any(r => r.Metric.Length > 0 && !KnownMetric.All.ContainsKey(r.Metric)));
-        return mayBeAttribute ? null : ValidateLabel("node, service or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
+        return mayBeAttribute ? null : ValidateLabel("node, check or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
     }
 
     private sealed record Scope(string SubjectKind, IReadOnlyList<AlertSubject> Subjects)

@@ -84,12 +84,12 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     {
         if (query.TimeMs > NowMs)
         {
-            Sender.Tell(CreateRejection(QueryRefusal.BadRange, "that time is in the future"), Self);
+            Sender.Tell(CreateRejection(QueryRefusal.BadRange, "the requested time is in the future"), Self);
             return;
         }
 
         GetFleetAtAsync(query, FleetParts.GetMaxPageBytes(Context.System.Settings.Config)).PipeTo(
-            Sender, Self, failure: e => CreateRejection(QueryRefusal.Unspecified, $"the seed could not read the fleet's past: {e.Message}"));
+            Sender, Self, failure: e => CreateRejection(QueryRefusal.Unspecified, $"failed to read the fleet history: {e.Message}"));
     }
 
     /// <param name="maxPageBytes">The maximum size of the nodes in one page, for clients that support paging.</param>
@@ -98,7 +98,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         var now = NowMs;
         if (await GetStatusAsync(_membership, query.TimeMs).ConfigureAwait(false) is not FleetStatus fleet)
         {
-            return CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+            return CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
         }
 
         var (nodes, nextCursor) = query.Parts ? FleetParts.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode) : (fleet.Nodes, "");
@@ -154,12 +154,12 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
                     ? refused.Refusal
                     : CreateRejection(
                         QueryRefusal.Unspecified,
-                        e is OperationCanceledException ? "another question came" : $"the seed could not find out: {e.Message}")));
+                        e is OperationCanceledException ? "query canceled by a newer request" : $"query failed: {e.Message}")));
     }
 
     private string? ValidateRange(long fromMs, long toMs) =>
-        fromMs >= toMs ? "the range ends before it starts"
-        : fromMs > NowMs ? "the range starts in the future"
+        fromMs >= toMs ? "invalid time range: the end must be after the start"
+        : fromMs > NowMs ? "invalid time range: the start is in the future"
         : null;
 
     private async Task<IMessage> GetTopAsync(TopQuery query, CancellationToken cancellationToken)
@@ -167,7 +167,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         var reader = new TopReader(_history);
         return await GetStatusAsync(_membership, NowMs).ConfigureAwait(false) is FleetStatus fleet
             ? await reader.ReadAsync(query, fleet.Nodes, cancellationToken).ConfigureAwait(false)
-            : CreateRejection(QueryRefusal.Unspecified, "the list of nodes can't be read: the reason is in the seed's log");
+            : CreateRejection(QueryRefusal.Unspecified, "failed to read the node list; see the seed log for details");
     }
 
     private async Task<IMessage> ReplayAsync(ReplayQuery query, CancellationToken cancellationToken)
@@ -176,7 +176,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         var statusSource = rule.Condition is StateCondition { AppliesToChecks: true } ? _checks : _membership;
         if (await GetStatusAsync(statusSource, NowMs).ConfigureAwait(false) is not FleetStatus fleet)
         {
-            return CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+            return CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
         }
 
         if (rule.Condition is not StateCondition)
@@ -188,7 +188,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         return await GetStatusAsync(statusSource, query.FromMs).ConfigureAwait(false) is FleetStatus initialFleet
             && await statusSource.Ask<object>(eventsQuery, RequestTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer events
             ? RuleReplayReader.ReplayStates(rule, query, fleet.Nodes, initialFleet.Nodes, events)
-            : CreateRejection(QueryRefusal.Unspecified, "the ledger of availability can't be read: the reason is in the seed's log");
+            : CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
     }
 
     private void HandleQueryCompleted(QueryCompleted completed)
@@ -216,7 +216,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         else
         {
             Sender.Tell(
-                CreateRejection(QueryRefusal.TooLarge, $"{HistoryStreams.MaxStreams} histories are being read already: try again when one is done"),
+                CreateRejection(QueryRefusal.TooLarge, $"too many concurrent history streams (max {HistoryStreams.MaxStreams}); try again later"),
                 Self);
         }
     }
@@ -226,7 +226,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         if (stream is null)
         {
             Sender.Tell(
-                CreateRejection(QueryRefusal.BadRange, $"there is no stream {id}: it ended, or nobody asked for its next part for a minute"), Self);
+                CreateRejection(QueryRefusal.BadRange, $"stream {id} not found; it has ended or expired after one minute of inactivity"), Self);
             return;
         }
 
@@ -242,7 +242,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             Self,
             Self,
             part => new PartRead(stream, replyTo, part),
-            e => new PartRead(stream, replyTo, CreateRejection(QueryRefusal.Unspecified, $"the history can't be read: {e.Message}")));
+            e => new PartRead(stream, replyTo, CreateRejection(QueryRefusal.Unspecified, $"failed to read the history: {e.Message}")));
     }
 
     private void HandlePartRead(PartRead result)

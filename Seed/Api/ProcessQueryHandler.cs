@@ -12,7 +12,7 @@ internal sealed class ProcessQueryHandler : ReceiveActor
     public ProcessQueryHandler(IActorRef nodes, INodeHistory? history) => Receive<ProcessesQuery>(query =>
     {
         var response = query.TimeMs == 0 ? QueryAgentAsync(nodes, query.Node) : QueryHistoryAsync(history, query);
-        response.PipeTo(Sender, Self, failure: e => new QueryRefused { Text = $"the processes can't be read: {e.Message}" });
+        response.PipeTo(Sender, Self, failure: e => new QueryRefused { Text = $"failed to read processes: {e.Message}" });
     });
 
     private static async Task<IMessage> QueryAgentAsync(IActorRef nodes, string nodeId)
@@ -24,7 +24,7 @@ internal sealed class ProcessQueryHandler : ReceiveActor
         }
         catch (AskTimeoutException)
         {
-            return new QueryRefused { Text = "its agent did not answer; agents of older versions can't" };
+            return new QueryRefused { Text = "the agent did not respond; older agent versions do not support this request" };
         }
     }
 
@@ -35,6 +35,6 @@ internal sealed class ProcessQueryHandler : ReceiveActor
             : await history.ReadManyAsync(
                 [query.Node], query.TimeMs - InstantReader.MaxSampleAgeMs, query.TimeMs + 1,
                 reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
-        return results?.Values.FirstOrDefault() as IMessage ?? new QueryRefused { Text = "of that second no processes are kept" };
+        return results?.Values.FirstOrDefault() as IMessage ?? new QueryRefused { Text = "no process data is stored for the requested time" };
     }
 }

@@ -129,7 +129,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         RecordViewerActivity();
         if (target is null)
         {
-            Sender.Tell(new QueryRefused { Text = "this seed checks no services" });
+            Sender.Tell(new QueryRefused { Text = "checks are not available on this seed" });
         }
         else
         {
@@ -163,7 +163,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             Sender,
             Self,
             response => RequestLimits.EnforceFrameSize(response, maxFrameBytes),
-            e => new QueryRefused { Text = $"the seed could not read the alerts: {e.Message}" });
+            e => new QueryRefused { Text = $"failed to read alerts: {e.Message}" });
     }
 
     private void HandleHello(DashboardHello hello)
@@ -186,7 +186,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         }
 
         QueryAllEventsAsync(query, _dependencies.Membership, services).PipeTo(
-            Sender, Self, failure: e => new QueryRefused { Text = $"the seed could not read the events: {e.Message}" });
+            Sender, Self, failure: e => new QueryRefused { Text = $"failed to read events: {e.Message}" });
 
         static async Task<object> QueryAllEventsAsync(EventsQuery query, ICanTell membership, ICanTell checks)
         {
@@ -220,7 +220,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     {
         RecordViewerActivity();
         GetNodeDetailAsync(query.Node, _dependencies).PipeTo(
-            Sender, Self, failure: e => new QueryRefused { Text = $"the seed could not read the data of {query.Node}: {e.Message}" });
+            Sender, Self, failure: e => new QueryRefused { Text = $"failed to read data for node {query.Node}: {e.Message}" });
     }
 
     private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies)

@@ -17,7 +17,7 @@ internal sealed class TopReader(INodeHistory history)
     {
         if (query.Selector is null || query.Selector.Metric.Length == 0)
         {
-            return new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "name a metric, such as system.cpu.utilization" };
+            return new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "a metric name is required, such as system.cpu.utilization" };
         }
 
         var step = GetStepMs(query.ToMs - query.FromMs);

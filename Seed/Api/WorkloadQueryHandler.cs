@@ -22,9 +22,9 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         _membership = membership;
         _clock = clock;
         Receive<ReportJob>(report => ReportJobAsync(report, localNodeName).PipeTo(
-            Sender, Self, failure: e => new QueryRefused { Text = $"the job can't be reported: {e.Message}" }));
+            Sender, Self, failure: e => new QueryRefused { Text = $"failed to report the job: {e.Message}" }));
         Receive<WorkloadsQuery>(query => HandleQueryAsync(query).PipeTo(
-            Sender, Self, failure: e => new QueryRefused { Text = $"this can't be listed: {e.Message}" }));
+            Sender, Self, failure: e => new QueryRefused { Text = $"failed to list workloads: {e.Message}" }));
     }
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -34,12 +34,12 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
             ?? nodes.FirstOrDefault(n => GetNodeName(n).Equals(nameOrId, StringComparison.OrdinalIgnoreCase));
 
     private static QueryRefused CreateNodeNotFound(string node) =>
-        new() { Reason = QueryRefusal.UnknownNode, Text = $"no node is called \"{node}\": `Tui status` lists them" };
+        new() { Reason = QueryRefusal.UnknownNode, Text = $"node \"{node}\" not found; run `Tui status` to list nodes" };
 
     private async Task<IReadOnlyList<FleetNode>> GetNodesAsync() =>
         await _membership.Ask<object>(new FleetStatusQuery(NowMs), RequestTimeout).ConfigureAwait(false) is FleetStatus fleet
             ? fleet.Nodes
-            : throw new IOException("the list of nodes can't be read: the reason is in the seed's log");
+            : throw new IOException("failed to read the node list; see the seed log for details");
 
     private async Task<IMessage> ReportJobAsync(ReportJob report, string localNodeName)
     {
@@ -115,7 +115,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         }
         catch (AskTimeoutException)
         {
-            return new QueryRefused { Text = "its agent did not answer" };
+            return new QueryRefused { Text = "the agent did not respond" };
         }
     }
 }

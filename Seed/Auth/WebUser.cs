@@ -66,7 +66,7 @@ internal sealed record WebUsers(ImmutableArray<WebUser> Guests) : IVersionedDocu
 internal sealed class WebUserStore(DataFolder folder, TimeProvider time)
 {
     private readonly JsonFileStore<WebUsers> _file = new(
-        Path.Combine(folder.SeedDirectory, "web.json"), WebJsonContext.Default.WebUsers, WebUsers.Empty, "remove it, and invite everybody again");
+        Path.Combine(folder.SeedDirectory, "web.json"), WebJsonContext.Default.WebUsers, WebUsers.Empty, "delete the file and invite all users again");
 
     public WebUsers Read() => _file.Read();
 

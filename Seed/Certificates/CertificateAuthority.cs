@@ -47,13 +47,13 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     {
         if (!certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(b => b.CertificateAuthority))
         {
-            throw new CryptographicException("it is not the certificate of an authority");
+            throw new CryptographicException("not a CA certificate");
         }
 
-        using var publicKey = certificate.GetECDsaPublicKey() ?? throw new CryptographicException("it has no ECDSA key");
+        using var publicKey = certificate.GetECDsaPublicKey() ?? throw new CryptographicException("certificate does not have an ECDSA key");
         if (!publicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(key.ExportSubjectPublicKeyInfo()))
         {
-            throw new CryptographicException("the key belongs to another certificate");
+            throw new CryptographicException("private key does not match the certificate");
         }
 
         return new CertificateAuthority(certificate.CopyWithPrivateKey(key), time);
@@ -68,7 +68,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
         PeerRoles.Validate(role);
         if (!NodeName.IsValid(name))
         {
-            throw new UserError($"\"{name}\" can't be used in a certificate: a name is {NodeName.Hint}");
+            throw new UserError($"invalid certificate name \"{name}\": must be {NodeName.Hint}");
         }
 
         var request = new CertificateRequest(BuildSubjectName(name, role), key, HashAlgorithmName.SHA256);
@@ -111,7 +111,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
         using var key = signingRequest.PublicKey.GetECDsaPublicKey();
         if (key is null || key.KeySize != 256)
         {
-            throw new CryptographicException("only ECDSA keys on P-256 are taken");
+            throw new CryptographicException("only ECDSA P-256 keys are supported");
         }
 
         return Issue(signingRequest.PublicKey, name, role, lifetime, nodeId);

@@ -18,8 +18,8 @@ internal static class CertificateAuthorityStore
         if (!File.Exists(keyFile) && File.Exists(certificateFile))
         {
             throw new UserError(
-                $"{keyFile} is missing; restore it from a backup, or remove {folder.CaDirectory} to start a new cluster that every machine must "
-                    + "join again");
+                $"{keyFile} is missing; restore it from a backup, or remove {folder.CaDirectory} to create a new cluster "
+                    + "(all nodes must then rejoin)");
         }
 
         if (!File.Exists(keyFile))
@@ -40,7 +40,7 @@ internal static class CertificateAuthorityStore
             using var newAuthority = CertificateAuthority.Create(key, time);
             FileModes.WriteAtomically(
                 certificateFile, Encoding.ASCII.GetBytes(newAuthority.Certificate.ExportCertificatePem() + "\n"), FileModes.GroupFile);
-            log($"made the cluster's certificate authority, fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
+            log($"created the cluster CA with fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
         }
 
         var authority = KeyFiles.Read(certificateFile, "restore it from a backup", path =>
@@ -54,15 +54,15 @@ internal static class CertificateAuthorityStore
         if (now < authority.Certificate.NotBefore)
         {
             throw new UserError(
-                $"{file} is valid from {authority.Certificate.NotBefore.ToUniversalTime():u} on, but this machine's clock shows {now:u}; "
-                    + "set the clock");
+                $"{file} is not valid before {authority.Certificate.NotBefore.ToUniversalTime():u}, but the current time is {now:u}; "
+                    + "check the system clock");
         }
 
         if (now > authority.Certificate.NotAfter)
         {
             throw new UserError(
-                $"{file} expired at {authority.Certificate.NotAfter.ToUniversalTime():u}; set the clock if it is wrong, or remove "
-                    + $"{Path.GetDirectoryName(file)} to start a new cluster that every machine must join again");
+                $"{file} expired at {authority.Certificate.NotAfter.ToUniversalTime():u}; check the system clock, or remove "
+                    + $"{Path.GetDirectoryName(file)} to create a new cluster (all nodes must then rejoin)");
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class CertificateRenewalHandler : ReceiveActor
             }
             else
             {
-                Sender.Tell(new CertificateIssued { Refusal = "this seed can't identify the sender" }, Self);
+                Sender.Tell(new CertificateIssued { Refusal = "cannot identify the sender" }, Self);
             }
         });
 

@@ -16,12 +16,12 @@ internal sealed class IssuingSeedClient(ActorSystem system, DataFolder folder)
 
     public static KnownSeed GetFirstSeed(DataFolder folder) =>
         SeedList.Read(folder.SeedListFile).Seeds.FirstOrDefault()
-            ?? throw new UserError($"{folder.SeedListFile} names no seed; restore it from a backup, or join again with Seed join");
+            ?? throw new UserError($"no seeds listed in {folder.SeedListFile}; restore the file from a backup, or rejoin with Seed join");
 
     /// <returns>The issued certificate, or a refusal if the request was denied or no seed responded.</returns>
     public async Task<CertificateIssued> RequestCertificateAsync(CertificateWanted request)
     {
-        var response = new CertificateIssued { Refusal = "no seed is known that gives certificates" };
+        var response = new CertificateIssued { Refusal = "no known seed can issue certificates" };
         foreach (var address in SeedList.Read(folder.SeedListFile).Seeds.SelectMany(s => s.Addresses.Reverse()))
         {
             response = await RequestCertificateAsync(system, address, request).ConfigureAwait(false);
@@ -43,7 +43,7 @@ internal sealed class IssuingSeedClient(ActorSystem system, DataFolder folder)
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException)
         {
-            return new CertificateIssued { Refusal = $"seed {seed}, which gives certificates, does not answer" };
+            return new CertificateIssued { Refusal = $"certificate request to seed {seed} timed out" };
         }
     }
 }

@@ -18,13 +18,13 @@ internal static class JoinCommandFactory
         {
             var firstSeed = IssuingSeedClient.GetFirstSeed(folder);
             throw new UserError(
-                $"tokens are made on the first seed, {firstSeed.Name} at {firstSeed.Addresses[^1]}: it has the cluster's authority");
+                $"tokens must be created on the seed that holds the cluster CA: {firstSeed.Name} at {firstSeed.Addresses[^1]}");
         }
 
         if (!folder.HasCaKey)
         {
             throw new UserError(
-                $"{folder.Path} is no seed's data folder: give --data (a service's is /var/lib/clustermonitor), or start the seed first");
+                $"{folder.Path} is not a seed data directory; specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
         }
 
         using var authority = CertificateAuthorityStore.LoadOrCreate(folder, time, warn);

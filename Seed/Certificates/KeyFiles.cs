@@ -17,7 +17,7 @@ internal static class KeyFiles
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or FormatException)
         {
-            throw new UserError($"{path} is damaged ({e.Message.TrimEnd('.')}); {recoveryHint}", e);
+            throw new UserError($"{path} is corrupt ({e.Message.TrimEnd('.')}); {recoveryHint}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -34,7 +34,7 @@ internal static class KeyFiles
         }
 
         certificate.Dispose();
-        throw new CryptographicException("it holds no private key");
+        throw new CryptographicException("no private key found");
     });
 
     /// <summary>Atomically writes a certificate and its private key.</summary>
@@ -52,12 +52,12 @@ internal static class KeyFiles
             try
             {
                 File.SetUnixFileMode(path, mode);
-                log($"{path} could be read by others; took that right back. If others use this machine, treat the key as known to them");
+                log($"restricted the permissions of {path}, which was readable by other users; on a shared host, treat the key as compromised");
             }
             catch (UnauthorizedAccessException e)
             {
                 throw new UserError(
-                    $"{path} can be read by others and is not this user's; run as its owner, or chmod {Convert.ToString((int)mode, 8)} it",
+                    $"{path} is readable by other users and is not owned by the current user; run as the file owner, or run chmod {Convert.ToString((int)mode, 8)} on the file",
                     e);
             }
         }

@@ -83,7 +83,7 @@ internal static class LocalCertificates
                 var response = await requestCertificate(request).ConfigureAwait(false);
                 if (response.Refusal.Length > 0)
                 {
-                    throw new UserError($"no certificate for {program.Files.Certificate}: {response.Refusal}");
+                    throw new UserError($"failed to obtain certificate {program.Files.Certificate}: {response.Refusal}");
                 }
 
                 using var issued = X509CertificateLoader.LoadCertificate(response.Certificate.Span);
@@ -140,13 +140,13 @@ internal static class LocalCertificates
             }
 
             KeyFiles.RestrictPermissions(files.Certificate, program.Mode, Log);
-            using var existing = KeyFiles.ReadPfx(files.Certificate, "remove it, and the seed makes a new one");
+            using var existing = KeyFiles.ReadPfx(files.Certificate, "delete the file so that the seed regenerates it");
             if (GetRenewalReason(existing, program.Role) is not { } reason)
             {
                 return false;
             }
 
-            Log($"replaces {files.Certificate}: {reason}");
+            Log($"replacing {files.Certificate}: {reason}");
             return true;
         }
 
@@ -155,11 +155,11 @@ internal static class LocalCertificates
             var now = Time.GetUtcNow();
             return existing switch
             {
-                _ when !CertificateNames.IsIssuedBy(existing, Authority) => "it was not issued by this cluster's authority",
-                _ when PeerRoles.FromCertificate(existing) != role => $"its role was {PeerRoles.FromCertificate(existing) ?? "none"}, not {role}",
-                _ when IsRevoked(existing.SerialNumber) => "it was revoked",
-                _ when now < existing.NotBefore => "it is not valid yet",
-                _ when existing.NotAfter - now < RenewalWindow => $"it expires at {existing.NotAfter.ToUniversalTime():u}",
+                _ when !CertificateNames.IsIssuedBy(existing, Authority) => "certificate was not issued by the cluster CA",
+                _ when PeerRoles.FromCertificate(existing) != role => $"certificate has role {PeerRoles.FromCertificate(existing) ?? "none"}, expected {role}",
+                _ when IsRevoked(existing.SerialNumber) => "certificate has been revoked",
+                _ when now < existing.NotBefore => "certificate is not yet valid",
+                _ when existing.NotAfter - now < RenewalWindow => $"certificate expires at {existing.NotAfter.ToUniversalTime():u}",
                 _ => null,
             };
         }

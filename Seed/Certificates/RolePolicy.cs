@@ -31,12 +31,12 @@ internal static class RolePolicy
         peer.NodeId.Length == 0 || (hello.NodeId == peer.NodeId && hello.Name == peer.Name)
             ? null
             : new AccessDenied(
-                "an agent claims to be another node than the one in its certificate",
+                "agent identity does not match its certificate",
                 new HelloRefused
                 {
                     Reason = HelloRefusal.NotAuthorized,
-                    Text = $"the certificate is for node \"{peer.Name}\" ({peer.NodeId}), not for \"{hello.Name}\" ({hello.NodeId}): "
-                        + "start the agent with the name and data folder it joined with, or join again with NodeAgent join",
+                    Text = $"the certificate was issued for node \"{peer.Name}\" ({peer.NodeId}), not \"{hello.Name}\" ({hello.NodeId}); "
+                        + "start the agent with its original name and data directory, or rejoin with NodeAgent join",
                 });
 
     private static AccessDenied? AuthorizeAgentMessage(PeerIdentity peer, string id, object message)
@@ -57,13 +57,13 @@ internal static class RolePolicy
         return messageNodeId is null ? DenyMessage(peer, message)
             : messageNodeId == id && (peer.NodeId.Length == 0 || peer.NodeId == id) ? null
             : new AccessDenied(
-                $"an agent may not send a {message.GetType().Name} of another node",
+                $"agent is not authorized to send {message.GetType().Name} for another node",
                 new HelloRefused
                 {
                     Reason = HelloRefusal.NotAuthorized,
                     Text =
-                        $"the certificate is for node \"{peer.Name}\" ({peer.NodeId}) and nothing is taken of another: start the agent "
-                            + "with the name and data folder it joined with",
+                        $"the certificate is only valid for node \"{peer.Name}\" ({peer.NodeId}); start the agent "
+                            + "with its original name and data directory",
                 });
     }
 
@@ -76,15 +76,15 @@ internal static class RolePolicy
         SetMaintenance or ForgetNode or AckAlert or SetSilence or EndSilence or KeepRule or KeepReceiver or KeepMaintenance
             or TestReceiver or MakeToken or TryCheck or ReportJob or ActionsQuery or DoAction or ActionNext
             or ActionStop => peer.Role == PeerRoles.Operator ? null : Deny(
-            $"a dashboard may not {(message is ActionsQuery or DoAction ? "act on machines" : "send " + message.GetType().Name)}",
-            "this needs an operator's certificate, and this one is a dashboard's: use the seed's own dashboard or Seed's verbs on its "
-                + "machine, "
-                + "or join again with a token of Seed token create --role operator"),
+            $"a dashboard is not authorized to {(message is ActionsQuery or DoAction ? "run actions on nodes" : "send " + message.GetType().Name)}",
+            "an operator certificate is required, but this is a dashboard certificate; use the embedded dashboard or the Seed commands on the "
+                + "seed host, "
+                + "or rejoin with a token from Seed token create --role operator"),
         _ => DenyMessage(peer, message),
     };
 
     private static AccessDenied DenyMessage(PeerIdentity peer, object message) =>
-        Deny($"{PeerRoles.FormatWithArticle(peer.Role)} may not send {message.GetType().Name} there", "the certificate does not allow this");
+        Deny($"{PeerRoles.FormatWithArticle(peer.Role)} is not authorized to send {message.GetType().Name} to this recipient", "the certificate is not authorized for this request");
 
     private static AccessDenied Deny(string reason, string clientMessage) =>
         new(reason, new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = clientMessage });

@@ -18,8 +18,8 @@ internal static class SeedAddress
 
         var localAddress = MonitorAddresses.GetPrimaryAddress();
         var warning = IsLoopback(address.Host)
-            ? $"this seed listens on {address.Host} only, so other machines can't reach it: start it with --host 0.0.0.0 (or "
-                + $"monitor.seed.host in its configuration), and let TCP port {address.Port} through the firewall"
+            ? $"this seed only listens on {address.Host} and is not reachable from other hosts; start it with --host 0.0.0.0 (or set "
+                + $"monitor.seed.host) and allow TCP port {address.Port} in the firewall"
             : null;
         return (new HostPort(localAddress ?? Environment.MachineName, address.Port), warning);
     }

@@ -44,7 +44,7 @@ internal sealed partial class SeedTrust : ICanTell
         }
         catch (UserError e)
         {
-            _log($"what another seed knows of certificates can't be written down: {e.Message}");
+            _log($"failed to save certificates received from another seed: {e.Message}");
         }
     }
 

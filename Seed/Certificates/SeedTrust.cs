@@ -117,7 +117,7 @@ internal sealed partial class SeedTrust : IDisposable
 
     private static CertificateEntry ReadEntry(CertificateFiles files)
     {
-        using var certificate = KeyFiles.ReadPfx(files.Certificate, "remove it, and the seed makes a new one");
+        using var certificate = KeyFiles.ReadPfx(files.Certificate, "delete the file so that the seed regenerates it");
         return new CertificateEntry(
             certificate.SerialNumber,
             CertificateNames.GetName(certificate) ?? "",
@@ -135,10 +135,10 @@ internal sealed partial class SeedTrust : IDisposable
     private string? GetRejectionReason(PeerIdentity peer)
     {
         var reason = _registry.Certificates.GetValueOrDefault(peer.Serial)?.Revoked is { } revoked
-            ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; to come back, join again with a token of this seed"
+            ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; rejoin with a new token from this seed"
             : peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } remoteAddress } && !_localAddresses.Contains(remoteAddress)
-                ? "this certificate is for agents on the seed's own machine; join from here with NodeAgent join and a token of Seed token "
-                    + "create"
+                ? "this certificate is only valid for agents on the seed host; run NodeAgent join on this host with a token from "
+                    + "Seed token create"
                 : null;
         if (reason is not null)
         {
@@ -170,18 +170,18 @@ internal sealed partial class SeedTrust : IDisposable
             if (wasRenewed)
             {
                 PeerLinks.Get(_system).ReloadCertificate();
-                _log("the certificates of this machine's own programs were renewed and are in use");
+                _log("renewed and reloaded the local certificates");
             }
         }
         catch (UserError e)
         {
-            _log($"the certificates of this machine's own programs could not be renewed, will try again: {e.Message}");
+            _log($"failed to renew the local certificates, will retry: {e.Message}");
         }
     }
 
     private void OnEnrollmentRejected(string name, string peerDescription, string reason)
     {
-        _log($"refused {(name.Length > 0 ? name + ", " : "")}{peerDescription}: {reason}");
+        _log($"rejected {(name.Length > 0 ? name + ", " : "")}{peerDescription}: {reason}");
         _rejectionReporter.Add(name, peerDescription, reason);
     }
 
@@ -204,7 +204,7 @@ internal sealed partial class SeedTrust : IDisposable
                 .ToList();
             if (revoked.Count > 0)
             {
-                _log($"revoked: {string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct())}");
+                _log($"revoked certificates: {string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct())}");
                 PeerLinks.Get(_system).ReauthorizeLinks();
             }
 
@@ -215,7 +215,7 @@ internal sealed partial class SeedTrust : IDisposable
             // Keep the last loaded registry so that existing revocations remain in effect.
             if (_lastError != e.Message)
             {
-                _log($"tokens and revocations can't be read, goes on with those it knows: {_lastError = e.Message}");
+                _log($"failed to reload tokens and revocations; keeping the previous state: {_lastError = e.Message}");
             }
         }
     }

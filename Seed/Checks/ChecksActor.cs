@@ -66,7 +66,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         if (_engine.Services.Count > 0 || error is null)
         {
             _dependencies.Fleet.Tell(
-                new WarningRaised(SeedPaths.Checks, error is null ? "" : "the ledger of services is not written down: " + error), Self);
+                new WarningRaised(SeedPaths.Checks, error is null ? "" : "failed to persist check history: " + error), Self);
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         {
             Sender.Tell(new QueryRefused
             {
-                Text = "the ledger of services is not read from the journal yet; if that lasts, the reason is in the seed's log",
+                Text = "check history is still loading from the journal; if this persists, see the seed log",
             });
         }
     }
@@ -134,7 +134,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         })));
         Receive<MeshPull>(
             _ => Sender.Tell(_mesh?.CreateFrame(Now)
-                ?? (object)new QueryRefused { Text = "monitor.seed.mesh is off: agents don't measure how far they are from each other" }));
+                ?? (object)new QueryRefused { Text = "the latency mesh is disabled (monitor.seed.mesh = off)" }));
         Receive<EventsQuery>(query => Sender.Tell(QueryEvents(query)));
         Receive<FleetStatusQuery>(
             query => Sender.Tell(new FleetStatus([.. _engine.Services.Values.Select(s => s.ToNode(query.TimeMs))])));
@@ -144,7 +144,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         Receive<SetMaintenance>(request => WithService(
             request.Node,
             service => HandleSetMaintenance(service, request),
-            "no node or service is called \"{0}\": `Tui status` lists nodes, `Tui checks` services"));
+            "node or check \"{0}\" not found; run `Tui status` to list nodes or `Tui checks` to list checks"));
         Receive<MaintenanceDue>(due =>
         {
             _engine.ApplyMaintenance(due, Now);
@@ -167,7 +167,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     {
         if (query.ToMs < query.FromMs)
         {
-            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the range ends before it starts" };
+            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: the end is before the start" };
         }
 
         var histories = State.Services.Where(s => query.Node.Length == 0 || s.Key == query.Node).Select(s => s.Value).ToList();
@@ -202,7 +202,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
             if (checks.Count > 0 || _engine.Services.Count > 0)
             {
-                _log.Info("{Count} services are checked", checks.Count);
+                _log.Info("Loaded {Count} check(s)", checks.Count);
             }
 
             _configError = "";
@@ -213,11 +213,11 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         catch (HoconException e)
         {
             _configError = e.Message;
-            _log.Error("The file of checks is broken, the checks before it go on: {Why}", e.Message);
+            _log.Error("Failed to load checks; keeping the previous configuration: {Error}", e.Message);
         }
 
         _dependencies.Fleet.Tell(
-            new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "the file of checks is broken: " + _configError), Self);
+            new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "invalid checks file: " + _configError), Self);
         _engine.IncrementVersion();
         OnTick();
     }
@@ -262,7 +262,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         var locations = _engine.GetLocations(service.Check);
         if (locations.Count == 0)
         {
-            replyTo.Tell(new QueryRefused { Text = $"nobody can look at {service.Check.Name}: {service.Reason}" });
+            replyTo.Tell(new QueryRefused { Text = $"no location is available to run {service.Check.Name}: {service.Reason}" });
             return;
         }
 
@@ -286,7 +286,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     }
 
     /// <param name="notFoundMessage">The error message if the check is not found. {0} is replaced with the name.</param>
-    private void WithService(string name, Action<MonitoredService> action, string notFoundMessage = "no service is called \"{0}\": `Tui checks` lists them")
+    private void WithService(string name, Action<MonitoredService> action, string notFoundMessage = "check \"{0}\" not found; run `Tui checks` to list checks")
     {
         if (_engine.Services.TryGetValue(name, out var service))
         {

@@ -45,7 +45,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             .Where(s => s.Value.State is not (AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityLeft))
             .ToList())
         {
-            RecordTransition(name, AvailabilityState.AvailabilityUnknown, "no seed watched", "", Math.Min(state.LastActiveMs, now.WallMs));
+            RecordTransition(name, AvailabilityState.AvailabilityUnknown, "no data: seed offline", "", Math.Min(state.LastActiveMs, now.WallMs));
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             var task = _services.GetValueOrDefault(name)?.Check.Task;
             var renamed = checks.FirstOrDefault(
                 c => !_services.ContainsKey(c.Name) && c.Task.Kind == task?.Kind && c.Task.Target == task.Target);
-            var reason = renamed is null ? "its check was taken out of the file" : $"its check is called {renamed.Name} now";
+            var reason = renamed is null ? "check removed" : $"check renamed to {renamed.Name}";
             RecordTransition(name, AvailabilityState.AvailabilityLeft, reason, "", now.WallMs, renamed?.Name);
         }
 
@@ -248,7 +248,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         if (locationState.Status != PlaceSays.NotDone)
         {
             locationResult.Says = PlaceSays.NotDone;
-            locationResult.Last = new CheckResult { Reason = "its agent does not answer: does it run an older release?" };
+            locationResult.Last = new CheckResult { Reason = "no response from the agent; it may be running an older version" };
         }
 
         service.LocationStates.Remove(locationState);

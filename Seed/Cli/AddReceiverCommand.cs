@@ -32,20 +32,20 @@ internal sealed class AddReceiverCommand
 
     public static void Register(ProgramCommand notify)
     {
-        var add = notify.AddCommand("add", "Adds a receiver: asks for what it needs, sends a test message, and writes it into the rules file");
+        var add = notify.AddCommand("add", "Add a receiver to the rules file after sending a test notification");
         foreach (var (type, channel) in ChannelCatalog.Types.OrderBy(t => t.Key, StringComparer.Ordinal))
         {
             var command = add.AddCommand(type, channel.Description);
             var name = new Option<string>("--name")
             {
                 HelpName = "NAME",
-                Description = "Name of the receiver",
+                Description = "Receiver name",
                 DefaultValueFactory = _ => type,
             }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.Hint}");
             var options = channel.Fields.ToDictionary(q => q, q => new Option<string?>($"--{q.Key}")
             {
                 HelpName = q.IsSecret ? "SECRET" : "TEXT",
-                Description = q.IsSecret ? $"{q.Description}, or its place: env:NAME or file:/PATH" : q.Description,
+                Description = q.IsSecret ? $"{q.Description}, or a secret reference: env:NAME or file:/PATH" : q.Description,
             });
             command.Add([name, .. options.Values]);
             command.SetHandler(run => new AddReceiverCommand(run, type, run.Arguments.GetValue(name)!)
@@ -79,7 +79,7 @@ internal sealed class AddReceiverCommand
         var existingFile = _secrets.Keys.Select(GetSecretPath).FirstOrDefault(File.Exists);
         if (existingFile is not null)
         {
-            throw new UserError($"{existingFile} exists already, perhaps of a former receiver: delete it, or take another --name");
+            throw new UserError($"{existingFile} already exists; delete it or choose a different --name");
         }
 
         var receivers = new HoconObject([new(_name, BuildConfigBlock(GetSecretLabel))], CreateOrigin("type"));
@@ -87,14 +87,14 @@ internal sealed class AddReceiverCommand
         await NotifyCommand.SendAsync(_run, receiver, _dependencies).ConfigureAwait(false);
         var rules = SaveReceiver(writer);
         var isRouted = rules.Routes.Any(route => route.Steps.Any(step => step.Receivers.Contains(_name)));
-        var message = $"{_name} is in {_run.GetRulesFilePath()}, {(isRouted ? "and gets alerts from now on" : "but no route leads to it yet")}";
+        var message = $"Added receiver {_name} to {_run.GetRulesFilePath()}; {(isRouted ? "it will receive alerts" : "no route uses it yet")}";
         await _run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(message)).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 
     private RuleSet SaveReceiver(RulesFileWriter writer)
     {
-        var comment = $"{_run.Context.Time.GetUtcNow():yyyy-MM-dd HH:mm'Z'}, by Seed notify add";
+        var comment = $"{_run.Context.Time.GetUtcNow():yyyy-MM-dd HH:mm'Z'}, added by Seed notify add";
         var secrets = _secrets.ToDictionary(s => GetSecretPath(s.Key), s => s.Value, StringComparer.Ordinal);
         return writer.Add("receivers", _name, BuildConfigBlock(key => $"file:{GetSecretPath(key)}"), comment, secrets);
     }
@@ -115,7 +115,7 @@ internal sealed class AddReceiverCommand
     {
         if (field.ShouldPrompt && _run.Context.Terminals.Input)
         {
-            _run.Context.Error.Write($"{field.Description}{(field.IsOptional ? " (may be empty)" : "")}: ");
+            _run.Context.Error.Write($"{field.Description}{(field.IsOptional ? " (optional)" : "")}: ");
             var input = _run.Context.ReadLine(field.IsSecret)?.Trim() ?? "";
             if (input.Length > 0 || field.IsOptional)
             {
@@ -123,7 +123,7 @@ internal sealed class AddReceiverCommand
             }
         }
 
-        return field.IsOptional ? "" : throw new UsageError($"a receiver of type {_type} needs --{field.Key}: {field.Description}");
+        return field.IsOptional ? "" : throw new UsageError($"--{field.Key} is required for receiver type {_type}: {field.Description}");
     }
 
     private async Task<string> FindChatAsync(ChannelField field)
@@ -135,15 +135,15 @@ internal sealed class AddReceiverCommand
         var botUrl = new WebAddress(server, null).Resolve(redactor, $"bot{redactor.Resolve(new Secret(values["token"]))}/");
         var error = _run.Context.Error;
         var chats = await TelegramChat
-            .FindAsync(botUrl, redactor, GetEnvironmentVariable, () => error.WriteLineAsync("Write /start to the bot now, in the chat that is to get alerts."))
+            .FindAsync(botUrl, redactor, GetEnvironmentVariable, () => error.WriteLineAsync("Send /start to the bot from the chat that should receive alerts."))
             .ConfigureAwait(false);
         if (chats is [var singleChat])
         {
-            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using the chat \"{singleChat.Name}\" ({singleChat.Id}).")).ConfigureAwait(false);
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using chat \"{singleChat.Name}\" ({singleChat.Id}).")).ConfigureAwait(false);
             return singleChat.Id;
         }
 
-        await error.WriteLineAsync(chats.Count == 0 ? "The bot received no message." : "The bot received messages in several chats:")
+        await error.WriteLineAsync(chats.Count == 0 ? "The bot received no messages." : "The bot received messages from multiple chats:")
             .ConfigureAwait(false);
         foreach (var chat in chats)
         {
@@ -154,7 +154,7 @@ internal sealed class AddReceiverCommand
     }
 
     /// <summary>Returns the placeholder used in messages for a secret that has not been saved yet.</summary>
-    private static string GetSecretLabel(string key) => $"the given {key}";
+    private static string GetSecretLabel(string key) => $"the provided {key}";
 
     private string? ResolveVariable(string name) => _secrets.FirstOrDefault(s => GetSecretLabel(s.Key) == name).Value ?? GetEnvironmentVariable(name);
 

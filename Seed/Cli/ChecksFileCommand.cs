@@ -9,26 +9,26 @@ namespace ClusterMonitor.Seed.Cli;
 internal static class ChecksFileCommand
 {
     private const string FileHeader =
-        "# Services that agents check: docs/CHECKS.md lists what can be written here. It is read again when it changes.\n";
+        "# Check definitions. See docs/CHECKS.md for the syntax. Changes are reloaded automatically.\n";
     private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(3);
 
     public static void AddTo(ProgramCommand root)
     {
-        var checks = root.AddCommand("checks", "Services that agents check from several places");
-        var add = checks.AddCommand("add", "Adds a check to the file");
-        var address = new Argument<string>("ADDRESS") { Description = "https://shop.example/, HOST:PORT (a TCP port) or HOST (ping)" };
-        var nameOption = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: its host]" };
+        var checks = root.AddCommand("checks", "Manage checks that agents run from multiple locations");
+        var add = checks.AddCommand("add", "Add a check");
+        var address = new Argument<string>("ADDRESS") { Description = "Target to check: a URL, HOST:PORT (TCP) or HOST (ping)" };
+        var nameOption = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: the host name]" };
         add.Add(address, nameOption);
         add.SetHandler(run => AddAsync(run, run.Arguments.GetValue(address)!, run.Arguments.GetValue(nameOption)));
 
-        var remove = checks.AddCommand("remove", "Removes a check from the file");
-        var nameToRemove = new Argument<string>("NAME") { Description = "Name of a check" };
+        var remove = checks.AddCommand("remove", "Remove a check");
+        var nameToRemove = new Argument<string>("NAME") { Description = "Name of the check" };
         remove.Add(nameToRemove);
         remove.SetHandler(run => RemoveAsync(run, run.Arguments.GetValue(nameToRemove)!));
 
-        checks.AddCommand("list", "Lists the checks in the file, or its mistakes").SetHandler(ListAsync);
+        checks.AddCommand("list", "Validate and list the configured checks").SetHandler(ListAsync);
 
-        var test = checks.AddCommand("test", "Runs a check now from each of its places, and prints each phase; needs the running seed");
+        var test = checks.AddCommand("test", "Run a check once from each location and show the timing of each phase (requires a running seed)");
         var name = new Argument<string>("NAME") { Description = "Name of the check" };
         test.Add(name);
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
@@ -37,31 +37,30 @@ internal static class ChecksFileCommand
     private static async Task<int> AddAsync(ProgramRun run, string address, string? requestedName)
     {
         var (parsedTarget, error) = CheckTarget.ParseAddress(address);
-        var target = parsedTarget ?? throw new UsageError($"ADDRESS is \"{address}\"; it {error}");
+        var target = parsedTarget ?? throw new UsageError($"invalid address \"{address}\": {error}");
         var name = requestedName ?? GetDefaultName(target.Host);
         if (!CheckReader.IsValidName(name))
         {
-            throw new UsageError($"\"{name}\" can't name a check; give it another --name of up to 64 letters, digits, '-', '_' and '.'");
+            throw new UsageError($"invalid check name \"{name}\"; use --name to specify up to 64 letters, digits, '-', '_' and '.'");
         }
 
         var folder = run.GetDataFolder();
         if (!Directory.Exists(folder.Path))
         {
             throw new UserError(
-                $"{folder.Path} does not exist, so no seed would read the check: name the seed's data folder with --data, or start the "
-                    + "seed first");
+                $"directory {folder.Path} not found; set --data to the seed's data directory, or start the seed first");
         }
 
         var path = folder.ChecksFile;
         var existingChecks = File.Exists(path) ? LoadChecks(run, path) : [];
         if (existingChecks.FirstOrDefault(c => c.Name == name) is { } duplicate)
         {
-            throw new UserError($"{path} has a check {name} already, of {duplicate.Task.Target}: give this one another --name");
+            throw new UserError($"check {name} already exists in {path} (target {duplicate.Task.Target}); use --name to choose a different name");
         }
 
         Append(
             run, folder, $"{HoconPath.Render([name])} = {new HoconScalar(address, quoted: true, new HoconOrigin("", 0, 0)).ToHocon()}\n");
-        await run.PrintAsync($"{name} is in {path}: `Tui checks` shows its state, `Seed checks test {name}` tries it now")
+        await run.PrintAsync($"Added check {name} to {path}. Run `Tui checks` to view its state or `Seed checks test {name}` to test it")
             .ConfigureAwait(false);
         if (GetTargetHint(target) is { } hint)
         {
@@ -71,7 +70,7 @@ internal static class ChecksFileCommand
         if (!Directory.Exists(folder.SeedDirectory))
         {
             await run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(
-                $"no seed has used {folder.Path} so far: if yours runs with another folder, name that with --data")).ConfigureAwait(false);
+                $"no seed data found in {folder.Path}; if the seed uses a different directory, specify it with --data")).ConfigureAwait(false);
         }
 
         return ExitCodes.Success;
@@ -91,14 +90,14 @@ internal static class ChecksFileCommand
         var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
         {
-            throw new UserError($"{path} does not exist, so it has no check {name}: name the seed's data folder with --data");
+            throw new UserError($"check {name} not found: {path} does not exist; set --data to the seed's data directory");
         }
 
         try
         {
             if (!ChecksFile.Remove(path, name, run.Context.Environment.GetValueOrDefault, out var otherNames))
             {
-                throw new UserError($"{path} has no check {name}{DidYouMean.FormatHint(name, otherNames)}");
+                throw new UserError($"check {name} not found in {path}{DidYouMean.FormatHint(name, otherNames)}");
             }
         }
         catch (HoconException e)
@@ -110,14 +109,14 @@ internal static class ChecksFileCommand
             throw DataFolder.CreateIOError(path, "write to", e);
         }
 
-        return await run.PrintAsync($"{name} is removed from {path}").ConfigureAwait(false);
+        return await run.PrintAsync($"Removed check {name} from {path}").ConfigureAwait(false);
     }
 
     /// <summary>Returns a hint if the target may not behave as the user expects; otherwise, null.</summary>
     private static string? GetTargetHint(CheckTarget target) =>
         target.Host == "localhost" || (IPAddress.TryParse(target.Host, out var address) && IPAddress.IsLoopback(address))
-            ? $"each agent checks its own {target.Host}: `from = NAME` in a block of the file chooses one"
-        : target.Kind == CheckKind.Ping ? $"it is pinged; its pages would be https://{target.Host}/, a port {target.Host}:PORT"
+            ? $"Each agent resolves {target.Host} to its own host. To select an agent, set `from = NAME` in the check's block"
+        : target.Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{target.Host}/; for TCP, use {target.Host}:PORT"
         : null;
 
     private static void Append(ProgramRun run, DataFolder folder, string line)
@@ -131,7 +130,7 @@ internal static class ChecksFileCommand
         catch (HoconException e)
         {
             // Appending fails if, for example, the whole file is enclosed in braces.
-            throw new UserError($"nothing can be added at the end of {path}; write this line where it belongs: {line.Trim()}", e);
+            throw new UserError($"cannot append to {path}; add this line manually: {line.Trim()}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -144,7 +143,7 @@ internal static class ChecksFileCommand
         var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
         {
-            return await run.PrintAsync($"{path} does not exist: `Seed checks add https://shop.example/` makes it").ConfigureAwait(false);
+            return await run.PrintAsync($"No checks configured ({path} does not exist). Add one with `Seed checks add https://shop.example/`").ConfigureAwait(false);
         }
 
         var rows = LoadChecks(run, path).Select(c => new[]
@@ -156,7 +155,7 @@ internal static class ChecksFileCommand
             c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
             $"{c.Quorum}",
         }).ToList();
-        ReportTables.Write(run.Context, ["SERVICE", "KIND", "WHAT", "EVERY", "PLACES", "AGREE"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
+        ReportTables.Write(run.Context, ["CHECK", "KIND", "TARGET", "INTERVAL", "LOCATIONS", "QUORUM"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
         return ExitCodes.Success;
     }
 

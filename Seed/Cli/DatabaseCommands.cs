@@ -19,25 +19,25 @@ internal static class DatabaseCommands
         ProgramRun ApplyJoinSettings(ProgramRun run) => run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
 
         var backup = root.AddCommand(
-            "backup", "Writes history, keys and settings to one file, also while the seed runs. Keep the file as safe as the keys");
-        var backupFile = new Argument<string>("FILE") { Description = "A file that does not exist yet" };
+            "backup", "Back up the history, keys and settings to a single file. Can run while the seed is running. The file contains private keys, so store it securely");
+        var backupFile = new Argument<string>("FILE") { Description = "Path of the backup file to create (must not exist)" };
         backup.Command.Add(backupFile);
         backup.SetHandler(run => RunBackupAsync(ApplyJoinSettings(run), run.Arguments.GetValue(backupFile)!));
 
-        var restore = root.AddCommand("restore", "Restores the database, keys and settings from a backup; stop the seed first");
-        var restoreFile = new Argument<string>("FILE") { Description = "A file that Seed backup wrote" };
+        var restore = root.AddCommand("restore", "Restore the database, keys and settings from a backup (stop the seed first)");
+        var restoreFile = new Argument<string>("FILE") { Description = "Path to a file created by \"Seed backup\"" };
         restore.Command.Add(restoreFile);
         restore.SetHandler(run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!));
 
-        root.AddCommand("check", "Reads all of the database: checksums, gaps, ledger; the seed may be running")
+        root.AddCommand("check", "Verify database checksums, sequence numbers and availability history. Can run while the seed is running")
             .SetHandler(run => RunCheckAsync(ApplyJoinSettings(run)));
 
         root.AddCommand(
-            "move", "Copies the history of this data folder into the PostgreSQL database of monitor.seed.store; stop the seed first")
+            "move", "Migrate the history to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
             .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
 
-        var forget = root.AddCommand("forget", "Deletes a node that is gone for good, with its history");
-        var node = new Argument<string>("NODE") { Description = "Name or id of the node" };
+        var forget = root.AddCommand("forget", "Permanently remove a node and its history");
+        var node = new Argument<string>("NODE") { Description = "Node name or ID" };
         forget.Command.Add(node);
         forget.SetHandler(run => run.SendCommandAsync(user => new ForgetNode { Node = run.Arguments.GetValue(node), Who = user }));
     }
@@ -50,20 +50,20 @@ internal static class DatabaseCommands
         var skipped = files.Skipped.ToList();
         if (Path.GetFullPath(run.GetRulesFilePath()) is var rules && !FolderFiles.IsInside(run.GetDataFolder().Path, rules))
         {
-            skipped.Add($"{rules}: it is outside the data folder");
+            skipped.Add($"{rules}: outside the data directory");
         }
 
         if (database is null)
         {
-            skipped.Add("the history, which is in PostgreSQL: back it up with pg_dump");
+            skipped.Add("history stored in PostgreSQL (back it up with pg_dump)");
         }
 
-        skipped.ForEach(item => run.Context.Error.WriteLine($"Not in the backup: {item}"));
+        skipped.ForEach(item => run.Context.Error.WriteLine($"Skipped: {item}"));
         if (!files.IsComplete)
         {
             throw new UserError(
-                $"the backup {Path.GetFullPath(file)} is incomplete: make the files and folders above readable, or move them out of "
-                    + $"{run.GetDataFolder().Path}, then back up to a new file");
+                $"backup {Path.GetFullPath(file)} is incomplete; make the files and directories listed above readable or move them out of "
+                    + $"{run.GetDataFolder().Path}, then create a new backup");
         }
 
         run.Context.Out.WriteLine($"Backed up to {Path.GetFullPath(file)}, {new FileInfo(file).Length / 1048576.0:0.0} MiB");
@@ -75,7 +75,7 @@ internal static class DatabaseCommands
         var folder = run.GetDataFolder();
         folder.Create(folder.SeedDirectory);
         using var seedLock = SeedLock.TryAcquire(folder, out _)
-            ?? throw new UserError($"a seed runs on {folder.Path}: stop it first");
+            ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
         foreach (var line in BackupFile.Restore(folder, GetSqlitePath(run), Path.GetFullPath(file), run.Context))
         {
             run.Context.Out.WriteLine(line);
@@ -89,17 +89,17 @@ internal static class DatabaseCommands
         var folder = run.GetDataFolder();
         if (!SeedStorage.FromSettings(run.Settings).IsShared)
         {
-            throw new UserError("there is nowhere to move to: name the PostgreSQL database by monitor.seed.store (MONITOR_SEED_STORE)");
+            throw new UserError("no target database configured; set monitor.seed.store (MONITOR_SEED_STORE) to a PostgreSQL database");
         }
 
         if (!File.Exists(folder.SeedDatabaseFile))
         {
             throw new UserError(File.Exists(folder.JoinedSeedFile)
-                ? "there is nothing to move: this seed already keeps its history in PostgreSQL"
-                : $"there is no database {folder.SeedDatabaseFile}: give --data the folder of a seed");
+                ? "nothing to migrate: this seed already stores its history in PostgreSQL"
+                : $"database {folder.SeedDatabaseFile} not found; set --data to the seed's data directory");
         }
 
-        using var seedLock = SeedLock.TryAcquire(folder, out _) ?? throw new UserError($"a seed runs on {folder.Path}: stop it first");
+        using var seedLock = SeedLock.TryAcquire(folder, out _) ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
         var config = AkkaConfig.ForSeed(run.Settings, folder);
         var source = HistoryDatabase.CreateSqlite($"Data Source={folder.SeedDatabaseFile}");
         var target = HistoryDatabase.FromConfig(config);
@@ -122,7 +122,7 @@ internal static class DatabaseCommands
             SqliteConnection.ClearAllPools();
             File.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
             run.Context.Out.WriteLine(
-                $"Moved {rows} rows; the next start of Seed uses them. {folder.SeedDatabaseFile}.moved is no longer needed");
+                $"Migrated {rows} row(s). The seed will use PostgreSQL on its next start. You can delete {folder.SeedDatabaseFile}.moved");
             if (HistoryMove.GetStandbyInstructions(folder) is { } advice)
             {
                 run.Context.Out.WriteLine(advice);
@@ -132,17 +132,17 @@ internal static class DatabaseCommands
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
-            throw new UserError($"the history can't be moved, it is as it was: {DatabaseErrors.Describe(e)}", e);
+            throw new UserError($"failed to migrate the history (the source is unchanged): {DatabaseErrors.Describe(e)}", e);
         }
     }
 
     private static Task<int> RunCheckAsync(ProgramRun run)
     {
         var database = GetSqlitePath(run) ?? throw new UserError(
-            "this seed keeps its history on a PostgreSQL server, and Seed check reads only SQLite: use pg_amcheck or pg_dump");
+            "\"Seed check\" supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
         if (!File.Exists(database))
         {
-            throw new UserError($"there is no database {database}: give --data the folder of a seed");
+            throw new UserError($"database {database} not found; set --data to the seed's data directory");
         }
 
         CheckReport report;
@@ -157,7 +157,7 @@ internal static class DatabaseCommands
         }
         catch (SqliteException e)
         {
-            throw new UserError($"{database} can't be read: {DatabaseErrors.Describe(e)}", e);
+            throw new UserError($"cannot read {database}: {DatabaseErrors.Describe(e)}", e);
         }
 
         // Write the report in one call so that a pipe closed early cannot mask a failure exit code.
@@ -166,8 +166,8 @@ internal static class DatabaseCommands
             [
                 .. report.Notes.Select(note => $"note: {ControlCharEscaper.Escape(note)}"),
                 .. report.Problems.Select(problem => $"problem: {ControlCharEscaper.Escape(problem)}"),
-                $"{report.Events} events, {report.Rows} archived rows, {report.Samples} samples read: "
-                    + $"{(report.Problems.Count == 0 ? "all well" : report.Problems.Count + " problems")}",
+                $"Checked {report.Events} event(s), {report.Rows} archived row(s), {report.Samples} sample(s): "
+                    + $"{(report.Problems.Count == 0 ? "no problems found" : report.Problems.Count + " problem(s) found")}",
             ]));
         return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure);
     }

@@ -17,10 +17,10 @@ internal static class DrainCommand
 
     public static void AddTo(ProgramCommand root)
     {
-        var drain = root.AddCommand("drain", "Hands everything that a seed does to the others with its database; then stop or upgrade it");
+        var drain = root.AddCommand("drain", "Hand over a seed's work to the other seeds that share its database, before a shutdown or upgrade");
         var name = new Argument<string?>("SEED")
         {
-            Description = "Its name [default: the one on this data folder]",
+            Description = "Seed name [default: the seed using this data directory]",
             Arity = ArgumentArity.ZeroOrOne,
         };
         drain.Command.Add(name);
@@ -34,7 +34,7 @@ internal static class DrainCommand
         if (!SeedStorage.FromSettings(settings).IsShared)
         {
             throw new UserError(
-                "this seed has a database of its own, so no other one can take over: stop it, agents keep their samples meanwhile");
+                "cannot drain a seed that does not use a shared database; stop it instead (agents buffer their samples until it restarts)");
         }
 
         var table = new SeedTable(HistoryDatabase.FromConfig(AkkaConfig.ForSeed(settings, folder)));
@@ -47,7 +47,7 @@ internal static class DrainCommand
             {
                 if (run.Context.Time.GetElapsedTime(startTimestamp) > DrainTimeout)
                 {
-                    throw new UserError($"seed {name} still hands over after {DrainTimeout.TotalMinutes} minutes: look into its log");
+                    throw new UserError($"timed out after {DrainTimeout.TotalMinutes} minutes waiting for seed {name} to drain; check its log");
                 }
 
                 await Task.Delay(PollInterval, run.Context.Time).ConfigureAwait(false);
@@ -58,7 +58,7 @@ internal static class DrainCommand
             throw StoreGuard.CreateDatabaseError(settings, e);
         }
 
-        return await run.PrintAsync($"Seed {name} has handed over everything: stop or upgrade it. It takes part again when it starts")
+        return await run.PrintAsync($"Seed {name} is drained and can be stopped or upgraded. It will rejoin the cluster on restart.")
             .ConfigureAwait(false);
     }
 }

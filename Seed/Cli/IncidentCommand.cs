@@ -12,30 +12,30 @@ internal static class IncidentCommand
 {
     public static void Register(ProgramCommand web)
     {
-        var command = web.AddCommand("incident", "Manages public incidents and maintenance");
-        ConfigureOpenCommand(command.AddCommand("open", "Opens an incident, and prints its number"));
-        ConfigureUpdateCommand(command.AddCommand("update", "Adds an update to an incident"), resolves: false);
-        ConfigureUpdateCommand(command.AddCommand("end", "Ends an incident"), resolves: true);
-        command.AddCommand("list", "Lists the incidents of the last three months").SetHandler(ListAsync);
+        var command = web.AddCommand("incident", "Manage status page incidents and maintenance");
+        ConfigureOpenCommand(command.AddCommand("open", "Create an incident and print its ID"));
+        ConfigureUpdateCommand(command.AddCommand("update", "Add an update to an incident"), resolves: false);
+        ConfigureUpdateCommand(command.AddCommand("end", "Resolve an incident"), resolves: true);
+        command.AddCommand("list", "List incidents from the last three months").SetHandler(ListAsync);
     }
 
     private static void ConfigureOpenCommand(ProgramCommand command)
     {
-        var title = new Argument<string>("TITLE") { Description = "Public title in one line" };
-        var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public text about it", Required = true };
+        var title = new Argument<string>("TITLE") { Description = "Single-line public title" };
+        var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public description", Required = true };
         var components = new Option<string[]>("--service")
         {
             HelpName = "NAME",
-            Description = "An affected service of the page (may be repeated)",
+            Description = "Affected status page component (repeatable)",
         };
         var from = new Option<string>("--from")
         {
             HelpName = "TIME",
-            Description = $"Start of the incident: {TimeParser.Hint}",
+            Description = $"Start time: {TimeParser.Hint}",
             DefaultValueFactory = _ => "now",
         };
-        var durationOption = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration of a maintenance: 30m, 2h, …" };
-        var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Ends when this alert ends" };
+        var durationOption = new Option<string?>("--for") { HelpName = "TIME", Description = "Maintenance duration, for example 30m or 2h" };
+        var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Resolve the incident when this alert resolves" };
         command.Add(title, text, components, from, durationOption, alert);
         command.SetHandler(async run =>
         {
@@ -44,13 +44,13 @@ internal static class IncidentCommand
             var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
             if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
             {
-                throw new UsageError($"--from is \"{arguments.GetValue(from)}\"; it must be {TimeParser.Hint}");
+                throw new UsageError($"invalid --from \"{arguments.GetValue(from)}\": must be {TimeParser.Hint}");
             }
 
             var duration = TimeSpan.Zero;
             if (arguments.GetValue(durationOption) is { } durationText && !HoconUnits.TryDuration(durationText, out duration))
             {
-                throw new UsageError($"--for is \"{durationText}\"; it must be a time such as 2h");
+                throw new UsageError($"invalid --for \"{durationText}\": must be a duration such as 2h");
             }
 
             var now = time.GetUtcNow();
@@ -65,10 +65,10 @@ internal static class IncidentCommand
 
     private static void ConfigureUpdateCommand(ProgramCommand command, bool resolves)
     {
-        var id = new Argument<int>("ID") { Description = "Number of the incident, from Seed web incident list" };
+        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by Seed web incident list" };
         var text = new Argument<string>("TEXT")
         {
-            Description = "Public text",
+            Description = "Public update text",
             Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
         };
         command.Add(id, text);
@@ -77,7 +77,7 @@ internal static class IncidentCommand
             var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", Environment.UserName);
             var number = run.Arguments.GetValue(id);
             var incident = OpenStore(run).Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
-            return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "is over" : "is updated")}").ConfigureAwait(false);
+            return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
         });
     }
 
@@ -101,8 +101,8 @@ internal static class IncidentCommand
         StatusPageSettings.From(run.Settings)?.ComponentNames
         ?? OpenStore(run).Read().Page?.Services
         ?? throw new UserError(
-            "there is no public page: monitor.seed.web.public.enabled switches it on. If the seed was started with --config FILE, give "
-                + "that here too");
+            "the status page is disabled; set monitor.seed.web.status-page.enabled to enable it. If the seed was started with --config FILE, pass "
+                + "the same option to this command");
 
     private static JsonFileStore<StatusIncidents> OpenStore(ProgramRun run) => StatusIncidents.OpenStore(WebCommand.GetSeedDataFolder(run));
 

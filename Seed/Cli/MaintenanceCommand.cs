@@ -11,28 +11,28 @@ internal static class MaintenanceCommand
 {
     public static void AddTo(ProgramCommand root)
     {
-        var command = root.AddCommand("maintenance", "Announces that a node will be off, to the seed that runs on this data folder");
+        var command = root.AddCommand("maintenance", "Start, schedule or list maintenance windows on the local seed");
         var node = new Argument<string?>("NODE")
         {
-            Description = "Node name or id; with --every also a pattern (web-*) or label (role=db). Omit it to list maintenance",
+            Description = "Node name or ID; with --every, also a pattern (web-*) or label (role=db). Omit to list maintenance windows",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var duration = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d; 0s ends it" };
+        var duration = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration, such as 30m, 2h or 1d; 0s ends the maintenance" };
         duration.Validators.Add(result =>
         {
             if (result.Tokens is [var token]
                 && (OptionValidators.ValidateDuration(token.Value) ?? OptionValidators.ValidateDurationUnit(token.Value)) is { } error)
             {
-                result.AddError($"{duration.Name} is \"{token.Value}\"; it {error}");
+                result.AddError($"invalid value \"{token.Value}\" for {duration.Name}: {error}");
             }
         });
-        var reason = CreateStringOption("--why", "TEXT", "Reason, shown with the node");
-        var every = CreateStringOption("--every", "DAYS", "It comes back: day, sunday, \"first sunday\", \"monday to friday\", 15, 12-24");
-        var at = CreateStringOption("--at", "TIME", "Its start on these days, such as 02:00");
-        var zone = CreateStringOption("--zone", "ZONE", "Time zone of that, such as Europe/Berlin [default: this machine's]");
-        var name = CreateStringOption("--name", "NAME", "Its name, to end it [default: made of node and days]");
-        var publicMessage = CreateStringOption("--public", "TEXT", "Announces it on the public page, in these words");
-        var end = CreateStringOption("--end", "NAME", "Removes a recurring window; one in progress runs to its end");
+        var reason = CreateStringOption("--why", "TEXT", "Reason to display with the node");
+        var every = CreateStringOption("--every", "DAYS", "Recurrence: day, sunday, \"first sunday\", \"monday to friday\", 15, 12-24");
+        var at = CreateStringOption("--at", "TIME", "Start time of a recurring window, such as 02:00");
+        var zone = CreateStringOption("--zone", "ZONE", "Time zone for --at, such as Europe/Berlin [default: local time zone]");
+        var name = CreateStringOption("--name", "NAME", "Schedule name, used with --end [default: derived from the node and days]");
+        var publicMessage = CreateStringOption("--public", "TEXT", "Message to publish on the status page");
+        var end = CreateStringOption("--end", "NAME", "Remove a recurring schedule; an active window is not interrupted");
         command.Add(node, duration, reason, every, at, zone, name, publicMessage, end);
         command.SetHandler(run =>
         {
@@ -47,7 +47,7 @@ internal static class MaintenanceCommand
 
             if (nodes is null)
             {
-                return time is null && GetValue(every).Length == 0 ? ListAsync(run) : throw new UsageError("name the NODE");
+                return time is null && GetValue(every).Length == 0 ? ListAsync(run) : throw new UsageError("missing required argument NODE");
             }
 
             if (time is null)
@@ -81,7 +81,7 @@ internal static class MaintenanceCommand
     {
         if (node.Contains('=', StringComparison.Ordinal))
         {
-            throw new UsageError($"the label {node} requires --every; one-off maintenance takes the name of one node or service");
+            throw new UsageError($"label selector {node} requires --every; one-time maintenance requires the name of a single node or check");
         }
 
         HoconUnits.TryDuration(duration, out var time);
@@ -109,7 +109,7 @@ internal static class MaintenanceCommand
         var nowMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var schedule in response.Plans)
         {
-            var next = schedule.FromMs == 0 ? "never again"
+            var next = schedule.FromMs == 0 ? "no upcoming windows"
                 : schedule.FromMs <= nowMs ? $"in progress until {TimestampFormat.Format(schedule.ToMs)} UTC"
                 : $"next {TimestampFormat.Format(schedule.FromMs)} UTC";
             await run.PrintAsync($"{schedule.Name}: {schedule.Nodes}, {schedule.When}, {next}{(schedule.Why.Length > 0 ? $": {schedule.Why}" : "")}")
@@ -125,7 +125,7 @@ internal static class MaintenanceCommand
 
         return active.Count > 0 ? await run.PrintAsync("To end it early: Seed maintenance NODE --for 0s").ConfigureAwait(false)
             : response.Plans.Count > 0 ? ExitCodes.Success
-            : await run.PrintAsync("No maintenance is in progress or scheduled; see Seed maintenance --help").ConfigureAwait(false);
+            : await run.PrintAsync("No active or scheduled maintenance; see Seed maintenance --help").ConfigureAwait(false);
     }
 
     /// <summary>

@@ -13,9 +13,9 @@ internal static class NotifyCommand
     /// <returns>The <c>notify</c> command, to which further subcommands can be added.</returns>
     public static ProgramCommand AddTo(ProgramCommand root)
     {
-        var notify = root.AddCommand("notify", "Messages to people");
-        var testCommand = notify.AddCommand("test", "Sends a test message to a receiver at once, from this machine");
-        var name = new Argument<string>("RECEIVER") { Description = "Name of the receiver in the rules file, or sign-of-life" };
+        var notify = root.AddCommand("notify", "Manage notifications");
+        var testCommand = notify.AddCommand("test", "Send a test notification to a receiver from this host");
+        var name = new Argument<string>("RECEIVER") { Description = "Receiver name from the rules file, or heartbeat" };
         testCommand.Command.Add(name);
         testCommand.SetHandler(async run =>
         {
@@ -50,7 +50,7 @@ internal static class NotifyCommand
         var elapsedSeconds = context.Time.GetElapsedTime(startTimestamp).TotalSeconds;
         if (delivery.Outcome != DeliveryOutcome.Delivered)
         {
-            var retryHint = delivery.Outcome == DeliveryOutcome.Retry ? "a seed would try again" : "a seed would not try again";
+            var retryHint = delivery.Outcome == DeliveryOutcome.Retry ? "retryable" : "not retryable";
             throw new UserError($"{receiver.Name}, {receiver.Channel.Destination}: {delivery.Reason} ({retryHint})");
         }
 
@@ -67,11 +67,11 @@ internal static class NotifyCommand
             : null;
         if (config is null)
         {
-            throw new UserError($"{file} has no {DeadMansSwitchConfig.Key}; docs/ALERTS.md shows how to write one");
+            throw new UserError($"{DeadMansSwitchConfig.Key} is not configured in {file}; see docs/ALERTS.md");
         }
 
         return await config.SendAsync().ConfigureAwait(false) is { } error
-            ? throw new UserError($"no sign of life reaches {config.Url.DisplayText}: {error}")
+            ? throw new UserError($"failed to send heartbeat to {config.Url.DisplayText}: {error}")
             : await run.PrintAsync($"delivered: {config.Url.DisplayText}").ConfigureAwait(false);
     }
 
@@ -81,12 +81,12 @@ internal static class NotifyCommand
         var path = run.GetRulesFilePath();
         if (!File.Exists(path))
         {
-            throw new UserError($"{path} does not exist, so there are no receivers; docs/RECEIVERS.md shows how to write one");
+            throw new UserError($"no receivers configured: {path} does not exist; see docs/RECEIVERS.md");
         }
 
         var receivers = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), dependencies).ByName;
         return receivers.GetValueOrDefault(name) ?? throw new UserError(receivers.IsEmpty
-            ? $"{path} names no receivers; docs/RECEIVERS.md shows how to write one"
-            : $"{path} has no receiver {name}; it has {string.Join(", ", receivers.Keys)}{DidYouMean.FormatHint(name, receivers.Keys)}");
+            ? $"no receivers configured in {path}; see docs/RECEIVERS.md"
+            : $"receiver {name} not found in {path}; available receivers: {string.Join(", ", receivers.Keys)}{DidYouMean.FormatHint(name, receivers.Keys)}");
     }
 }

@@ -12,10 +12,10 @@ internal static class OutputCommand
 
     public static void AddTo(ProgramCommand root)
     {
-        var output = root.AddCommand("output", "Message buses and collectors that get samples, changes of state and alerts");
-        output.AddCommand("list", "Shows whether each output works").SetHandler(ListAsync);
-        var test = output.AddCommand("test", "Connects to an output at once, from this machine");
-        var name = new Argument<string>("OUTPUT") { Description = "Name of its block in monitor.seed.outputs" };
+        var output = root.AddCommand("output", "Manage outputs that export samples, state changes and alerts");
+        output.AddCommand("list", "List outputs and their status").SetHandler(ListAsync);
+        var test = output.AddCommand("test", "Test the connection to an output from this host");
+        var name = new Argument<string>("OUTPUT") { Description = "Output name, as configured in monitor.seed.outputs" };
         test.Command.Add(name);
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
     }
@@ -25,9 +25,9 @@ internal static class OutputCommand
         var checkpoints = OutputCheckpoints.CreateStore(run.GetDataFolder()).Read();
         foreach (var output in LoadOutputs(run))
         {
-            var status = checkpoints.Outputs.GetValueOrDefault(output.Name) is not { } progress ? "no seed has used it yet"
-                : (progress.Trouble.Length > 0 ? $"fails since {TimestampFormat.Format(progress.TroubleMs)} UTC: {progress.Trouble}" : "works")
-                    + (progress.Dropped > 0 ? $"; {progress.Dropped} samples dropped since the seed's start" : "");
+            var status = checkpoints.Outputs.GetValueOrDefault(output.Name) is not { } progress ? "never started"
+                : (progress.Trouble.Length > 0 ? $"failing since {TimestampFormat.Format(progress.TroubleMs)} UTC: {progress.Trouble}" : "OK")
+                    + (progress.Dropped > 0 ? $"; {progress.Dropped} sample(s) dropped since the seed started" : "");
             await run.PrintAsync($"{output.Name}  {output.Destination.Description}  {status}").ConfigureAwait(false);
         }
 
@@ -38,7 +38,7 @@ internal static class OutputCommand
     {
         var outputs = LoadOutputs(run);
         var output = outputs.FirstOrDefault(o => o.Name == name)
-            ?? throw new UserError($"there is no output {name}; there is {string.Join(", ", outputs.Select(o => o.Name))}");
+            ?? throw new UserError($"unknown output \"{name}\"; configured outputs: {string.Join(", ", outputs.Select(o => o.Name))}");
         var time = run.Context.Time;
         var redactor = new SecretRedactor(run.Context.Environment.GetValueOrDefault);
         var startTimestamp = time.GetTimestamp();
@@ -50,14 +50,14 @@ internal static class OutputCommand
         catch (Exception e)
         {
             // Any exception is reported as a test failure.
-            var error = timeoutSource.IsCancellationRequested ? $"no answer within {s_testTimeout.TotalSeconds:0} s" : OutputException.GetMessage(e);
+            var error = timeoutSource.IsCancellationRequested ? $"timed out after {s_testTimeout.TotalSeconds:0}s" : OutputException.GetMessage(e);
 
             // Omit the inner exception, because it may contain a secret and would be printed at the debug log level.
-            throw new UserError($"{name}, {output.Destination.Description}: {redactor.Scrub(error)}");
+            throw new UserError($"test failed for output {name} ({output.Destination.Description}): {redactor.Scrub(error)}");
         }
 
         var elapsedSeconds = time.GetElapsedTime(startTimestamp).TotalSeconds;
-        return await run.PrintAsync($"works: {output.Destination.Description}, in {elapsedSeconds:0.0} s").ConfigureAwait(false);
+        return await run.PrintAsync($"OK: {output.Destination.Description} ({elapsedSeconds:0.0}s)").ConfigureAwait(false);
     }
 
     private static ImmutableArray<Output> LoadOutputs(ProgramRun run)
@@ -65,8 +65,8 @@ internal static class OutputCommand
         var outputs = Output.LoadAll(run.Settings, new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault));
         return outputs.IsEmpty
             ? throw new UserError(
-                "monitor.seed.outputs has none; docs/OUTPUTS.md shows how to write one. If the seed was started with --config FILE, give "
-                    + "that here too")
+                "no outputs configured in monitor.seed.outputs; see docs/OUTPUTS.md. If the seed was started with --config FILE, "
+                    + "pass the same option to this command")
             : outputs;
     }
 }

@@ -12,24 +12,24 @@ internal static class ReportCommand
 
     public static void AddTo(ProgramCommand root)
     {
-        var command = root.AddCommand("report", "Availability, outages, alerts, disks and traffic of a month or week; needs the running seed");
-        var month = new Option<string?>("--month") { HelpName = "MONTH", Description = "Such as 2026-11 [default: the last one]" };
-        var week = new Option<string?>("--week") { HelpName = "WEEK", Description = "Such as 2026-W47", Arity = ArgumentArity.ZeroOrOne };
+        var command = root.AddCommand("report", "Generate a monthly or weekly report of availability, outages, alerts, disks and traffic (requires a running seed)");
+        var month = new Option<string?>("--month") { HelpName = "MONTH", Description = "Month to report on, for example 2026-11 [default: previous month]" };
+        var week = new Option<string?>("--week") { HelpName = "WEEK", Description = "Week to report on, for example 2026-W47", Arity = ArgumentArity.ZeroOrOne };
         var zone = new Option<string>("--zone")
         {
             HelpName = "ZONE",
-            Description = "Time zone of its days, such as Europe/Berlin [default: the receiver's, else the seed's]",
+            Description = "Time zone, for example Europe/Berlin [default: the receiver's time zone, or the seed's]",
             DefaultValueFactory = _ => "",
         };
-        var html = new Option<string?>("--html") { HelpName = "FILE", Description = "Write a page to this file" };
+        var html = new Option<string?>("--html") { HelpName = "FILE", Description = "Write an HTML report to this file" };
         var csv = new Option<string?>("--csv")
         {
             HelpName = "TABLE",
-            Description = "Print a table for spreadsheets: nodes (the default), outages or disks",
+            Description = "Print a CSV table: nodes (default), outages or disks",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var decimalCommaOption = new Option<bool>("--decimal-comma") { Description = "Numbers such as 99,95 in it, and semicolons between the cells" };
-        var to = new Option<string?>("--to") { HelpName = "RECEIVER", Description = "Send it to this receiver of type email" };
+        var decimalCommaOption = new Option<bool>("--decimal-comma") { Description = "Use a decimal comma and semicolon separators in CSV output" };
+        var to = new Option<string?>("--to") { HelpName = "RECEIVER", Description = "Send the report to this email receiver" };
         command.Add(month, week, zone, html, csv, decimalCommaOption, to);
         command.SetHandler(run =>
         {
@@ -38,13 +38,13 @@ internal static class ReportCommand
             var isCsv = arguments.GetResult(csv) is not null;
             if (isWeek && arguments.GetValue(month) is not null)
             {
-                throw new UsageError("--month and --week exclude each other");
+                throw new UsageError("--month and --week cannot be used together");
             }
 
             var table = isCsv ? arguments.GetValue(csv) ?? ReportCsvWriter.Nodes : null;
             if (table is not null && !ReportCsvWriter.SheetNames.Contains(table))
             {
-                throw new UsageError($"--csv is \"{table}\"; it must be one of {string.Join(", ", ReportCsvWriter.SheetNames)}");
+                throw new UsageError($"invalid value \"{table}\" for --csv; expected one of {string.Join(", ", ReportCsvWriter.SheetNames)}");
             }
 
             var schedule = GetDefaultSchedule(run, arguments.GetValue(to));
@@ -75,14 +75,14 @@ internal static class ReportCommand
         var zone = defaultZone;
         if (zoneName.Length > 0 && !ReportPeriod.TryFindTimeZone(zoneName, time.LocalTimeZone, out zone))
         {
-            throw new UsageError($"--zone is \"{zoneName}\"; it must be a time zone such as Europe/Berlin");
+            throw new UsageError($"invalid value \"{zoneName}\" for --zone; expected a time zone such as Europe/Berlin");
         }
 
         return text is null ? ReportPeriod.FromTimestamp(length, zone, time.GetUtcNow().ToUnixTimeMilliseconds()).Previous
             : ReportPeriod.TryParse(text, zone, out var period) && period.Length == length ? period
             : throw new UsageError(length == ReportLength.Week
-                ? $"--week is \"{text}\"; it must be a week such as 2026-W47"
-                : $"--month is \"{text}\"; it must be a month such as 2026-11");
+                ? $"invalid value \"{text}\" for --week; expected a week such as 2026-W47"
+                : $"invalid value \"{text}\" for --month; expected a month such as 2026-11");
     }
 
     private static async Task<int> RunAsync(ProgramRun run, ReportPeriod period, OutputOptions options)
@@ -91,7 +91,7 @@ internal static class ReportCommand
         var receiver = options.ReceiverName is { } name ? NotifyCommand.GetReceiver(run, name, dependencies) : null;
         if (receiver is { Channel: not Notifications.Channels.EmailChannel })
         {
-            throw new UserError($"{options.ReceiverName} is no receiver of type email: others take no reports");
+            throw new UserError($"cannot send a report to {options.ReceiverName}: only email receivers support reports");
         }
 
         ReportAnswer report;
@@ -104,7 +104,7 @@ internal static class ReportCommand
         if (options.HtmlPath is { } file)
         {
             await WriteAsync(file, ReportMail.RenderHtml(report, period.Zone)).ConfigureAwait(false);
-            await run.PrintAsync($"Written to {Path.GetFullPath(file)}").ConfigureAwait(false);
+            await run.PrintAsync($"Report written to {Path.GetFullPath(file)}").ConfigureAwait(false);
         }
 
         if (receiver is not null)
@@ -133,7 +133,7 @@ internal static class ReportCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't write {file}: {e.Message}", e);
+            throw new UserError($"cannot write {file}: {e.Message}", e);
         }
     }
 

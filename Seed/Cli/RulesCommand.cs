@@ -17,24 +17,24 @@ internal static class RulesCommand
 
     public static void AddTo(ProgramCommand root)
     {
-        var rules = root.AddCommand("rules", "Rules of alerts");
-        var check = rules.AddCommand("check", "Reads a rules file as the seed would, and lists its mistakes");
-        var file = new Argument<string>("FILE") { Description = "The file; without it, the seed's own", Arity = ArgumentArity.ZeroOrOne };
+        var rules = root.AddCommand("rules", "Manage alert rules");
+        var check = rules.AddCommand("check", "Validate a rules file");
+        var file = new Argument<string>("FILE") { Description = "Path to the rules file [default: the seed's rules file]", Arity = ArgumentArity.ZeroOrOne };
         check.Command.Add(file);
         check.SetHandler(run => CheckAsync(run, run.Arguments.GetValue(file)));
 
-        var test = rules.AddCommand("test", "Replays history and prints when a rule would have fired; needs the running seed");
-        var rule = new Argument<string>("RULE") { Description = "Name of the check" };
+        var test = rules.AddCommand("test", "Show when a rule would have fired, based on stored history (requires a running seed)");
+        var rule = new Argument<string>("RULE") { Description = "Name of the rule" };
         var since = new Option<string>("--since")
         {
             HelpName = "TIME",
-            Description = "Length of the past: 1h, 24h, 7d",
+            Description = "Time range to replay, such as 1h, 24h or 7d",
             DefaultValueFactory = _ => "24h",
         }.WithValidator(OptionValidators.ValidateDuration);
         var fileOption = new Option<string?>("--file")
         {
             HelpName = "FILE",
-            Description = "The file with the rule [default: the seed's own]",
+            Description = "Path to the rules file [default: the seed's rules file]",
         };
         test.Add(rule, since, fileOption);
         test.SetHandler(run =>
@@ -47,7 +47,7 @@ internal static class RulesCommand
     private static async Task<int> CheckAsync(ProgramRun run, string? path)
     {
         var rules = LoadRules(run, path, out var resolvedPath);
-        var line = $"{resolvedPath}: {rules.Rules.Length} rules, {rules.Receivers.Count} receivers, {rules.Routes.Length} routes";
+        var line = $"{resolvedPath}: {rules.Rules.Length} rule(s), {rules.Receivers.Count} receiver(s), {rules.Routes.Length} route(s)";
         await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         var unmatched = await FindUnmatchedNamesAsync(run, rules).ConfigureAwait(false);
         foreach (var warning in rules.Warnings.Concat(RouteCoverage.GetWarnings(rules)).Concat(unmatched))
@@ -57,7 +57,7 @@ internal static class RulesCommand
 
         if (rules.Receivers.IsEmpty)
         {
-            run.Context.WriteError("nobody is notified of alerts: write receivers { NAME { type = … } }, see docs/RECEIVERS.md");
+            run.Context.WriteError("no receivers are configured, so no notifications will be sent; add receivers { NAME { type = … } } (see docs/RECEIVERS.md)");
         }
 
         return ExitCodes.Success;
@@ -78,7 +78,7 @@ internal static class RulesCommand
         }
         catch (UserError e)
         {
-            return [$"names of nodes and services were not checked: {e.Message}"];
+            return [$"failed to validate node and check names: {e.Message}"];
         }
     }
 
@@ -106,7 +106,7 @@ internal static class RulesCommand
     {
         var rules = LoadRules(run, path, out var resolvedPath);
         var rule = rules.Find(name)
-            ?? throw new UserError($"{resolvedPath} has no rule {name}{DidYouMean.FormatHint(name, rules.Rules.Select(r => r.Name))}");
+            ?? throw new UserError($"rule {name} not found in {resolvedPath}{DidYouMean.FormatHint(name, rules.Rules.Select(r => r.Name))}");
         await using var link = run.OpenLink();
         var now = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = now - (long)since.TotalMilliseconds, ToMs = now };
@@ -116,18 +116,18 @@ internal static class RulesCommand
             await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(FormatFiring(firing))).ConfigureAwait(false);
         }
 
-        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "services" : "nodes";
+        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "check(s)" : "node(s)";
         var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
-        var summary = $"{name} would have fired {response.Total} times on {firedCount} of {response.Nodes} {targetKind} since {FormatTime(response.FromMs)}";
+        var summary = $"{name} would have fired {response.Total} time(s) on {firedCount} of {response.Nodes} {targetKind} since {FormatTime(response.FromMs)}";
         await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
         if (response.Total > response.Firings.Count)
         {
-            run.Context.WriteError($"only the first {response.Firings.Count} are listed");
+            run.Context.WriteError($"output truncated to the first {response.Firings.Count} results");
         }
 
         if (response.NodesFailed > 0)
         {
-            run.Context.WriteError($"of {response.NodesFailed} nodes no history could be read");
+            run.Context.WriteError($"failed to read the history of {response.NodesFailed} node(s)");
         }
 
         return ExitCodes.Success;
@@ -135,7 +135,7 @@ internal static class RulesCommand
 
     private static string FormatFiring(ReplayedFiring firing)
     {
-        var until = firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still so            ";
+        var until = firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still firing        ";
         var value = double.IsNaN(firing.Value) ? "" : Quantity.Say(firing.Value, firing.Unit);
         return $"{FormatTime(firing.FromMs)}  {until}  {firing.Node}  {firing.Instance}  {value}".TrimEnd();
     }

@@ -17,7 +17,7 @@ internal static class SeedCommandExtensions
         {
             if (result.Tokens is [var token] && validate(token.Value) is { } error)
             {
-                result.AddError($"{option.Name} is \"{token.Value}\"; it {error}");
+                result.AddError($"invalid value \"{token.Value}\" for {option.Name}: {error}");
             }
         });
         return option;
@@ -25,7 +25,7 @@ internal static class SeedCommandExtensions
 
     /// <summary>Returns the address of the seed that uses the data directory.</summary>
     public static HostPort GetSeedAddress(ProgramRun run) => SeedLock.ReadAddress(run.GetDataFolder())
-        ?? throw new UserError($"no seed has ever run on {run.GetDataFolder().Path}: give --data the folder of the running one");
+        ?? throw new UserError($"no seed data found in {run.GetDataFolder().Path}; set --data to the data directory of the running seed");
 
     public static SeedLink OpenLink(this ProgramRun run) => SeedLink.Open(run, GetSeedAddress(run), run.GetDataFolder().OperatorCertificate);
 

@@ -34,11 +34,11 @@ internal sealed record TelegramChat(string Id, string Name)
                 return response.IsSuccessStatusCode
                     ? [.. JsonElement.Parse(body).GetProperty("result").EnumerateArray()]
                     : throw new UserError(
-                        redactor.Scrub($"Telegram answered {(int)response.StatusCode}: {HttpService.GetJsonValue(body, "description")}"));
+                        redactor.Scrub($"Telegram returned HTTP {(int)response.StatusCode}: {HttpService.GetJsonValue(body, "description")}"));
             }
             catch (Exception e) when (e is HttpRequestException or JsonException or TaskCanceledException)
             {
-                throw new UserError(redactor.Scrub($"{botUrl.Host} can't be asked for chats: {e.Message}"));
+                throw new UserError(redactor.Scrub($"failed to get chats from {botUrl.Host}: {e.Message}"));
             }
         }
     }

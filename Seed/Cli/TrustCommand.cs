@@ -14,20 +14,20 @@ internal static class TrustCommand
 
     public static void Register(ProgramCommand root)
     {
-        var token = root.AddCommand("token", "Tokens by which machines and people join");
-        ConfigureCreateCommand(token.AddCommand("create", "Makes a token and prints the line to paste on the other machine"));
-        token.AddCommand("list", "Lists tokens").SetHandler(ListTokensAsync);
+        var token = root.AddCommand("token", "Manage join tokens");
+        ConfigureCreateCommand(token.AddCommand("create", "Create a join token and print the join command"));
+        token.AddCommand("list", "List join tokens").SetHandler(ListTokensAsync);
         ConfigureRevokeCommand(
-            token.AddCommand("revoke", "Withdraws a token: nobody can join with it"),
+            token.AddCommand("revoke", "Revoke a join token"),
             "ID",
-            "Id of the token, as Seed token list shows it",
+            "Token ID, as shown by Seed token list",
             RevokeTokenAsync);
-        var cert = root.AddCommand("cert", "Certificates of machines and people that joined");
-        cert.AddCommand("list", "Lists certificates").SetHandler(ListCertificatesAsync);
+        var cert = root.AddCommand("cert", "Manage issued certificates");
+        cert.AddCommand("list", "List certificates").SetHandler(ListCertificatesAsync);
         ConfigureRevokeCommand(
-            cert.AddCommand("revoke", "Revokes a certificate, at once"),
+            cert.AddCommand("revoke", "Revoke a certificate immediately"),
             "NAME|SERIAL",
-            "Name or serial number, as Seed cert list shows it",
+            "Name or serial number, as shown by Seed cert list",
             RevokeCertificateAsync);
     }
 
@@ -42,17 +42,17 @@ internal static class TrustCommand
         var ttl = new Option<string>("--ttl")
         {
             HelpName = "TIME",
-            Description = "Lifetime: 10m, 1h, 7d",
+            Description = "Token lifetime, for example 10m, 1h or 7d",
             DefaultValueFactory = _ => "1h",
         }.WithValidator(OptionValidators.ValidateDuration);
-        var uses = new Option<int>("--uses") { HelpName = "N", Description = "Number of uses", DefaultValueFactory = _ => 1 }
+        var uses = new Option<int>("--uses") { HelpName = "N", Description = "Maximum number of uses", DefaultValueFactory = _ => 1 }
             .WithValidator(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= 1
                 ? null
-                : "must be a number of at least 1");
+                : "must be a positive integer");
         var pattern = new Option<string>("--name")
         {
             HelpName = "PATTERN",
-            Description = "Names that it allows: * matches any letters, ? one",
+            Description = "Allowed names; * matches any characters and ? matches one character",
             DefaultValueFactory = _ => "*",
         };
         command.Add(role, ttl, uses, pattern);
@@ -90,8 +90,8 @@ internal static class TrustCommand
             {
                 { Revoked: not null } => "revoked",
                 _ when now >= t.Expires => "expired",
-                _ when t.Used >= t.Uses => "used up",
-                _ => "open",
+                _ when t.Used >= t.Uses => "exhausted",
+                _ => "active",
             },
             $"{t.Used}/{t.Uses}",
             t.Pattern,
@@ -111,10 +111,10 @@ internal static class TrustCommand
                 c.Role,
                 c.Revoked is not null ? "revoked" : now >= c.Expires ? "expired" : "valid",
                 FormatTime(c.Expires),
-                c.Token.Length > 0 ? c.Token : "this machine",
+                c.Token.Length > 0 ? c.Token : "local",
                 c.Serial,
             });
-        await WriteTableAsync(run, ["NAME", "ROLE", "STATE", "EXPIRES", "BY", "SERIAL"], rows).ConfigureAwait(false);
+        await WriteTableAsync(run, ["NAME", "ROLE", "STATE", "EXPIRES", "SOURCE", "SERIAL"], rows).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 
@@ -123,10 +123,10 @@ internal static class TrustCommand
         var found = await OpenStore(run).UpdateAsync(registry => registry.RevokeToken(id, run.Context.Time.GetUtcNow())).ConfigureAwait(false);
         if (!found)
         {
-            throw new UserError($"there is no token {id}; see Seed token list");
+            throw new UserError($"token {id} not found; see Seed token list");
         }
 
-        await run.Context.Out.WriteLineAsync($"token {id} is withdrawn; machines that joined with it stay (see Seed cert list)")
+        await run.Context.Out.WriteLineAsync($"revoked token {id}; certificates already issued with it remain valid (see Seed cert list)")
             .ConfigureAwait(false);
         return ExitCodes.Success;
     }
@@ -137,12 +137,12 @@ internal static class TrustCommand
             .ConfigureAwait(false);
         if (revoked.Count == 0)
         {
-            throw new UserError($"there is no certificate in force of the name or serial number {nameOrSerial}; see Seed cert list");
+            throw new UserError($"no active certificate matches name or serial number {nameOrSerial}; see Seed cert list");
         }
 
         foreach (var c in revoked)
         {
-            var hint = c.Token.Length == 0 ? "; this machine's own programs get a new one when the seed restarts" : "";
+            var hint = c.Token.Length == 0 ? "; local certificates are reissued when the seed restarts" : "";
             await run.Context.Out.WriteLineAsync($"revoked {c.Name} ({c.Role}, {c.Serial}){hint}").ConfigureAwait(false);
         }
 
@@ -152,8 +152,8 @@ internal static class TrustCommand
         if (usesSharedDatabase && revoked.Any(c => c.Role == PeerRoles.Seed))
         {
             await run.Context.Out.WriteLineAsync(
-                $"A revoked seed still knows the database password: change it in PostgreSQL, and in {SeedStorage.StoreKey} of each "
-                    + "remaining seed (DATA/seed/joined on a seed that joined)").ConfigureAwait(false);
+                $"A revoked seed still has the database password. Change it in PostgreSQL and update {SeedStorage.StoreKey} on each "
+                    + "remaining seed (in DATA/seed/joined on joined seeds).").ConfigureAwait(false);
         }
 
         return ExitCodes.Success;

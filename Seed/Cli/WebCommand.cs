@@ -11,12 +11,12 @@ internal static class WebCommand
 {
     public static void Register(ProgramCommand root)
     {
-        var web = root.AddCommand("web", "Manages browser access and public incidents");
-        ConfigureCredentialCommand(web.AddCommand("invite", "Prints a link that signs one browser in"), isApiToken: false);
-        ConfigureCredentialCommand(web.AddCommand("token", "Prints a secret for a script: Authorization: Bearer SECRET"), isApiToken: true);
-        web.AddCommand("list", "Lists people and scripts with access").SetHandler(ListAsync);
-        var revoke = web.AddCommand("revoke", "Signs a person or a script out, at once");
-        var name = new Argument<string>("NAME") { Description = "Name, from Seed web list" };
+        var web = root.AddCommand("web", "Manage web UI access and status page incidents");
+        ConfigureCredentialCommand(web.AddCommand("invite", "Create a single-use sign-in link"), isApiToken: false);
+        ConfigureCredentialCommand(web.AddCommand("token", "Create an API token for use as Authorization: Bearer TOKEN"), isApiToken: true);
+        web.AddCommand("list", "List users and API tokens").SetHandler(ListAsync);
+        var revoke = web.AddCommand("revoke", "Revoke a user or API token immediately");
+        var name = new Argument<string>("NAME") { Description = "Name, as shown by Seed web list" };
         revoke.Add(name);
         revoke.SetHandler(run => RevokeAsync(run, run.Arguments.GetValue(name)!));
         IncidentCommand.Register(web);
@@ -24,17 +24,17 @@ internal static class WebCommand
 
     private static void ConfigureCredentialCommand(ProgramCommand command, bool isApiToken)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the person or script, shown in events" };
+        var name = new Argument<string>("NAME") { Description = "Name of the user or API client, shown in events" };
         var role = new Option<string>("--role")
         {
             HelpName = "ROLE",
-            Description = "viewer, or operator, who may also acknowledge, silence and announce maintenance",
+            Description = "viewer or operator; operators can also acknowledge alerts, create silences and start maintenance",
             DefaultValueFactory = _ => "viewer",
         }.WithValidator(text => text is "viewer" or "operator" ? null : "must be viewer or operator");
         var lifetimeOption = new Option<string>("--for")
         {
             HelpName = "TIME",
-            Description = "Lifetime: 12h, 30d",
+            Description = "Lifetime, for example 12h or 30d",
             DefaultValueFactory = _ => "30d",
         }.WithValidator(OptionValidators.ValidateDuration);
         command.Add(name, role, lifetimeOption);
@@ -43,7 +43,7 @@ internal static class WebCommand
             var userName = run.Arguments.GetValue(name)!.Trim();
             if (userName.Length is 0 or > 64 || userName.Any(char.IsControl))
             {
-                throw new UserError($"\"{ControlCharEscaper.Escape(userName)}\" can't name a guest: give 1 to 64 letters");
+                throw new UserError($"invalid user name \"{ControlCharEscaper.Escape(userName)}\": must be 1 to 64 printable characters");
             }
 
             HoconUnits.TryDuration(run.Arguments.GetValue(lifetimeOption)!, out var lifetime);
@@ -59,7 +59,7 @@ internal static class WebCommand
             if (isApiToken)
             {
                 var expiresAt = $"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
-                await run.Context.Error.WriteLineAsync($"{ControlCharEscaper.Escape(userName)} may use it until {expiresAt}").ConfigureAwait(false);
+                await run.Context.Error.WriteLineAsync($"API token for {ControlCharEscaper.Escape(userName)} expires at {expiresAt}").ConfigureAwait(false);
             }
 
             return ExitCodes.Success;
@@ -83,7 +83,7 @@ internal static class WebCommand
 
     private static string GetSignInUrl(ProgramRun run, string secret) => GetBaseUrl(run.Settings) is { } address
         ? $"{address}signin?k={secret}"
-        : throw new UserError("the pages have no address: monitor.seed.web.enabled must be on, and monitor.seed.web.port a port");
+        : throw new UserError("cannot determine the web UI URL: monitor.seed.web.enabled must be on and monitor.seed.web.port must not be 0");
 
     private static async Task<int> ListAsync(ProgramRun run)
     {
@@ -102,10 +102,10 @@ internal static class WebCommand
         if (!OpenUserStore(run)
             .Update(users => users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
         {
-            throw new UserError($"nobody is called {ControlCharEscaper.Escape(name)}; see Seed web list");
+            throw new UserError($"user {ControlCharEscaper.Escape(name)} not found; see Seed web list");
         }
 
-        return await run.PrintAsync($"{name} is signed out").ConfigureAwait(false);
+        return await run.PrintAsync($"Revoked access for {name}").ConfigureAwait(false);
     }
 
     /// <exception cref="UserError">The directory is not a seed data directory.</exception>
@@ -115,7 +115,7 @@ internal static class WebCommand
         return Directory.Exists(folder.SeedDirectory)
             ? folder
             : throw new UserError(
-                $"{folder.Path} is no seed's data folder: give --data (a service's is /var/lib/clustermonitor), or start the seed first");
+                $"{folder.Path} is not a seed data directory; specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
     }
 
     private static WebUserStore OpenUserStore(ProgramRun run) => new(GetSeedDataFolder(run), run.Context.Time);

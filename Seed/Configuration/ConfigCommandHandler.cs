@@ -54,7 +54,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
     {
         AggregateException { InnerException: { } inner } => FormatError(inner),
         UserError or HoconException => e.Message,
-        _ => $"the seed could not do it: {e.Message}",
+        _ => $"request failed on the seed: {e.Message}",
     };
 
     /// <summary>
@@ -65,8 +65,8 @@ internal sealed class ConfigCommandHandler : ReceiveActor
     {
         _dependencies.Peers.Tell(new ToPeers(request), Self);
         var unreachable = _knownPeers.Except(_reachablePeers).ToList();
-        return (_reachablePeers.Count == 0 ? "" : $". {string.Join(" and ", _reachablePeers)} keeps it too")
-            + (unreachable.Count == 0 ? "" : $". {string.Join(" and ", unreachable)} can't be reached: copy it there");
+        return (_reachablePeers.Count == 0 ? "" : $". Replicated to {string.Join(" and ", _reachablePeers)}")
+            + (unreachable.Count == 0 ? "" : $". Cannot reach {string.Join(" and ", unreachable)}; copy the change manually");
     }
 
     private void ApplyPeerChange(PeerMessage peerMessage)
@@ -83,7 +83,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         }
         catch (Exception e) when (e is UserError or HoconException)
         {
-            _log.Warning("The set-up of seed {Seed} can't be repeated here: {Why}", peerMessage.Name, e.Message);
+            _log.Warning("Failed to apply a configuration change from seed {Seed}: {Error}", peerMessage.Name, e.Message);
         }
     }
 
@@ -92,37 +92,37 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         var block = HoconReader.Read(request.Rule, request.Name);
         RuleReader.Read(request.Name, block);
         var rules = _rulesWriter.Add(
-            "rules", request.Name, block, $"{FormatCurrentTime()}, {request.Who} by the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
-        _log.Info("{Who} added the rule {Rule}", request.Who, request.Name);
-        return $"rule {request.Name} is active; it is in {_dependencies.RulesFile}"
-            + (rules.Receivers.IsEmpty ? ". Nobody is notified yet: add a receiver" : "");
+            "rules", request.Name, block, $"{FormatCurrentTime()}, added by {request.Who} from the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
+        _log.Info("{User} added rule {Rule}", request.Who, request.Name);
+        return $"rule {request.Name} is active and saved in {_dependencies.RulesFile}"
+            + (rules.Receivers.IsEmpty ? ". Add a receiver to get notifications" : "");
     }
 
     private string Save(KeepReceiver request)
     {
-        _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver), $"{FormatCurrentTime()}, {request.Who} by the dashboard");
-        _log.Info("{Who} added the receiver {Receiver}", request.Who, request.Name);
-        return $"{request.Name} gets alerts from now on; the receiver is in {_dependencies.RulesFile}";
+        _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver), $"{FormatCurrentTime()}, added by {request.Who} from the dashboard");
+        _log.Info("{User} added receiver {Receiver}", request.Who, request.Name);
+        return $"receiver {request.Name} is active and saved in {_dependencies.RulesFile}";
     }
 
     private string Save(KeepMaintenance request)
     {
         if (request.Maintenance.Length == 0)
         {
-            _rulesWriter.Remove("maintenance", request.Name, $"{FormatCurrentTime()}, ended by {request.Who}");
-            _log.Info("{Who} ended the maintenance {Name}", request.Who, request.Name);
-            return $"{request.Name} will not recur. A window in progress keeps muting alerts until it ends: "
-                + "`Seed maintenance` lists the affected nodes, and `Seed maintenance NODE --for 0s` ends it for one";
+            _rulesWriter.Remove("maintenance", request.Name, $"{FormatCurrentTime()}, removed by {request.Who}");
+            _log.Info("{User} removed recurring maintenance {Name}", request.Who, request.Name);
+            return $"removed recurring maintenance {request.Name}. An active window suppresses alerts until it ends. "
+                + "Run `Seed maintenance` to list the affected nodes, or `Seed maintenance NODE --for 0s` to end the window for a node";
         }
 
-        var rules = _rulesWriter.Add("maintenance", request.Name, HoconReader.Read(request.Maintenance, request.Name), $"{FormatCurrentTime()}, {request.Who}");
-        _log.Info("{Who} added the maintenance {Name}", request.Who, request.Name);
+        var rules = _rulesWriter.Add("maintenance", request.Name, HoconReader.Read(request.Maintenance, request.Name), $"{FormatCurrentTime()}, added by {request.Who}");
+        _log.Info("{User} added recurring maintenance {Name}", request.Who, request.Name);
         var nowMs = _dependencies.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var nextWindow = rules.Maintenance.Single(m => m.Name == request.Name).ToProto(nowMs);
         return nextWindow.FromMs == 0
-            ? $"{request.Name} is in {_dependencies.RulesFile}, but there is no such day to come"
-            : nextWindow.FromMs <= nowMs ? $"{request.Name} is in {_dependencies.RulesFile}; it is in progress until {TimestampFormat.Format(nextWindow.ToMs)} UTC"
-            : $"{request.Name} is in {_dependencies.RulesFile}; it starts at {TimestampFormat.Format(nextWindow.FromMs)} UTC and ends at {TimestampFormat.Format(nextWindow.ToMs)}";
+            ? $"saved {request.Name} in {_dependencies.RulesFile}, but the schedule has no upcoming window"
+            : nextWindow.FromMs <= nowMs ? $"saved {request.Name} in {_dependencies.RulesFile}; the current window ends at {TimestampFormat.Format(nextWindow.ToMs)} UTC"
+            : $"saved {request.Name} in {_dependencies.RulesFile}; the next window starts at {TimestampFormat.Format(nextWindow.FromMs)} UTC and ends at {TimestampFormat.Format(nextWindow.ToMs)}";
     }
 
     private async Task<string> TestReceiverAsync(TestReceiver request)
@@ -132,11 +132,11 @@ internal sealed class ConfigCommandHandler : ReceiveActor
             : HoconFile.Read(_dependencies.RulesFile, _dependencies.GetEnvironmentVariable).Find(["receivers"]);
         var receiversByName = ReceiverSet.Read(receivers, _channelDependencies).ByName;
         var receiver = receiversByName.GetValueOrDefault(request.Name)
-            ?? throw new UserError($"there is no receiver {request.Name}{DidYouMean.FormatHint(request.Name, receiversByName.Keys)}");
+            ?? throw new UserError($"receiver {request.Name} not found{DidYouMean.FormatHint(request.Name, receiversByName.Keys)}");
         var delivery = await receiver.TrySendAsync(TestNotification.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies).ConfigureAwait(false);
         await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
         return delivery.Outcome == DeliveryOutcome.Delivered
-            ? $"the message was taken: {receiver.Channel.Destination}"
+            ? $"test notification delivered: {receiver.Channel.Destination}"
             : throw new UserError($"{receiver.Channel.Destination}: {delivery.RestrictedReason ?? delivery.Reason}");
     }
 
@@ -146,19 +146,19 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         if (role is not (PeerRoles.Agent or PeerRoles.Dashboard))
         {
             throw new UserError(
-                "from here a token is for an agent or a dashboard; others are made by Seed token create, on the seed's machine");
+                "only agent and dashboard tokens can be created remotely; for other roles, run Seed token create on the seed host");
         }
 
         var lifetime = TimeSpan.FromMilliseconds(request.ForMs);
         if (lifetime <= TimeSpan.Zero || lifetime > MaxTokenLifetime)
         {
-            throw new UserError($"a token may be used for up to {MaxTokenLifetime.TotalDays:0} days");
+            throw new UserError($"token lifetime must be positive and at most {MaxTokenLifetime.TotalDays:0} days");
         }
 
         var notes = new List<string>();
         var tokenRequest = new TokenRequest(role, request.Names.Length > 0 ? request.Names : "*", 1, lifetime);
         var joinCommand = await JoinCommandFactory.CreateAsync(_dependencies.Folder, _dependencies.Settings, _dependencies.Time, tokenRequest, notes.Add).ConfigureAwait(false);
-        _log.Info("{Who} made a token for {Role}", request.Who, PeerRoles.FormatWithArticle(role));
+        _log.Info("{User} created a join token for {Role}", request.Who, PeerRoles.FormatWithArticle(role));
         return string.Join('\n', notes.Prepend(joinCommand));
     }
 

@@ -20,14 +20,14 @@ internal static class RemoteReceiverPolicy
         {
             if (!AllowedKeys.Contains(key) || value is not HoconScalar scalar || Secret.TryParse(scalar.Text) is not null)
             {
-                throw new UserError($"{key} of a receiver can only be written into the seed's own rules' file, as docs/RECEIVERS.md shows");
+                throw new UserError($"receiver setting {key} cannot be set remotely; edit the rules file on the seed (see docs/RECEIVERS.md)");
             }
         }
 
         return block.TryGet("type", out var type) && AllowedTypes.Contains((type as HoconScalar)?.Text)
             ? new HoconObject([.. block.Fields, new(ReceiverSet.RestrictedKey, CreateEnabledFlag(block.Origin))], block.Origin)
             : throw new UserError(
-                $"from here a receiver is one of {string.Join(", ", AllowedTypes)}; the others are written into the seed's own rules' file");
+                $"receiver type must be one of {string.Join(", ", AllowedTypes)}; to use other types, edit the rules file on the seed");
     }
 
     private static HoconScalar CreateEnabledFlag(HoconOrigin origin) => new("on", quoted: false, origin);

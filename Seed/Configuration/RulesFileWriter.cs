@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Configuration;
 
 internal sealed class RulesFileWriter(string path, Func<string, string?> environment, ChannelDependencies channels)
 {
-    private const string FileHeader = "# When to call people, and whom: docs/ALERTS.md and docs/RECEIVERS.md.\n";
+    private const string FileHeader = "# Alert rules and receivers. See docs/ALERTS.md and docs/RECEIVERS.md.\n";
 
     /// <param name="section">The configuration section, such as <c>rules</c> or <c>receivers</c>.</param>
     /// <param name="secrets">The secrets to save, keyed by file path, or null if the block has none.</param>
@@ -41,8 +41,8 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         if (!names.Contains(name))
         {
             throw new UserError(names.Count == 0
-                ? $"{path} has no {section}"
-                : $"{path} has no {section}.{name}; it has {string.Join(", ", names)}{DidYouMean.FormatHint(name, names)}");
+                ? $"no {section} defined in {path}"
+                : $"{section}.{name} not found in {path}; available: {string.Join(", ", names)}{DidYouMean.FormatHint(name, names)}");
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     {
         if (File.Exists(path) && HoconFile.Read(path, environment).Find([section, name]) is { } existing and not HoconScalar { IsNull: true })
         {
-            throw new UserError($"{existing.Origin}: there is {section}.{name} already; take another name, or change it there");
+            throw new UserError($"{existing.Origin}: {section}.{name} already exists; choose a different name or edit the existing entry");
         }
     }
 
@@ -71,8 +71,8 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new UserError(
-                $"can't write {path}: "
-                    + $"{(e is UnauthorizedAccessException ? "permission denied; make it writable for the seed's user" : e.Message)}",
+                $"cannot write {path}: "
+                    + $"{(e is UnauthorizedAccessException ? "permission denied; grant the seed user write access" : e.Message)}",
                 e);
         }
     }

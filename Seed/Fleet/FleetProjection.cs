@@ -75,7 +75,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             ScheduleFlush();
         });
         Receive<Status.Failure>(failure => _log.Warning(
-            "The last minute of CPU from before the seed's start is not shown: {Why}", failure.Cause.Message));
+            "Failed to load recent CPU history at startup: {Error}", failure.Cause.Message));
         Receive<NodeRemoved>(r =>
         {
             _table.Apply(r);

@@ -39,9 +39,8 @@ internal static class AdmissionPolicy
             return new HelloRefused
             {
                 Reason = HelloRefusal.StaleIncarnation,
-                Text = $"node \"{hello.Name}\" has been taken over by a newer process of the same node id, at {existing.Address}: "
-                    + "stop one of the two; if they are two machines, one runs on a copy of the other's data folder: delete its node id "
-                    + "there",
+                Text = $"node \"{hello.Name}\" was taken over by a newer agent with the same node ID at {existing.Address}; "
+                    + "stop one of the agents. If the data directory was copied to another host, delete the node ID from the copy",
             };
         }
 
@@ -51,8 +50,7 @@ internal static class AdmissionPolicy
             {
                 Reason = HelloRefusal.NameTaken,
                 Text =
-                    $"the name \"{hello.Name}\" belongs to another node, at {nameOwner.Address}: start this agent with another --name, or stop "
-                        + "that one first",
+                    $"the name \"{hello.Name}\" is already in use by the node at {nameOwner.Address}; use a different --name or stop the other agent",
             };
         }
 
@@ -70,10 +68,10 @@ internal static class AdmissionPolicy
             ? new HelloRefused
             {
                 Reason = HelloRefusal.NotAuthorized,
-                Text = $"node \"{hello.Name}\" is connected from {connectedAddress.Host}:{connectedAddress.Port}, and {requestHost} claims to be it as well: one of "
-                    + "the two has a copy of its key. "
-                    + $"If it was stolen: Seed cert revoke {hello.Name}, and join the right machine again. If the machine moved, its old "
-                    + "link ends in a few seconds",
+                Text = $"node \"{hello.Name}\" is already connected from {connectedAddress.Host}:{connectedAddress.Port}, but {requestHost} presented the same identity, "
+                    + "so the key has been copied. "
+                    + $"If the key was stolen, run \"Seed cert revoke {hello.Name}\" and join the node again. If the node's address changed, the old "
+                    + "connection will time out in a few seconds",
             }
             : null;
 
@@ -88,17 +86,17 @@ internal static class AdmissionPolicy
     {
         if (hello.NodeId.Length is 0 or > MaxNodeIdLength || hello.NodeId.Any(char.IsControl) || hello.NodeId != hello.NodeId.Trim())
         {
-            return "the node id is empty, longer than 128 characters, or has control characters: delete it in the agent's data folder";
+            return "invalid node ID (empty, longer than 128 characters, or contains control characters); delete it from the agent's data directory";
         }
 
         if (!NodeName.IsValid(hello.Name))
         {
-            return $"a node's name is {NodeName.Hint}: start the agent with another --name";
+            return $"node name must be {NodeName.Hint}; start the agent with a different --name";
         }
 
         if (hello.Incarnation == 0)
         {
-            return "the hello names no incarnation: the agent's version does not fit this seed's";
+            return "the hello message has no incarnation; the agent version is incompatible with this seed";
         }
 
         return Labels.Validate(hello.Labels);

@@ -90,7 +90,7 @@ internal sealed class AvailabilityHistory
     {
         if (_transitions.Count > 0 && change.TimeMs < _transitions[^1].TimeMs)
         {
-            throw new ArgumentException($"a transition at {change.TimeMs} after one at {_transitions[^1].TimeMs}", nameof(change));
+            throw new ArgumentException($"transition at {change.TimeMs} is earlier than the previous transition at {_transitions[^1].TimeMs}", nameof(change));
         }
 
         _transitions.Add(change);
@@ -214,7 +214,7 @@ internal sealed class AvailabilityHistory
         var isTruncated = _transitions is [{ From: not AvailabilityState.AvailabilityUnspecified }, ..];
         return isTruncated && begin < end
             ? GetIntervals(fromMs, toMs).Prepend(
-                new StateInterval(AvailabilityState.AvailabilityUnknown, begin, end, "longer ago than the ledger goes"))
+                new StateInterval(AvailabilityState.AvailabilityUnknown, begin, end, "no data: outside the retention period"))
             : GetIntervals(fromMs, toMs);
     }
 

@@ -21,7 +21,7 @@ internal sealed class ClusterListener : ReceiveActor
         {
             // The pending requests can be dropped because agents retry every two seconds.
             _pendingAgents.Clear();
-            Context.GetLogger().Error(failure.Cause, "No further cluster of agents could be made: {Why}", failure.Cause.Message);
+            Context.GetLogger().Error(failure.Cause, "Failed to create an additional agent cluster: {Error}", failure.Cause.Message);
         });
         Receive<ClusterEvent.MemberRemoved>(e =>
         {

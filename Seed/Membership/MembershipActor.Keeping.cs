@@ -5,7 +5,7 @@ internal sealed partial class MembershipActor
     private bool _hadWriteError;
 
     private static QueryRefused CreateUnavailableError() =>
-        new() { Text = "the journal of availability is not available: the reason is in the seed's log, and the seed retries" };
+        new() { Text = "the availability journal is unavailable and the seed is retrying; see the seed log for details" };
 
     private void HandleReadyQuery(ReadyQuery query) => Sender.Tell(new JournalWritable(JournalError is null && HasWriter), Self);
 
@@ -17,11 +17,11 @@ internal sealed partial class MembershipActor
     {
         if (error is not null)
         {
-            _log.Error("Availability is not written down: {Trouble}", error);
+            _log.Error("Failed to persist availability history: {Error}", error);
         }
         else if (_hadWriteError)
         {
-            _log.Info("Availability is written down again");
+            _log.Info("Resumed persisting availability history");
         }
 
         if (error is not null || _hadWriteError)
@@ -31,7 +31,7 @@ internal sealed partial class MembershipActor
 
         _hadWriteError = error is not null;
         _dependencies.Fleet.Tell(
-            new WarningRaised(SeedPaths.Membership, error is null ? "" : "availability is not written down: " + error), Self);
+            new WarningRaised(SeedPaths.Membership, error is null ? "" : "failed to persist availability history: " + error), Self);
         _onWriteStatusChanged(error);
     }
 

@@ -198,7 +198,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         Receive<ForgetNode>(command => ExecuteNodeCommand(command.Node, node => _queries.Validate(node, Now), node =>
         {
             var effects = _tracker.RemoveNode(node, command.Who, Now);
-            ApplyEffects(effects, CreateReplyCallback($"{node.Hello.Name} is forgotten"));
+            ApplyEffects(effects, CreateReplyCallback($"Removed {node.Hello.Name}"));
             PublishToPeers(effects);
             OnNodeRemoved(node.Hello.NodeId);
         }));
@@ -227,7 +227,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         var effects = _tracker.HandleHello(request.Hello, GetAgentAddress(request), Now, out var rejection);
         if (rejection is not null && effects.Events.Count > 0)
         {
-            _log.Warning("Refused {Node} at {Address}: {Why}", request.Hello.Name, request.Agent.Path.Address, rejection.Text);
+            _log.Warning("Rejected node {Node} at {Address}: {Reason}", request.Hello.Name, request.Agent.Path.Address, rejection.Text);
         }
 
         // There is no need to wait for the commit: the agent repeats the handshake after a crash, and the node's events are written after
@@ -314,7 +314,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
         foreach (var address in effects.MembersToDown)
         {
-            _log.Info("Takes {Address} out of the cluster", address);
+            _log.Info("Removing {Address} from the cluster", address);
             _dependencies.DownMember(address);
         }
     }

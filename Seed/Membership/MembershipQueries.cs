@@ -29,7 +29,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
     {
         if (query.ToMs < query.FromMs)
         {
-            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the range ends before it starts" };
+            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the end of the time range must not be before its start" };
         }
 
         if (query.Node.Length > 0 && tracker.State.Find(query.Node) is null)
@@ -69,7 +69,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
 
     /// <summary>Returns an error if the maintenance duration is out of range; otherwise, null.</summary>
     public static QueryRefused? Validate(SetMaintenance command) => command.ForMs is < 0 or > MaxMaintenanceDurationMs
-        ? new QueryRefused { Reason = QueryRefusal.BadRange, Text = "a maintenance lasts up to 366 days; 0 ends it" }
+        ? new QueryRefused { Reason = QueryRefusal.BadRange, Text = "maintenance duration must be between 0 and 366 days; use 0 to end maintenance" }
         : null;
 
     /// <summary>Returns an error if the node cannot be removed because its agent is still connected; otherwise, null.</summary>
@@ -77,17 +77,17 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         ? new QueryRefused
         {
             Reason = QueryRefusal.NotAuthorized,
-            Text = $"{node.Hello.Name} is connected and would be back at once: stop its agent at {node.Hello.Address} first",
+            Text = $"cannot remove {node.Hello.Name} while it is connected; stop the agent at {node.Hello.Address} first",
         }
         : null;
 
     public static string FormatMaintenanceResult(string name, SetMaintenance command, long nowMs) => command.ForMs == 0
-        ? $"the maintenance of {name} is over"
-        : $"{name} is expected off until {TimestampFormat.Format(nowMs + command.ForMs)} UTC";
+        ? $"Maintenance ended for {name}"
+        : $"{name} is in maintenance until {TimestampFormat.Format(nowMs + command.ForMs)} UTC";
 
     public static QueryRefused CreateUnknownNodeError(string node) => new()
     {
         Reason = QueryRefusal.UnknownNode,
-        Text = $"no node is called \"{node}\": `Tui status` lists them",
+        Text = $"unknown node \"{node}\"; run `Tui status` to list nodes",
     };
 }

@@ -116,7 +116,7 @@ internal sealed class MembershipState : IEventSourcedState
                 break;
             default:
                 throw new InvalidDataException(
-                    $"membership knows no event {e.Descriptor.FullName}: was the data folder written by a newer version?");
+                    $"unknown membership event {e.Descriptor.FullName}; the data directory may have been written by a newer version");
         }
     }
 
@@ -156,7 +156,7 @@ internal sealed class MembershipState : IEventSourcedState
     private void UpdateLastObserved(long timeMs) => LastObservedMs = Math.Max(LastObservedMs, timeMs);
 
     private static NodeHello RequireHello(NodeHello? hello) =>
-        hello ?? throw new InvalidDataException("a node in the ledger has no identity: the row is damaged");
+        hello ?? throw new InvalidDataException("corrupt availability record: the node identity is missing");
 
     private void Register(NodeRegistered registered)
     {

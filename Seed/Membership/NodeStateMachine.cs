@@ -121,7 +121,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     private NodeTransition ApplySeedOutage(NodeObservations observations, NodeInput.SeedOffline outage, ClockReading now)
     {
         var hasLeft = observations.EvaluatedState == AvailabilityState.AvailabilityLeft;
-        var reason = $"no seed was watching from {TimestampFormat.Format(outage.FromMs)} to {TimestampFormat.Format(outage.ToMs)} UTC";
+        var reason = $"no data: seed offline from {TimestampFormat.Format(outage.FromMs)} to {TimestampFormat.Format(outage.ToMs)} UTC";
         var updated = ResetContact(observations, now);
         if (hasLeft)
         {

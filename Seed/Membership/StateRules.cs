@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Membership;
 /// <summary>Derives the availability state of a node from its observations. The strongest evidence takes precedence.</summary>
 internal static class StateRules
 {
-    public const string ShutdownReason = "agent said goodbye";
+    public const string ShutdownReason = "agent shut down";
 
     /// <summary>Returns the state and its reason, ignoring maintenance.</summary>
     public static (AvailabilityState State, string Reason) Evaluate(NodeObservations node, ClockReading now, AvailabilityTiming timing)
@@ -23,7 +23,7 @@ internal static class StateRules
 
         if (node.ObservingSeed is { } seed)
         {
-            return (AvailabilityUp, $"its samples reach seed {seed}");
+            return (AvailabilityUp, $"reporting to seed {seed}");
         }
 
         if (node.HasLeftPeerSeed)
@@ -34,7 +34,7 @@ internal static class StateRules
         if (isAlive)
         {
             return node.IsReconnecting(now.MonoMs, timing) ? (node.EvaluatedState, node.EvaluatedReason)
-                : (AvailabilityJoining, node.HasRestarted ? "restarted: new incarnation" : "agent said hello");
+                : (AvailabilityJoining, node.HasRestarted ? "agent restarted" : "agent connected");
         }
 
         if (node.IsAwaitingContact && now.MonoMs - node.MonitoredSinceMonoMs is var elapsedMs)
@@ -43,7 +43,7 @@ internal static class StateRules
                 ? elapsedMs < AvailabilityTiming.FailoverGraceMs ? (node.EvaluatedState, node.EvaluatedReason) : EvaluateUnavailable(node, now, timing)
                 : elapsedMs < timing.ReturnGraceMs
                     ? (AvailabilityUnknown, node.EvaluatedReason)
-                    : (AvailabilityDown, "not seen since the seed's start");
+                    : (AvailabilityDown, "not seen since the seed started");
         }
 
         // The link can close again after the handshake, because an agent restarts its actor system when its seed restarts.
@@ -64,7 +64,7 @@ internal static class StateRules
         }
 
         return isUnavailable && node.State == AvailabilityExpectedOff
-            ? (node.EvaluatedState, "maintenance is over: " + GetCurrentReason(node, now))
+            ? (node.EvaluatedState, "maintenance ended: " + GetCurrentReason(node, now))
             : (node.EvaluatedState, node.EvaluatedReason);
     }
 
@@ -74,7 +74,7 @@ internal static class StateRules
     /// </summary>
     private static string GetCurrentReason(NodeObservations node, ClockReading now) =>
         node.EvaluatedState is AvailabilityUnreachable or AvailabilityDown && node.LastContactMonoMs != NodeObservations.Never
-            ? $"silent for {Durations.Say(now.MonoMs - node.LastContactMonoMs)}"
+            ? $"no heartbeat for {Durations.Say(now.MonoMs - node.LastContactMonoMs)}"
             : node.EvaluatedReason;
 
     private static (AvailabilityState State, string Reason) EvaluateUnavailable(NodeObservations node, ClockReading now, AvailabilityTiming timing)
@@ -88,7 +88,7 @@ internal static class StateRules
         if (node.EvaluatedState == AvailabilityUnreachable)
         {
             return now.MonoMs - node.EvaluatedSinceMonoMs >= timing.DownAfterMs
-                ? (AvailabilityDown, $"silent for {Durations.Say(inactiveMs)}")
+                ? (AvailabilityDown, $"no heartbeat for {Durations.Say(inactiveMs)}")
                 : (AvailabilityUnreachable, node.EvaluatedReason);
         }
 
@@ -103,19 +103,19 @@ internal static class StateRules
 
     private static string GetUnreachableReason(NodeObservations node, ClockReading now, long inactiveMs) =>
         node.DisconnectedMonoMs != NodeObservations.Never
-            ? $"not back after {Durations.Say(now.MonoMs - node.DisconnectedMonoMs)}: {node.LinkDetail}"
+            ? $"agent connection lost for {Durations.Say(now.MonoMs - node.DisconnectedMonoMs)}: {node.LinkDetail}"
             : GetSuspectReason(node, inactiveMs);
 
     private static string GetSuspectReason(NodeObservations node, long inactiveMs) =>
         node.DisconnectedMonoMs != NodeObservations.Never
             ? node.LinkDetail
-            : $"no frame for {Durations.Say(inactiveMs)}";
+            : $"no heartbeat for {Durations.Say(inactiveMs)}";
 
     private static string GetUpReason(NodeObservations node, ClockReading now) => node.EvaluatedState switch
     {
-        _ when node.HasRestarted => "restarted: new incarnation",
-        AvailabilitySuspect or AvailabilityUnreachable => $"heard again after {Durations.Say(now.MonoMs - node.SuspectSinceMonoMs)}",
-        AvailabilityDown or AvailabilityUnknown => "samples arrive again",
-        _ => "samples arrive",
+        _ when node.HasRestarted => "agent restarted",
+        AvailabilitySuspect or AvailabilityUnreachable => $"recovered after {Durations.Say(now.MonoMs - node.SuspectSinceMonoMs)}",
+        AvailabilityDown or AvailabilityUnknown => "reporting resumed",
+        _ => "reporting",
     };
 }

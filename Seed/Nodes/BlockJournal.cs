@@ -70,11 +70,11 @@ internal sealed class BlockJournal : ReceivePersistentActor
         Command<DeleteJournalEvents>(delete => DeleteMessages(delete.SequenceNr));
         Command<DeleteSnapshotsSuccess>(_ => { });
         Command<DeleteSnapshotsFailure>(failure => _log.Warning(
-            "Old states of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Describe(failure.Cause)));
+            "Failed to delete old snapshots for node {Node}: {Error}", _nodeId, DatabaseErrors.Describe(failure.Cause)));
         Command<DeleteMessagesSuccess>(_ => StopIfRemoving());
         Command<DeleteMessagesFailure>(failure =>
         {
-            _log.Warning("Old history of node {Node} could not be deleted: {Why}", _nodeId, DatabaseErrors.Describe(failure.Cause));
+            _log.Warning("Failed to delete old history for node {Node}: {Error}", _nodeId, DatabaseErrors.Describe(failure.Cause));
             StopIfRemoving();
         });
         Command<NodeRemoved>(removed => DeferAsync(removed, _ =>

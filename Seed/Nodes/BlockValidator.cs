@@ -21,7 +21,7 @@ internal static class BlockValidator
     {
         if (block.Block.Length > MaxBlockBytes)
         {
-            return $"it has {block.Block.Length} bytes";
+            return $"block is too large ({block.Block.Length} bytes)";
         }
 
         try
@@ -39,14 +39,14 @@ internal static class BlockValidator
         if (reader.SchemaHash != schema.Hash || reader.Columns != schema.Count || reader.Count != block.Samples
             || reader.Times[0] - block.FirstMs is < 0 or >= AveragingIntervalMs || reader.Times[^1] != block.LastMs)
         {
-            return "its content differs from its description";
+            return "block content does not match its metadata";
         }
 
         if ((long)reader.Count * reader.Columns > MaxValuesPerBlock)
         {
-            return $"it has {reader.Count} samples of {reader.Columns} columns";
+            return $"block has too many values ({reader.Count} samples, {reader.Columns} series)";
         }
 
-        return ArchiveTimes.IsValidTimestamp(block.FirstMs) && ArchiveTimes.IsValidTimestamp(block.LastMs) ? null : "its times are no dates";
+        return ArchiveTimes.IsValidTimestamp(block.FirstMs) && ArchiveTimes.IsValidTimestamp(block.LastMs) ? null : "block timestamps are out of range";
     }
 }

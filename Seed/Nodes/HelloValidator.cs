@@ -17,17 +17,17 @@ internal static partial class HelloValidator
     {
         if (!IsValidNodeId(hello.NodeId))
         {
-            return "the node id must be 1 to 64 letters, digits, '-' or '_': remove the agent's data folder to get a new one";
+            return "node ID must be 1 to 64 letters, digits, '-' or '_'; delete the agent data directory to generate a new ID";
         }
 
         if (hello.Name.Length is 0 or > MaxNameLength)
         {
-            return $"the name must have 1 to {MaxNameLength} characters: choose another with --name";
+            return $"node name must be between 1 and {MaxNameLength} characters; specify a different name with --name";
         }
 
         if (hello.Incarnation == 0)
         {
-            return "the incarnation is missing: is this agent of another version?";
+            return "missing incarnation; the agent version may be incompatible";
         }
 
         if (Labels.Validate(hello.Labels) is { } error)
@@ -40,7 +40,7 @@ internal static partial class HelloValidator
                 .Concat(hello.FailedCollectors)
                 .Any(t => t.Length > MaxStringLength))
         {
-            return $"a text in it has more than {MaxStringLength} characters, or a number is out of range: is this agent of another version?";
+            return $"a handshake field is out of range or exceeds {MaxStringLength} characters; the agent version may be incompatible";
         }
 
         return ValidateSchema(hello.Schema);
@@ -56,7 +56,7 @@ internal static partial class HelloValidator
 
         if (schema.Descriptors.Count > MetricSchema.MaxColumns)
         {
-            return $"the schema has {schema.Descriptors.Count} columns, {MetricSchema.MaxColumns} are allowed: turn off a collector";
+            return $"schema has {schema.Descriptors.Count} series, exceeding the limit of {MetricSchema.MaxColumns}; disable a collector";
         }
 
         foreach (var descriptor in schema.Descriptors)
@@ -64,7 +64,7 @@ internal static partial class HelloValidator
             if (descriptor.Name.Length is 0 or > MaxStringLength || descriptor.Unit.Length > MaxStringLength || descriptor.Attributes.Count > 16
                 || descriptor.Attributes.Any(a => a.Key.Length is 0 or > MaxStringLength || a.Value.Length > 4 * MaxStringLength))
             {
-                return "a metric of the schema has a name, unit or attribute that is too long";
+                return "schema contains a metric whose name, unit or attribute is too long";
             }
         }
 

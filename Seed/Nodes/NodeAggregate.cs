@@ -43,7 +43,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(e =>
     {
-        _log.Error(e, "The journal of node {Node} failed: {Why}", _store.Name, e.Message);
+        _log.Error(e, "Journal failed for node {Node}: {Error}", _store.Name, e.Message);
         _store.OnJournalFailed(new BlockJournalFailed(IsWriteFailure: false, e.Message));
         return Directive.Stop;
     });
@@ -65,7 +65,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<WorkloadsSeen>(response => _pendingRequests.Complete(response.Ask, response.List ?? new WorkloadList(), Self));
         Receive<JobTaken>(response => _pendingRequests.Complete(
             response.Ask,
-            response.Problem.Length == 0 ? new OperatorDone { Text = "taken" } : new QueryRefused { Text = response.Problem },
+            response.Problem.Length == 0 ? new OperatorDone { Text = "accepted" } : new QueryRefused { Text = response.Problem },
             Self));
         Receive<ActionAnswered>(response => _pendingRequests.Complete(
             response.Ask,
@@ -158,7 +158,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             Sender.Tell(
                 new QueryRefused
                 {
-                    Text = $"the journal of node {_store.Name} can't be read: the reason is in the seed's log, and it retries",
+                    Text = $"cannot read the journal for node {_store.Name} and the seed is retrying; see the seed log for details",
                 },
                 Self);
         }
@@ -168,7 +168,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     {
         var name = _store.Name;
         _history.QueryAsync(query, CreateHistoryContext(query.FromMs, query.ToMs))
-            .PipeTo(Sender, Self, null, e => new QueryRefused { Text = $"the history of {name} can't be read: {e.Message}" });
+            .PipeTo(Sender, Self, null, e => new QueryRefused { Text = $"cannot read history for {name}: {e.Message}" });
     }
 
     /// <summary>Captures the node state that is required to read the specified time range.</summary>

@@ -39,7 +39,7 @@ internal sealed class NodeRegistry : ReceiveActor
     /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(e =>
     {
-        _log.Error(e, "A node's aggregate failed and restarts: {Why}", e.Message);
+        _log.Error(e, "Node aggregate failed and will be restarted: {Error}", e.Message);
         return Directive.Restart;
     });
 
@@ -54,7 +54,7 @@ internal sealed class NodeRegistry : ReceiveActor
 
             if (HelloValidator.Validate(hello) is { } error)
             {
-                _log.Warning("A hello from {Sender} is refused: {Problem}", Sender.Path, error);
+                _log.Warning("Rejected handshake from {Sender}: {Error}", Sender.Path, error);
                 _handshakes.Complete(Sender);
                 Sender.Tell(new HelloRefused { Reason = HelloRefusal.Invalid, Text = error }, Self);
                 return;
@@ -168,7 +168,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 UpdateWarning();
                 if (_warning.Length == 0)
                 {
-                    _log.Info("All nodes are kept again");
+                    _log.Info("Storage recovered for all nodes");
                 }
             }
         });
@@ -179,7 +179,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 // A full disk affects all nodes, so log each distinct error only once.
                 if (!_failedNodes.Any(n => n.StorageError == failure.Reason))
                 {
-                    _log.Error("Node {Node} is not kept (others with the same trouble are not named): {Why}", node.Name, failure.Reason);
+                    _log.Error("Storage failed for node {Node} (identical errors for other nodes are suppressed): {Error}", node.Name, failure.Reason);
                 }
 
                 node.StorageError = failure.Reason;
@@ -214,7 +214,7 @@ internal sealed class NodeRegistry : ReceiveActor
     {
         if (!_nodes.TryGetValue(nodeId, out var node))
         {
-            Sender.Tell(new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = "this seed knows no such node" }, Self);
+            Sender.Tell(new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = "node not found on this seed" }, Self);
         }
         else if (node.Aggregate is { } aggregate)
         {
@@ -222,7 +222,7 @@ internal sealed class NodeRegistry : ReceiveActor
         }
         else
         {
-            Sender.Tell(new QueryRefused { Text = $"node {node.Name} was removed and is back: ask again in a moment" }, Self);
+            Sender.Tell(new QueryRefused { Text = $"node {node.Name} is re-registering after removal; try again shortly" }, Self);
         }
     }
 
@@ -314,8 +314,8 @@ internal sealed class NodeRegistry : ReceiveActor
     private void UpdateWarning()
     {
         var text = _failedNodes.FirstOrDefault() is not { } first ? ""
-            : _failedNodes.Count == 1 ? $"{first.Name} is not kept: {first.StorageError}"
-            : $"{_failedNodes.Count} nodes are not kept: {first.StorageError}";
+            : _failedNodes.Count == 1 ? $"storage failed for {first.Name}: {first.StorageError}"
+            : $"storage failed for {_failedNodes.Count} nodes: {first.StorageError}";
         if (text != _warning)
         {
             _warning = text;

@@ -21,12 +21,12 @@ internal sealed class NodeState(int window, SchemaPool pool)
 
     public void Apply(SchemaStored stored) =>
         Schemas.TryAdd(
-            pool.GetOrAdd(stored.Schema ?? throw new InvalidDataException("a stored schema has nothing in it: the row is damaged")),
+            pool.GetOrAdd(stored.Schema ?? throw new InvalidDataException("corrupt journal record: the stored schema is empty")),
             stored.TimeMs);
 
     public void Apply(BlockStored stored, long sequenceNr)
     {
-        var block = stored.Offered ?? throw new InvalidDataException("a stored block has nothing in it: the row is damaged");
+        var block = stored.Offered ?? throw new InvalidDataException("corrupt journal record: the stored block is empty");
         Index.Add(sequenceNr, block.FirstMs, block.LastMs, stored.ReceivedMs, block.Block.Length);
         Schemas.MarkUsed(block.SchemaHash, stored.ReceivedMs);
         if (!stored.SealedBySeed)

@@ -191,7 +191,7 @@ internal sealed class NodeStore(
 
         if (error is not null)
         {
-            _log.Warning("A schema of node {Node} is not taken, nor are its samples: {Problem}", Name, error);
+            _log.Warning("Ignoring an invalid schema and its samples from node {Node}: {Error}", Name, error);
         }
     }
 
@@ -207,7 +207,7 @@ internal sealed class NodeStore(
         if (BlockValidator.Validate(block, schema) is { } error)
         {
             // Acknowledge the invalid block without storing it; otherwise, the agent would resend it indefinitely.
-            _log.Warning("Block {Block} of node {Node} is not kept: {Problem}", block.Sequence, Name, error);
+            _log.Warning("Dropping invalid block {Block} from node {Node}: {Error}", block.Sequence, Name, error);
             EnqueueBarrier(block);
         }
         else
@@ -321,7 +321,7 @@ internal sealed class NodeStore(
     {
         _snapshotPolicy.OnSnapshotFailed();
         SendCompactionLimit(_snapshotPolicy.SnapshotSequenceNr);
-        _log.Warning("The state of node {Node} could not be saved, recovery will take longer: {Why}", Name, failure.Cause.Message);
+        _log.Warning("Failed to save a snapshot for node {Node}; recovery will take longer: {Error}", Name, failure.Cause.Message);
     }
 
     private void StartJournal(Recovery recovery)

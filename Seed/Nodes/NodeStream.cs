@@ -179,7 +179,7 @@ internal sealed class NodeStream(
 
         if (abandoned.Samples > 0)
         {
-            _log.Warning("Node {Node} lost {Count} samples: its outbox was full", store.Name, abandoned.Samples);
+            _log.Warning("Node {Node} dropped {Count} samples because its outbox was full", store.Name, abandoned.Samples);
         }
 
         if (!store.TrySkipAbandoned(abandoned))

@@ -36,13 +36,13 @@ internal sealed class PendingAgentRequests
     {
         if (agent is null)
         {
-            replyTo.Tell(new QueryRefused { Reason = QueryRefusal.NoAgent, Text = "its agent is not there: nobody can look" }, self);
+            replyTo.Tell(new QueryRefused { Reason = QueryRefusal.NoAgent, Text = "the agent is not connected" }, self);
             return;
         }
 
         if (hello is not null && !request.IsSupported(hello))
         {
-            replyTo.Tell(new QueryRefused { Text = "its agent is of an older version and can't do this: upgrade it" }, self);
+            replyTo.Tell(new QueryRefused { Text = "the agent version does not support this operation; upgrade the agent" }, self);
             return;
         }
 

@@ -21,7 +21,7 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
 
         if (block is not HoconObject keys)
         {
-            throw new HoconException(block.Origin, $"{Key} is {block.Kind}; write {Key} {{ url = \"https://…\" }}");
+            throw new HoconException(block.Origin, $"{Key} must be an object, not {block.Kind}; use {Key} {{ url = \"https://…\" }}");
         }
 
         var fields = new ReceiverFields(Key, keys, Key);
@@ -48,7 +48,7 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
         }
         catch (OperationCanceledException)
         {
-            return $"no answer within {RequestTimeout.TotalSeconds} s";
+            return $"timed out after {RequestTimeout.TotalSeconds}s";
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SecretException)
         {

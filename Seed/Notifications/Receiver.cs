@@ -42,7 +42,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            delivery = DeliveryResult.Retry($"no answer within {SendTimeout.TotalSeconds:0.#} s");
+            delivery = DeliveryResult.Retry($"timed out after {SendTimeout.TotalSeconds:0.#}s");
         }
         catch (Exception e)
         {

@@ -17,7 +17,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
 
     /// <param name="validate">Returns an error fragment such as "must be ...", or null if the value is valid.</param>
     public string Text(string key, Func<string, string?> validate) =>
-        GetString(key) is var text && validate(text) is { } error ? throw CreateError(key, $"is \"{text}\"; it {error}") : text;
+        GetString(key) is var text && validate(text) is { } error ? throw CreateError(key, $"has invalid value \"{text}\": {error}") : text;
 
     /// <summary>Reads a string or a non-empty list of strings, validates each item and removes duplicates.</summary>
     public ImmutableArray<string> Texts(string key, Func<string, string?> validate)
@@ -26,7 +26,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
         {
             if (validate(ReadString(key, item)) is { } error)
             {
-                throw CreateError(key, item, $"is \"{item.Text}\"; it {error}");
+                throw CreateError(key, item, $"has invalid value \"{item.Text}\": {error}");
             }
         }
 
@@ -36,7 +36,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
     /// <summary>Reads a string or a non-empty list of strings.</summary>
     public ImmutableArray<string> List(string key) => !Contains(key) ? throw MissingKeyError(key)
         : GetStrings(key) is { IsEmpty: false } texts ? texts
-        : throw InvalidValueError(key, "a list of at least one");
+        : throw InvalidValueError(key, "a non-empty list");
 
     public Secret Secret(string key) => OptionalSecret(key) ?? throw MissingKeyError(key, Outbound.Secret.Hint);
 
@@ -53,7 +53,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
         return ParseSecretReference(text) is { } secret ? new WebAddress(null, secret)
             : WebAddress.TryParse(text) is { } uri ? new WebAddress(uri, null)
             : throw CreateError(
-                key, $"is \"{RedactPath(text)}\"; it must be {WebAddress.Hint}; one that holds a secret: env:NAME or file:/PATH");
+                key, $"has invalid value \"{RedactPath(text)}\": must be {WebAddress.Hint}; use env:NAME or file:/PATH if the URL contains a secret");
     }
 
     public string? OptionalPath(string key) => GetOptionalString(key) is not { } path ? null
@@ -63,7 +63,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
     protected override string ReadString(string key, HoconValue value) =>
         value is HoconScalar { IsNull: false, Text.Length: > 0 } scalar && !scalar.Text.Any(char.IsControl)
             ? scalar.Text
-            : throw CreateError(key, value, $"holds {value.Kind}; it must be a text in one line");
+            : throw CreateError(key, value, $"must be a non-empty single-line string; got {value.Kind}");
 
     /// <summary>Removes the path and query, because a mistyped URL may still contain a token.</summary>
     private static string RedactPath(string url)
@@ -88,7 +88,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
 /// <summary>A URL, given either literally or as a secret reference.</summary>
 internal sealed record WebAddress(Uri? PlainUrl, Secret? SecretUrl)
 {
-    public const string Hint = "an address such as https://example.org/hook, without user and password";
+    public const string Hint = "a URL without credentials, such as https://example.org/hook";
 
     /// <summary>The minimum length at which a path or query segment of a literal URL is treated as a secret.</summary>
     private const int MinSecretLength = 16;
@@ -105,7 +105,7 @@ internal sealed record WebAddress(Uri? PlainUrl, Secret? SecretUrl)
     {
         var uri = PlainUrl
             ?? TryParse(redactor.Resolve(SecretUrl!))
-            ?? throw new SecretException($"{SecretUrl!.Reference} does not hold {Hint}");
+            ?? throw new SecretException($"{SecretUrl!.Reference} must contain {Hint}");
 
         // Servers may echo the secret segment in error messages and redirects.
         var parts = uri.PathAndQuery.Split('/', '?', '&').SelectMany(part => new[] { part, part.Split('=', 2)[^1] });

@@ -35,10 +35,10 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
     private static Receiver ReadReceiver(string name, HoconValue value, ChannelDependencies dependencies)
     {
         var block = value as HoconObject
-            ?? throw new HoconException(value.Origin, $"receivers.{name} is {value.Kind}; write {name} {{ {TypeKey} = email … }}");
+            ?? throw new HoconException(value.Origin, $"receivers.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = email … }}");
         if (!NodeName.IsValid(name))
         {
-            throw new HoconException(block.Origin, $"\"{name}\" can't name a receiver: a name is {NodeName.Hint}");
+            throw new HoconException(block.Origin, $"invalid receiver name \"{name}\": must be {NodeName.Hint}");
         }
 
         var fields = new ReceiverFields(name, block) { UnsavedSecrets = dependencies.UnsavedSecrets };
@@ -55,7 +55,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         _ = fields.Contains(QuietKey) | fields.Contains(ZoneKey); // Parsed by RuleSetReader.
         if (fields.Contains(ReportKey) && channel is not EmailChannel)
         {
-            throw fields.CreateError(ReportKey, "is for receivers of type email: others take no reports");
+            throw fields.CreateError(ReportKey, "is only supported for email receivers");
         }
 
         fields.RejectUnknownKeys();

@@ -11,12 +11,12 @@ internal static class TestNotification
             Rule = "test",
             Node = Environment.MachineName,
             Severity = Severity.Info,
-            Text = "this is how an alert would look; nothing is wrong",
+            Text = "this is a test alert; no action is required",
             Attributes = { ["mountpoint"] = "/example" },
             SinceMs = now.ToUnixTimeMilliseconds(),
         };
         var key = $"test-{now.ToUnixTimeMilliseconds()}-{random.Next():x}";
-        return new Notification(key, receiver, NotificationKind.Test, Severity.Info, $"a test of receiver {receiver}", [alert], now)
+        return new Notification(key, receiver, NotificationKind.Test, Severity.Info, $"test notification for receiver {receiver}", [alert], now)
         {
             Link = externalUrl.Length == 0 ? "" : externalUrl + "alerts",
         };

@@ -32,6 +32,6 @@ internal static class RestrictedConnector
         var resolved = await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false);
         var allowed = resolved.Where(a => policy.GetDenialReason(host, a, port) is null).ToArray();
         return allowed.Length > 0 ? allowed
-            : throw new IOException(resolved.Length > 0 ? policy.GetDenialReason(host, resolved[0], port) : $"{host} has no address");
+            : throw new IOException(resolved.Length > 0 ? policy.GetDenialReason(host, resolved[0], port) : $"no addresses found for {host}");
     }
 }

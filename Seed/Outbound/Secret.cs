@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Outbound;
 /// </summary>
 internal sealed record Secret(string Reference)
 {
-    public const string Hint = "env:NAME or file:/PATH, so that the secret itself is in no file that people copy";
+    public const string Hint = "a secret reference (env:NAME or file:/PATH) to keep the secret out of the configuration file";
     private const string EnvPrefix = "env:";
     private const string FilePrefix = "file:";
     private const int MaxLength = 65_536;
@@ -28,7 +28,7 @@ internal sealed record Secret(string Reference)
             : environment(Reference.StartsWith(EnvPrefix, StringComparison.Ordinal) ? Reference[EnvPrefix.Length..] : Reference);
         value = value?.TrimEnd('\r', '\n');
         return string.IsNullOrEmpty(value)
-            ? throw new SecretException($"{Reference} holds no secret: set it where the seed runs")
+            ? throw new SecretException($"secret {Reference} is empty or not set; set it on the seed host")
             : value;
     }
 
@@ -36,14 +36,14 @@ internal sealed record Secret(string Reference)
     {
         try
         {
-            var text = TextFile.Read(path, MaxLength) ?? throw new SecretException($"{Reference} is too long to be a secret");
+            var text = TextFile.Read(path, MaxLength) ?? throw new SecretException($"secret {Reference} is too long");
             return text.Contains(TextFile.Unreadable, StringComparison.Ordinal)
-                ? throw new SecretException($"{Reference} holds letters that are not in UTF-8")
+                ? throw new SecretException($"secret {Reference} is not valid UTF-8")
                 : text;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new SecretException($"{Reference} can't be read: {(e is UnauthorizedAccessException ? "permission denied" : e.Message)}");
+            throw new SecretException($"cannot read secret {Reference}: {(e is UnauthorizedAccessException ? "permission denied" : e.Message)}");
         }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class WebProxies(Func<string, string?> environment) : IWebProxy
     public ICredentials? Credentials
     {
         get => HttpClient.DefaultProxy.Credentials;
-        set => throw new NotSupportedException("a proxy's login is in its variable");
+        set => throw new NotSupportedException("proxy credentials must be set in the proxy environment variable");
     }
 
     public Uri? GetProxy(Uri destination) => IsBypassed(destination) ? null : HttpClient.DefaultProxy.GetProxy(destination);

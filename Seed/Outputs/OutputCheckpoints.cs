@@ -38,7 +38,7 @@ internal sealed record OutputCheckpoints(ImmutableSortedDictionary<string, Outpu
         Path.Combine(folder.SeedDirectory, "outputs.json"),
         OutputJson.Default.OutputCheckpoints,
         Empty,
-        "move it away and restart the seed; outputs then send only what happens from that time on");
+        "move the file aside and restart the seed; outputs will then send only new events");
 
     public static SqlDocumentStore<OutputCheckpoints> CreateStore(Func<DbConnection> openConnection) => new(openConnection, "outputs", OutputJson.Default.OutputCheckpoints, Empty);
 }

@@ -104,8 +104,8 @@ internal sealed class OutputRunner
         _error = text;
         _errorChangedMs = NowMs;
         var isFailing = text.Length > 0;
-        var droppedSuffix = Samples.Dropped > 0 ? $"; {Samples.Dropped} samples were dropped since the seed's start" : "";
-        _dependencies.Log(isFailing, $"{_output.Name}: {(isFailing ? text : $"{_output.Destination.Description} works again{droppedSuffix}")}");
+        var droppedSuffix = Samples.Dropped > 0 ? $"; {Samples.Dropped} sample(s) dropped since the seed started" : "";
+        _dependencies.Log(isFailing, $"{_output.Name}: {(isFailing ? text : $"{_output.Destination.Description} recovered{droppedSuffix}")}");
         var source = $"output {_output.Name}";
         _dependencies.Fleet.Tell(new WarningRaised(source, isFailing ? $"{source}: {text}" : ""), ActorRefs.NoSender);
         SaveProgress();
@@ -126,7 +126,7 @@ internal sealed class OutputRunner
             }
             catch (UserError e)
             {
-                _dependencies.Log(true, $"{_output.Name}: its progress can't be stored: {e.Message}");
+                _dependencies.Log(true, $"{_output.Name}: failed to save progress: {e.Message}");
             }
         }
     }

@@ -136,7 +136,7 @@ internal static class ComponentUptime
         // Checks are named after their host by default, so a common mistake is to omit the domain.
         var qualifiedName = names.Find(n => n.StartsWith(name + ".", StringComparison.OrdinalIgnoreCase));
         return names.Contains(name, comparer) ? null
-            : $"no {noun} is named \"{name}\"{(qualifiedName is null ? DidYouMean.FormatHint(name, names) : $"; did you mean {qualifiedName}?")}";
+            : $"{noun} \"{name}\" not found{(qualifiedName is null ? DidYouMean.FormatHint(name, names) : $"; did you mean {qualifiedName}?")}";
     }
 
     /// <param name="stateCounts">The number of nodes in each <see cref="AvailabilityState"/>.</param>

@@ -83,5 +83,5 @@ internal static class ReportFormatter
 
     public static string FormatOmittedOutages(ReportAnswer report) => string.Create(
         CultureInfo.InvariantCulture,
-        $"The table of outages lists the {report.Outages.Count:N0} longest and omits {report.OutagesLeftOut:N0}. The totals include all.");
+        $"Showing the {report.Outages.Count:N0} longest outages ({report.OutagesLeftOut:N0} omitted). Totals include all outages.");
 }

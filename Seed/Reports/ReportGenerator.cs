@@ -30,7 +30,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         {
             if (_queue.Count >= MaxQueuedJobs)
             {
-                Sender.Tell(new QueryRefused { Reason = QueryRefusal.TooLarge, Text = "others wait for reports: try again in a minute" });
+                Sender.Tell(new QueryRefused { Reason = QueryRefusal.TooLarge, Text = "too many pending report requests; try again in a minute" });
             }
             else
             {
@@ -38,7 +38,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
             }
         });
         Receive<ServicesQuery>(query => _reader.ReadAsync(query).PipeTo(
-            Sender, Self, failure: e => ToErrorResponse(e, "the past of services can't be read")));
+            Sender, Self, failure: e => ToErrorResponse(e, "failed to read component history")));
         Receive<GenerateReport>(request =>
         {
             if (!_queue.Any(j => j.EmailRequest?.Notification.Key == request.Notification.Key))
@@ -68,11 +68,11 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         _isBusy = true;
         if (!ReportPeriod.TryFindTimeZone(job.Query.Zone, _clock.LocalTimeZone, out var zone))
         {
-            Reject(job, $"there is no time zone \"{job.Query.Zone}\"; write one such as Europe/Berlin");
+            Reject(job, $"unknown time zone \"{job.Query.Zone}\"; expected a name such as Europe/Berlin");
         }
         else if (!ReportPeriod.TryParse(job.Query.Period, zone, out var period))
         {
-            Reject(job, $"\"{job.Query.Period}\" is no period; write {ReportPeriod.Hint}");
+            Reject(job, $"invalid period \"{job.Query.Period}\"; expected {ReportPeriod.Hint}");
         }
         else
         {
@@ -80,7 +80,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
                 Self,
                 Self,
                 report => new JobResult(job, report),
-                e => new JobResult(job, ToErrorResponse(e, "the report can't be made")));
+                e => new JobResult(job, ToErrorResponse(e, "failed to generate the report")));
         }
 
         void Reject(Job rejectedJob, string text) =>
@@ -105,7 +105,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         else
         {
             var error = (result.Response as QueryRefused)?.Text;
-            _log.Warning("The report {Key} can't be made now, and is tried again each minute: {Why}", request.Notification.Key, error);
+            _log.Warning("Failed to generate report {Key}; retrying in one minute: {Error}", request.Notification.Key, error);
             Timers.StartSingleTimer(request.Notification.Key, result.Job, RetryDelay);
         }
 

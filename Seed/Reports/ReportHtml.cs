@@ -35,39 +35,39 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
             $"""
             <!DOCTYPE html>
             <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
-            <meta name="color-scheme" content="light"><title>Report about {Encode(period.Name)}</title></head>
+            <meta name="color-scheme" content="light"><title>{Encode(period.Name)} report</title></head>
             <body style="{BodyStyle}">
             <div role="main" style="max-width:720px;margin:0 auto">{navigationHtml}
-            <h1 style="font-size:22px;margin:0 0 2px">Report about {Encode(period.Name)}</h1>
+            <h1 style="font-size:22px;margin:0 0 2px">{Encode(period.Name)} report</h1>
             <p style="margin:0 0 14px;{MutedStyle}">{ReportFormatter.FormatRange(report, Zone)}</p>
 
             """);
         AppendSummary("node", report.Nodes);
-        AppendSummary("service", report.Services);
+        AppendSummary("check", report.Services);
         foreach (var note in _sections.GetNotes(Zone))
         {
             _html.Append($"<p style=\"margin:4px 0;{MutedStyle}\">{Encode(note)}</p>\n");
         }
 
-        AppendTable("Availability", _sections.Downtime, ["Name", "Down", "Available", "Each day"], t =>
+        AppendTable("Availability", _sections.Downtime, ["Name", "Downtime", "Availability", "By day"], t =>
             [
                 Encode(t.Name), $"{FormatDuration(t.DownMs)}<br>{RenderSecondaryText(ReportFormatter.FormatCount(t.Outages, "outage"))}",
                 ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(t)), RenderDailyAvailability([.. t.Days], 3),
             ],
-            "Nothing was down.");
-        AppendTable("Longest outages", _sections.Outages, ["Name", "Lasted", "Began"], o =>
+            "No outages.");
+        AppendTable("Longest outages", _sections.Outages, ["Name", "Duration", "Started"], o =>
             [
-                Encode(o.Name), FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? report.Lasts ? ", still down" : ", and on" : ""),
+                Encode(o.Name), FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? report.Lasts ? ", ongoing" : ", ongoing at period end" : ""),
                 $"{ReportFormatter.FormatShortTime(o.FromMs, Zone)}<br>{RenderSecondaryText(o.Reason)}",
             ]);
-        AppendTable("Alerts", _sections.Rules, ["Rule", "Severity", "Alerts", "On", "Longest"], r =>
-            [Encode(r.Rule), ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"{r.Nodes:N0}", FormatDuration(r.LongestMs)], "There were no alerts.");
-        AppendTable("Disks that fill", _sections.Disks, ["Node", "Disk", "Used", "Full"], d =>
+        AppendTable("Alerts", _sections.Rules, ["Rule", "Severity", "Alerts", "Affected", "Longest"], r =>
+            [Encode(r.Rule), ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"{r.Nodes:N0}", FormatDuration(r.LongestMs)], "No alerts.");
+        AppendTable("Disk forecast", _sections.Disks, ["Node", "Disk", "Used", "Projected full"], d =>
             [Encode(d.Node), Encode(d.Mountpoint), RenderBar(d.Used), ReportFormatter.FormatFullDate(d, Zone)],
-            "None will be full within a year.");
+            "No disks are projected to fill up within a year.");
         if (_sections.HasQuotas)
         {
-            AppendTable("Traffic against the quota", _sections.Traffic, ["Node", "Counted", "Quota", "Used"], n =>
+            AppendTable("Traffic quotas", _sections.Traffic, ["Node", "Traffic", "Quota", "Used"], n =>
                 [
                     Encode(n.Name), ReportFormatter.FormatBytes(n.CountedBytes), ReportFormatter.FormatBytes(n.QuotaBytes),
                     RenderBar(n.CountedBytes / n.QuotaBytes),
@@ -75,7 +75,7 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         }
         else
         {
-            AppendTable("Most traffic", _sections.Traffic, ["Node", "Received", "Sent"], n =>
+            AppendTable("Top nodes by traffic", _sections.Traffic, ["Node", "Received", "Sent"], n =>
                 [Encode(n.Name), ReportFormatter.FormatBytes(n.ReceivedBytes), ReportFormatter.FormatBytes(n.SentBytes)]);
         }
 
@@ -186,7 +186,7 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         _html.Append("</table>\n");
         if (list.More > 0)
         {
-            var csvHint = typeof(T) == typeof(ReportedOutage) && report.OutagesLeftOut > 0 ? "" : ", in the tables for spreadsheets";
+            var csvHint = typeof(T) == typeof(ReportedOutage) && report.OutagesLeftOut > 0 ? "" : " in the CSV export";
             _html.Append($"<p style=\"margin:4px 0;{MutedStyle}\">and {list.More:N0} more{csvHint}</p>\n");
         }
     }

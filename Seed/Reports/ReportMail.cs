@@ -16,7 +16,7 @@ internal static class ReportMail
         var outageCount = report.Nodes.Concat(report.Services).Sum(t => t.Outages);
         var availability = ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(report.Nodes.Concat(report.Services)));
         return new RenderedReport(
-            $"Report about {period.Name}: {availability} available, {ReportFormatter.FormatCount(outageCount, "outage")}",
+            $"{period.Name} report: {availability} availability, {ReportFormatter.FormatCount(outageCount, "outage")}",
             new ReportTextWriter(report, period, MaxEmailRows).Write(),
             new ReportHtml(report, period, MaxEmailRows).Render(),
             new ReportCsvWriter(report, period.Zone, decimalComma).CreateAttachments());
@@ -31,5 +31,5 @@ internal static class ReportMail
     public static ReportPeriod ParsePeriod(ReportAnswer report, TimeZoneInfo localZone) =>
         ReportPeriod.TryFindTimeZone(report.Zone, localZone, out var zone) && ReportPeriod.TryParse(report.Period, zone, out var period)
             ? period
-            : throw new InvalidDataException($"a report about \"{report.Period}\" in \"{report.Zone}\" can't be read");
+            : throw new InvalidDataException($"invalid report period \"{report.Period}\" or time zone \"{report.Zone}\"");
 }

@@ -23,7 +23,7 @@ internal sealed class ReportReader(ReportSources sources)
         var toMs = Math.Min(period.ToMs, nowMs);
         if (fromMs >= toMs)
         {
-            throw QueryRefusedException.Create(QueryRefusal.BadRange, $"{period.Name} has not begun");
+            throw QueryRefusedException.Create(QueryRefusal.BadRange, $"{period.Name} has not started yet");
         }
 
         var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(fromMs, toMs)).ConfigureAwait(false);
@@ -168,6 +168,6 @@ internal sealed class ReportReader(ReportSources sources)
         {
             T response => response,
             QueryRefused refused => throw new QueryRefusedException(refused),
-            var other => throw new InvalidOperationException($"{query.GetType().Name} was answered by {other.GetType().Name}"),
+            var other => throw new InvalidOperationException($"Unexpected response {other.GetType().Name} to {query.GetType().Name}."),
         };
 }

@@ -33,22 +33,22 @@ internal sealed class ReportSections(ReportAnswer report, int maxRows)
     {
         if (report.Nodes.Count + report.Services.Count == 0)
         {
-            yield return "No node or service was known then.";
+            yield return "No nodes or checks existed during this period.";
         }
 
         if (report.Lasts)
         {
-            yield return $"The period is not over: this is up to {ReportFormatter.FormatTime(report.ToMs, zone)}.";
+            yield return $"This period is still in progress. Data is included up to {ReportFormatter.FormatTime(report.ToMs, zone)}.";
         }
 
         if (report.Nodes.Count > 0 && report.Nodes.Max(n => n.UnwatchedMs) is > 60_000 and var unmonitoredMs)
         {
-            yield return $"Up to {ReportFormatter.FormatDuration(unmonitoredMs)} were not watched by any seed; they count neither as up nor as down.";
+            yield return $"Monitoring was offline for up to {ReportFormatter.FormatDuration(unmonitoredMs)}. This time is excluded from availability.";
         }
 
         if (report.AlertsFromMs > 0)
         {
-            yield return $"Alerts before {ReportFormatter.FormatTime(report.AlertsFromMs, zone)} are no longer known.";
+            yield return $"Alert history before {ReportFormatter.FormatTime(report.AlertsFromMs, zone)} is no longer available.";
         }
 
         if (report.OutagesLeftOut > 0)
@@ -59,7 +59,7 @@ internal sealed class ReportSections(ReportAnswer report, int maxRows)
         if (report.NodesWithoutHistory > 0)
         {
             yield return
-                $"The history of {ReportFormatter.FormatCount(report.NodesWithoutHistory, "node")} has nothing about disks and traffic.";
+                $"No disk or traffic history is available for {ReportFormatter.FormatCount(report.NodesWithoutHistory, "node")}.";
         }
     }
 

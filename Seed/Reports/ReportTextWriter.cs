@@ -14,10 +14,10 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
 
     public string Write()
     {
-        _builder.Append($"Report about {period.Name}\n");
+        _builder.Append($"{period.Name} report\n");
         _builder.Append($"{ReportFormatter.FormatRange(report, Zone)}\n\n");
         AppendSummary("node", report.Nodes);
-        AppendSummary("service", report.Services);
+        AppendSummary("check", report.Services);
         foreach (var note in _sections.GetNotes(Zone))
         {
             _builder.Append(note).Append('\n');
@@ -29,17 +29,17 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
                 ReportFormatter.FormatCount(t.Outages, "outage"),
             ]);
         AppendTable("Longest outages", _sections.Outages, o =>
-            [o.Name, ReportFormatter.FormatShortTime(o.FromMs, Zone), ReportFormatter.FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? ", and on" : ""), o.Reason]);
+            [o.Name, ReportFormatter.FormatShortTime(o.FromMs, Zone), ReportFormatter.FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? ", ongoing" : ""), o.Reason]);
         AppendTable("Alerts", _sections.Rules, r =>
             [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"longest {ReportFormatter.FormatDuration(r.LongestMs)}"]);
-        AppendTable("Disks that fill", _sections.Disks, d =>
+        AppendTable("Disk forecast", _sections.Disks, d =>
             [
                 d.Node, d.Mountpoint, $"{d.Used:0%}",
                 $"full: {ReportFormatter.FormatFullDate(d, Zone)}",
             ]);
         if (_sections.HasQuotas)
         {
-            AppendTable("Traffic against the quota", _sections.Traffic, n =>
+            AppendTable("Traffic quota usage", _sections.Traffic, n =>
                 [
                     n.Name, $"{ReportFormatter.FormatBytes(n.CountedBytes)} of {ReportFormatter.FormatBytes(n.QuotaBytes)}",
                     double.IsNaN(n.CountedBytes) ? "" : $"{n.CountedBytes / n.QuotaBytes:0%}",
@@ -47,7 +47,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         }
         else
         {
-            AppendTable("Most traffic", _sections.Traffic, n =>
+            AppendTable("Top nodes by traffic", _sections.Traffic, n =>
                 [n.Name, $"received {ReportFormatter.FormatBytes(n.ReceivedBytes)}", $"sent {ReportFormatter.FormatBytes(n.SentBytes)}"]);
         }
 

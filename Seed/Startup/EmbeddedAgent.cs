@@ -52,7 +52,7 @@ internal sealed class EmbeddedAgent(SeedOptions options, AgentOptions agent, Age
         }
         catch (UserError e)
         {
-            log.Error("agent", $"this machine is not shown by the other seeds: {e.Message}");
+            log.Error("agent", $"Failed to report this node to peer seeds: {e.Message}");
         }
     }
 

@@ -42,8 +42,8 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
             return;
         }
 
-        var text = $"seed {options.Name} cannot use the database and evaluates no alerts: "
-            + "the monitor is blind unless another seed does";
+        var text = $"seed {options.Name} cannot access the database and is not evaluating alerts; "
+            + "alerting is unavailable unless another seed is healthy";
         var alert = CreateAlert(outage, rule, AlertState.Firing, text);
         var receivers = AlertRouter.GetDestinations(alert, rules)
             .SelectMany(destination => destination.Steps[0].Receivers)
@@ -72,7 +72,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
                 return;
             }
 
-            var text = $"seed {options.Name} can use the database again, and alerts are evaluated";
+            var text = $"seed {options.Name} has reconnected to the database and resumed alert evaluation";
             var alert = CreateAlert(outage, rules.Find(RuleName), AlertState.Resolved, text);
             var completed = await SendAsync(NotificationKind.Resolved, alert, outage.Notified, rules).ConfigureAwait(false);
             outage = outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = outage.Notified.RemoveRange(completed) };

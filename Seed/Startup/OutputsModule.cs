@@ -62,7 +62,7 @@ internal sealed class OutputsModule(ActorSystem system, SeedOptions options, IDo
             catch (UserError e)
             {
                 // The checkpoints are unreadable. Monitoring continues without outputs until a retry succeeds.
-                var text = $"no output runs: {e.Message}";
+                var text = $"failed to start outputs: {e.Message}";
                 if (text != lastWarning)
                 {
                     lastWarning = text;

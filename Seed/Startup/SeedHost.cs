@@ -127,7 +127,7 @@ internal sealed class SeedHost
         catch (Exception e) when (e is AskTimeoutException or ArgumentException)
         {
             // The journal is not writable, so up to 5 s of the seed's recorded uptime is lost.
-            System.Log.Warning("The end of the watch could not be written down: {Why}", e.Message);
+            System.Log.Warning("Failed to record the seed stop time: {Reason}", e.Message);
         }
 
         if (IsShared)
@@ -141,7 +141,7 @@ internal sealed class SeedHost
         using var database = DatabaseRecovery;
         if (database is { IsDeletedOrMoved: false } && database.Checkpoint() is { } error)
         {
-            _log.Warning("seed", $"The newest data is still in {database.File}-wal, so copy that file together with the database: {error}");
+            _log.Warning("seed", $"Failed to checkpoint the database; copy {database.File}-wal together with the database to include the latest data: {error}");
         }
 
         return database?.SaveBackupIfDeleted();
@@ -177,7 +177,7 @@ internal sealed class SeedHost
         if (startupError is not null && !(startupError == DatabaseErrors.DiskFull && IsReadable(history.Database)))
         {
             var hint = startupError == DatabaseErrors.ConcurrentWriter ? "; to share it, set monitor.seed.store on every seed" : "";
-            throw new UserError($"can't use the journal {DescribeLocation(history.Database)}: {startupError}{hint}");
+            throw new UserError($"cannot open journal {DescribeLocation(history.Database)}: {startupError}{hint}");
         }
 
         return new SeedHost(system, address, actors.Membership, actors.RequestRouter, trust, log)
@@ -201,7 +201,7 @@ internal sealed class SeedHost
             }
             catch (TimeoutException)
             {
-                logInfo($"still starting: reads which nodes the journal knows, for {time.GetElapsedTime(startTimestamp).TotalSeconds:0} s so far");
+                logInfo($"Still starting: loading nodes from the journal ({time.GetElapsedTime(startTimestamp).TotalSeconds:0}s elapsed)");
             }
         }
     }
@@ -233,7 +233,7 @@ internal sealed class SeedHost
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {
-                    logInfo($"which seeds there are is not written down: {e.Message}");
+                    logInfo($"Failed to save the seed list: {e.Message}");
                 }
             }
 
@@ -268,13 +268,13 @@ internal sealed class SeedHost
             return database.IsSqlite || !new SeedTable(database).IsInUse()
                 ? database.AcquireSchemaLock()
                 : throw new UserError(
-                    "other seeds share this PostgreSQL database: name it by monitor.seed.store, "
-                        + "not by monitor.seed.storage, to be one of them");
+                    "this PostgreSQL database is shared by other seeds; to join them, set monitor.seed.store "
+                        + "instead of monitor.seed.storage");
         }
         catch (Exception e) when (e is InvalidDataException
             or SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_NOTADB or SQLitePCL.raw.SQLITE_CORRUPT })
         {
-            throw new UserError($"can't use the journal {DescribeLocation(database)}: {DatabaseErrors.Describe(e)}", e);
+            throw new UserError($"cannot open journal {DescribeLocation(database)}: {DatabaseErrors.Describe(e)}", e);
         }
         catch (DbException)
         {

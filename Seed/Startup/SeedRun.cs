@@ -73,13 +73,13 @@ internal static class SeedRun
         var startTask = SeedHost.StartAsync(options, log);
         await (agent?.SampleWhileWaitingAsync(startTask) ?? startTask).ConfigureAwait(false);
         var host = await startTask.ConfigureAwait(false);
-        using var shutdownRegistration = ProgramShutdown.Get(host.System).ShutdownStarted.Register(() => stopRequested.TrySetResult("Akka has shut its actor system down"));
+        using var shutdownRegistration = ProgramShutdown.Get(host.System).ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system shut down by Akka"));
         seedLock.WriteAddress(host.Address);
-        log.Info(LogSource, $"Listens on {host.Address}, data in {folder.Path}");
+        log.Info(LogSource, $"Listening on {host.Address}, data in {folder.Path}");
         agent?.Start(host.System);
         using var peerReportingSource = new CancellationTokenSource();
         var peerReportingTask = host.IsShared ? null : agent?.ReportToPeerSeedsAsync(host.Trust, log, peerReportingSource.Token);
-        systemd.NotifyReady($"listens on {host.Address}");
+        systemd.NotifyReady($"listening on {host.Address}");
         await using var statusPage = webSettings is not null && statusPageSettings is not null
             ? new StatusPageService(statusPageSettings, host.RequestRouter, folder, context.Time, text => log.Warning(LogSource, text))
             : null;
@@ -97,7 +97,7 @@ internal static class SeedRun
             systemd.NotifyStopping();
         }
 
-        log.Info(LogSource, $"Stops: {message}");
+        log.Info(LogSource, $"Shutting down: {message}");
         dashboard?.Stop();
         await dashboardTask.ConfigureAwait(false);
         await peerReportingSource.CancelAsync().ConfigureAwait(false);
@@ -106,16 +106,16 @@ internal static class SeedRun
         {
             log.Error(
                 LogSource,
-                $"The database {folder.SeedDatabaseFile} was deleted or moved while the seed ran; all of it is saved in {backupPath}: "
+                $"Database {folder.SeedDatabaseFile} was deleted or moved while the seed was running; its contents were saved to {backupPath}: "
                     + $"{DatabaseWatch.FormatRestoreHint(folder, backupPath)}");
         }
 
         if (idleAfterDrain)
         {
-            const string DrainedStatus = "other seeds do the work of this one: stop or upgrade it";
+            const string DrainedStatus = "drained; this seed can be stopped or upgraded";
             systemd.NotifyReady(DrainedStatus);
             log.Info(LogSource, DrainedStatus);
-            log.Info(LogSource, $"Ends: {await signalReceived.Task.ConfigureAwait(false)}");
+            log.Info(LogSource, $"Exiting: {await signalReceived.Task.ConfigureAwait(false)}");
         }
 
         return reason switch
@@ -137,8 +137,8 @@ internal static class SeedRun
             time,
             WebServerRetryDelay,
             web => log.Info(
-                LogSource, $"Pages for browsers at {web.Address}: `Seed web invite NAME {folder.CommandLineOption}` prints a link that opens them"),
-            message => log.Warning(LogSource, $"{message}; the seed tries again every {WebServerRetryDelay.TotalSeconds} s"));
+                LogSource, $"Web UI at {web.Address}; run `Seed web invite NAME {folder.CommandLineOption}` to get a sign-in link"),
+            message => log.Warning(LogSource, $"{message}; retrying every {WebServerRetryDelay.TotalSeconds}s"));
     }
 
     /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>
@@ -146,11 +146,11 @@ internal static class SeedRun
     {
         if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName)).ConfigureAwait(false))
         {
-            stopRequested.TrySetResult("asked to at its dashboard");
+            stopRequested.TrySetResult("quit from dashboard");
         }
         else if (!stopRequested.Task.IsCompleted)
         {
-            log.Info(LogSource, "The terminal is gone; goes on without it");
+            log.Info(LogSource, "Terminal closed; continuing without the dashboard");
         }
     }
 
@@ -166,13 +166,13 @@ internal static class SeedRun
         }
         catch (AskTimeoutException)
         {
-            return "Stop the seed? It did not answer who is connected.";
+            return "Stop the seed? The list of connected peers is unavailable.";
         }
     }
 
     private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
     {
-        var hint = runningAddress is { } address ? $", at {address}: watch it with `Tui --seed {address} {folder.CommandLineOption}`, stop it" : ": stop it";
-        return new UserError($"a seed already runs on {folder.Path}{hint}, or give --data another folder");
+        var hint = runningAddress is { } address ? $" at {address}; connect with `Tui --seed {address} {folder.CommandLineOption}`, stop it" : "; stop it";
+        return new UserError($"a seed is already running with data directory {folder.Path}{hint}, or use a different --data directory");
     }
 }

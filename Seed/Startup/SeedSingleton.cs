@@ -47,7 +47,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
         _actors = SeedActors.Start(Context.System, options, address, database, _ => { }, configHandler, ActorRefs.Nobody, dependencies);
         _gate = new StartupGate(_actors.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
-        log.Info("This seed judges, shows and notifies for all seeds of the database");
+        log.Info("This seed is now the leader for alert evaluation, dashboards and notifications");
 
         Receive<NodeHello>(hello =>
         {
@@ -97,7 +97,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             // connected to this seed.
             if (ProgramShutdown.Get(Context.System).Reason is null)
             {
-                throw new InvalidOperationException($"another seed wrote the journal of {restart.PersistenceId}");
+                throw new InvalidOperationException($"journal write conflict for {restart.PersistenceId}: modified by another seed");
             }
 
             Context.Stop(Self);
@@ -175,8 +175,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     {
         var mismatches = _linkEvidence.GetConfigMismatches(localAddress);
         var text = mismatches.Count == 0 ? ""
-            : string.Join("; ", mismatches.Select(u => $"seed {u.Place} has another {u.File}"))
-                + $": copy that of {localAddress}, which counts now, or another one may count when a seed ends";
+            : string.Join("; ", mismatches.Select(u => $"{u.File} differs on seed {u.Place}"))
+                + $"; copy the active version from {localAddress}, or a failover may change the configuration";
         if (text != _fileMismatchWarning)
         {
             _fileMismatchWarning = text;

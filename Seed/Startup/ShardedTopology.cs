@@ -47,7 +47,7 @@ internal static class ShardedTopology
         var memberUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Cluster.Get(system).RegisterOnMemberUp(() => memberUp.TrySetResult());
         using (ProgramShutdown.Get(system).ShutdownStarted.Register(
-            () => memberUp.TrySetException(new UserError("this seed was removed before it joined the other seeds; its log has the reason"))))
+            () => memberUp.TrySetException(new UserError("this seed was removed before it could join the cluster; see its log for details"))))
         {
             await memberUp.Task.ConfigureAwait(false);
         }
@@ -112,7 +112,7 @@ internal static class ShardedTopology
             if (File.Exists(file) && database.IsEmpty())
             {
                 throw new UserError(
-                    $"the history of this seed is in {file}, and the PostgreSQL database of monitor.seed.store is empty: copy it there "
+                    $"history is stored in {file}, but the PostgreSQL database in monitor.seed.store is empty; migrate the history "
                         + "with Seed move, or rename the file to start without history");
             }
 
@@ -121,7 +121,7 @@ internal static class ShardedTopology
             var name = metadata.GetOrAdd(StoreMetadata.MonitorName, self.Name);
             if (File.Exists(file))
             {
-                system.Log.Warning("The history in {File} is not used, because this seed uses the shared database", file);
+                system.Log.Warning("Ignoring the history in {File} because this seed uses the shared database", file);
             }
 
             using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
@@ -142,7 +142,7 @@ internal static class ShardedTopology
                 }
                 catch (DbException e)
                 {
-                    system.Log.Debug("Others wait some seconds for this seed: {Why}", e.Message);
+                    system.Log.Debug("Failed to deregister this seed; peers will wait for a timeout: {Reason}", e.Message);
                 }
 
                 return Done.Instance;

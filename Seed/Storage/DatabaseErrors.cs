@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Storage;
 /// <summary>Converts database driver errors into actionable messages.</summary>
 internal static class DatabaseErrors
 {
-    public const string DiskFull = "no space is left for the database: free some, writing goes on by itself";
+    public const string DiskFull = "the database disk is full; writes will resume automatically when space is available";
     public const string ConcurrentWriter = "another seed is writing to the same database";
 
     public static string Describe(Exception e) => FindDbException(e) switch
@@ -16,7 +16,7 @@ internal static class DatabaseErrors
         SqliteException sqlite => Describe(sqlite),
         DbException when IsConcurrentWriter(e) => ConcurrentWriter,
         { InnerException: AuthenticationException tls } =>
-            $"TLS failed: is the server's certificate for this host, and signed by sslrootcert? {tls.GetBaseException().Message}",
+            $"TLS handshake failed; verify that the server certificate matches the host and is signed by sslrootcert: {tls.GetBaseException().Message}",
         var cause => cause.Message,
     };
 
@@ -42,15 +42,15 @@ internal static class DatabaseErrors
     // https://www.sqlite.org/rescode.html
     private static string Describe(SqliteException e) => e.SqliteErrorCode switch
     {
-        SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another program: end that program",
+        SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another process; stop that process",
         SQLITE_FULL => DiskFull,
         SQLITE_IOERR when e.SqliteExtendedErrorCode == SQLITE_IOERR_SHMSIZE => DiskFull,
-        SQLITE_READONLY or SQLITE_PERM => "the database can't be written: give this user write permission to the file and its folder",
-        SQLITE_CANTOPEN => "the database can't be opened: does its folder exist, and may this user write to it?",
-        SQLITE_IOERR => $"the database's disk fails ({e.Message}): look at the system's log",
-        SQLITE_CORRUPT => $"the database is damaged ({e.Message}): if it was copied without its -wal file, copy both again; "
-            + "otherwise restore a backup, or move it away to start a new one",
-        SQLITE_NOTADB => "it is not an SQLite database; nothing was written to it: name another folder with --data, or move it away",
+        SQLITE_READONLY or SQLITE_PERM => "the database is read-only; grant the current user write permission to the file and its directory",
+        SQLITE_CANTOPEN => "cannot open the database; verify that its directory exists and is writable by the current user",
+        SQLITE_IOERR => $"database I/O error ({e.Message}); check the system log",
+        SQLITE_CORRUPT => $"the database is corrupt ({e.Message}); if it was copied without its -wal file, copy both files again; "
+            + "otherwise restore a backup, or move the file to start with an empty database",
+        SQLITE_NOTADB => "the file is not an SQLite database and was not modified; move it or specify a different directory with --data",
         _ => e.Message,
     };
 }

@@ -43,12 +43,12 @@ internal static class DatabaseFile
         if (freeBytes < requiredBytes)
         {
             log(
-                $"{path} does not give back the space of deleted history, as that takes {FormatMebibytes(requiredBytes)} free on its disk once, and "
-                    + $"{FormatMebibytes(freeBytes)} are: it is used as it is");
+                $"cannot enable auto-vacuum for {path}: {FormatMebibytes(requiredBytes)} of free disk space is required, but only "
+                    + $"{FormatMebibytes(freeBytes)} is available; deleted history will not release disk space");
             return;
         }
 
-        log($"{path} ({FormatMebibytes(bytes)}) is rewritten once, so that deleted history frees its space");
+        log($"rewriting {path} ({FormatMebibytes(bytes)}) once to enable auto-vacuum");
         try
         {
             HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
@@ -59,7 +59,7 @@ internal static class DatabaseFile
         }
         catch (SqliteException e)
         {
-            log($"that failed, and {path} is used as it was: {DatabaseErrors.Describe(e)}");
+            log($"failed to enable auto-vacuum for {path}; continuing without it: {DatabaseErrors.Describe(e)}");
         }
     }
 

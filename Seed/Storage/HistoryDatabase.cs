@@ -214,7 +214,7 @@ internal sealed class HistoryDatabase
         return version <= SchemaVersion
             ? version
             : throw new InvalidDataException(
-                $"its history is of version {version}, this program knows up to {SchemaVersion}: nothing was changed; start the newer program, "
+                $"history schema version {version} is newer than the supported version {SchemaVersion}; no changes were made; upgrade the seed "
                     + "or restore a backup");
     }
 
@@ -272,19 +272,19 @@ internal sealed class HistoryDatabase
             ? "SELECT name FROM sqlite_master WHERE type = 'table'"
             : ListPostgresTablesSql);
         var conflict = tables.Contains("journal")
-            ? _journalColumns.Except(GetJournalColumns(connection)).Select(c => $"its table journal has no column {c}").FirstOrDefault()
-            : tables.Except(_auxiliaryTables).Select(t => $"it has a table {t} and no journal").FirstOrDefault();
+            ? _journalColumns.Except(GetJournalColumns(connection)).Select(c => $"the journal table is missing column {c}").FirstOrDefault()
+            : tables.Except(_auxiliaryTables).Select(t => $"found table {t} but no journal table").FirstOrDefault();
         if (conflict is null && tables.Count == 0 && IsSqlite && QueryInt64(connection, "PRAGMA application_id") != 0)
         {
-            conflict = "its application_id is set";
+            conflict = "application_id is set";
         }
 
         if (conflict is not null)
         {
             throw new InvalidDataException(
-                $"it belongs to another program ({conflict}); nothing was written to it: "
-                    + (IsSqlite ? "name another one, or move it away"
-                        : "name another one, or add Search Path=SCHEMA to the connection string"));
+                $"the database belongs to another application ({conflict}); no changes were made; "
+                    + (IsSqlite ? "specify a different file or move this file"
+                        : "specify a different database or add Search Path=SCHEMA to the connection string"));
         }
     }
 

@@ -31,7 +31,7 @@ internal static class JournalTables
             if (clock.GetElapsedTime(startTimestamp) > CreationTimeout)
             {
                 throw new UserError(
-                    "the tables of the journal can't be made in the PostgreSQL database: may its user create tables there?");
+                    "failed to create the journal tables in PostgreSQL; check that the database user has permission to create tables");
             }
 
             await Task.Delay(TimeSpan.FromMilliseconds(50), clock).ConfigureAwait(false);

@@ -103,7 +103,7 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
         }
         catch (IOException e) when (e is not DirectoryNotFoundException)
         {
-            throw new UserError($"can't lock {LockFile}: {e.Message.TrimEnd('.')}; does another Seed command hang?", e);
+            throw new UserError($"cannot lock {LockFile}: {e.Message.TrimEnd('.')}; another Seed command may still be running", e);
         }
     }
 
@@ -113,13 +113,13 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
         {
             return !File.Exists(path) ? empty
                 : JsonSerializer.Deserialize(File.ReadAllBytes(path), typeInfo) is not { } document
-                    ? throw new UserError($"{path} is damaged (it is empty); {recoveryHint}")
+                    ? throw new UserError($"{path} is corrupt (empty document); {recoveryHint}")
                 : document.Version == empty.Version ? document
-                : throw new UserError($"{path} has version {document.Version}, and this program reads {empty.Version}; {recoveryHint}");
+                : throw new UserError($"{path} has unsupported version {document.Version} (expected {empty.Version}); {recoveryHint}");
         }
         catch (JsonException e)
         {
-            throw new UserError($"{path} is damaged (line {e.LineNumber + 1}: {e.Message.TrimEnd('.')}); {recoveryHint}", e);
+            throw new UserError($"{path} is corrupt (line {e.LineNumber + 1}: {e.Message.TrimEnd('.')}); {recoveryHint}", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

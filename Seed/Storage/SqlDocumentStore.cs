@@ -25,7 +25,7 @@ internal sealed class SqlDocumentStore<T>(Func<DbConnection> openConnection, str
                 (string)ExecuteScalar(connection, "SELECT data FROM seed_book WHERE name = @name FOR UPDATE", empty)!, typeInfo)!;
             if (current.Version != empty.Version)
             {
-                throw new UserError($"the {name} in the database are of version {current.Version}, this program knows {empty.Version}");
+                throw new UserError($"the {name} document in the database has unsupported version {current.Version} (expected {empty.Version})");
             }
 
             var (document, result) = update(current);
@@ -39,7 +39,7 @@ internal sealed class SqlDocumentStore<T>(Func<DbConnection> openConnection, str
         }
         catch (Exception e) when (e is DbException or JsonException)
         {
-            throw new UserError($"the {name} in the database can't be used: {e.Message}", e);
+            throw new UserError($"failed to access the {name} document in the database: {e.Message}", e);
         }
     }
 

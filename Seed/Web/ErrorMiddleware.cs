@@ -33,8 +33,8 @@ internal sealed class ErrorMiddleware(Action<string> logWarning)
             var (statusCode, message) = e switch
             {
                 BadHttpRequestException badRequest => (badRequest.StatusCode, badRequest.Message),
-                AskTimeoutException => (StatusCodes.Status503ServiceUnavailable, "the seed is busy; ask again"),
-                _ => (StatusCodes.Status500InternalServerError, "the seed failed to answer; its log has the reason"),
+                AskTimeoutException => (StatusCodes.Status503ServiceUnavailable, "the seed is busy; try again later"),
+                _ => (StatusCodes.Status500InternalServerError, "internal server error; see the seed log"),
             };
             if (statusCode == StatusCodes.Status500InternalServerError)
             {

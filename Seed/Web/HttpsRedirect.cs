@@ -55,7 +55,7 @@ internal static partial class HttpsRedirect
 
     private static string BuildResponse(string request)
     {
-        const string body = "This port is encrypted: write https:// before its address.\n";
+        const string body = "This port requires HTTPS. Use an https:// URL.\n";
         var (status, location) = RequestRegex().Match(request) is { Success: true } match
             ? ("307 Temporary Redirect", $"Location: https://{match.Groups["host"].Value}{match.Groups["path"].Value}\r\n")
             : ("400 Bad Request", "");

@@ -27,8 +27,8 @@ internal sealed class ReloadingCertificate(string certificatePath, string keyPat
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new UserError(
-                $"no pages for browsers: monitor.seed.web.certificate and key, {certificatePath} and {keyPath}, can't be used ({e.Message}); name "
-                    + "PEM files that this user may read",
+                $"cannot start the web UI: failed to load {certificatePath} and {keyPath} ({e.Message}); monitor.seed.web.certificate and "
+                    + "monitor.seed.web.key must be PEM files that the current user can read",
                 e);
         }
     }

@@ -77,7 +77,7 @@ internal static partial class WebAssets
     private static byte[] ReadResource(string name)
     {
         using var stream = typeof(WebAssets).Assembly.GetManifestResourceStream(ResourcePrefix + name)
-            ?? throw new InvalidOperationException($"there is no page {name}");
+            ?? throw new InvalidOperationException($"embedded resource {name} not found");
         var bytes = new byte[stream.Length];
         stream.ReadExactly(bytes);
         return bytes;

@@ -98,8 +98,8 @@ internal sealed class WebServer : IAsyncDisposable
         {
             await server.DisposeAsync().ConfigureAwait(false);
             throw new UserError(
-                $"no pages for browsers: port {settings.Port} of {settings.Host} can't be had ({e.GetBaseException().Message}); choose "
-                    + "another with monitor.seed.web.port",
+                $"cannot start the web UI: failed to bind to port {settings.Port} on {settings.Host} ({e.GetBaseException().Message}); set "
+                    + "monitor.seed.web.port to a different port",
                 e);
         }
 
@@ -139,7 +139,7 @@ internal sealed class WebServer : IAsyncDisposable
         {
             listen.Use(next => async connection =>
             {
-                using var slot = _connectionLimiter.Acquire(() => connection.Abort(new ConnectionAbortedException("others need its place")));
+                using var slot = _connectionLimiter.Acquire(() => connection.Abort(new ConnectionAbortedException("connection evicted because the connection limit was reached")));
                 connection.Features.Set(slot);
                 await next(connection).ConfigureAwait(false);
             });
@@ -182,7 +182,7 @@ internal sealed class WebServer : IAsyncDisposable
             context.Response.StatusCode = StatusCodes.Status403Forbidden;
             context.Response.ContentType = "text/plain; charset=utf-8";
             return context.Response.WriteAsync(
-                "Only the proxies that monitor.seed.web.proxies names may ask without encryption.\n", context.RequestAborted);
+                "HTTPS is required. Only the proxies listed in monitor.seed.web.proxies can connect without TLS.\n", context.RequestAborted);
         }
 
         if (!request.Path.HasValue)
@@ -197,12 +197,12 @@ internal sealed class WebServer : IAsyncDisposable
         var isMutation = !isWebSocket && !HttpMethods.IsGet(request.Method);
         if ((isMutation || isWebSocket) && !_authenticator.IsSameOrigin(request))
         {
-            var reason = $"A page of {request.Headers.Origin} asked for this, and the seed's pages are at "
-                + $"{request.Scheme}://{request.Host}. If both are the same, the proxy between hides "
-                + "it: name the address of the pages in monitor.seed.web.address.";
+            var reason = $"The request origin {request.Headers.Origin} does not match "
+                + $"{request.Scheme}://{request.Host}. If the web UI is behind a reverse proxy, "
+                + "set monitor.seed.web.address to its public URL.";
             return request.Path.StartsWithSegments("/api")
                 ? ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, reason)
-                : WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "Another page asked for this", HtmlEncoder.Default.Encode(reason));
+                : WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "Cross-origin request blocked", HtmlEncoder.Default.Encode(reason));
         }
 
         if (context.GetEndpoint() is null || allowAnonymous is not null)
@@ -217,12 +217,12 @@ internal sealed class WebServer : IAsyncDisposable
                 ? ErrorMiddleware.WriteErrorAsync(
                     context,
                     StatusCodes.Status401Unauthorized,
-                    "Sign in first: Seed web invite NAME prints a link, Seed web token NAME a secret for scripts.")
+                    "Authentication required. Create a sign-in link with Seed web invite NAME, or an API token with Seed web token NAME.")
                 : WriteMessagePageAsync(
                     context,
                     StatusCodes.Status401Unauthorized,
-                    "This page is closed",
-                    "On the seed's machine, <code>Seed web invite NAME</code> prints a link that opens it for one browser.");
+                    "Sign in required",
+                    "To get a sign-in link, run <code>Seed web invite NAME</code> on the seed host.");
         }
 
         if (isMutation && !user.IsOperator)
@@ -259,8 +259,8 @@ internal sealed class WebServer : IAsyncDisposable
             context,
             StatusCodes.Status200OK,
             "Welcome",
-            "Sign in on the browser that you use for it: the link works once.",
-            $"""<form method="post" action="signin"><input type="hidden" name="k" value="{secret}"><button class="first">Sign this browser in</button></form>""");
+            "This link can be used only once. Sign in with the browser that you want to use.",
+            $"""<form method="post" action="signin"><input type="hidden" name="k" value="{secret}"><button class="first">Sign in</button></form>""");
     }
 
     private async Task SignInAsync(HttpContext context)
@@ -272,10 +272,10 @@ internal sealed class WebServer : IAsyncDisposable
         {
             // Users may have bookmarked the sign-in link, so offer a way to continue if they are already signed in.
             var (text, continueForm) = _authenticator.Authenticate(context.Request) is { } user
-                ? ($"This browser is signed in already, as {user.Role}.",
-                    """<form action="./"><button class="first">Open the pages</button></form>""")
-                : ("On the seed's machine, <code>Seed web invite NAME</code> prints another one.", "");
-            await WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "This link has been used, or is too old", text, continueForm)
+                ? ($"You are already signed in as {user.Role}.",
+                    """<form action="./"><button class="first">Continue</button></form>""")
+                : ("To get a new link, run <code>Seed web invite NAME</code> on the seed host.", "");
+            await WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "This link has expired or has already been used", text, continueForm)
                 .ConfigureAwait(false);
             return;
         }

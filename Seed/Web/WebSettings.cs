@@ -33,18 +33,18 @@ internal sealed record WebSettings(
         var hostText = settings.GetHost("monitor.seed.web.host");
         var host = IPAddress.TryParse(hostText, out var parsedHost)
             ? parsedHost
-            : throw new UserError($"monitor.seed.web.host is \"{hostText}\"; it must be an address of this machine, as 127.0.0.1 or 0.0.0.0");
+            : throw new UserError($"invalid monitor.seed.web.host \"{hostText}\": must be a local IP address such as 127.0.0.1 or 0.0.0.0");
         var certificate = settings.GetOptionalString("monitor.seed.web.certificate");
         var key = settings.GetOptionalString("monitor.seed.web.key");
         if (certificate is null != key is null)
         {
-            throw new UserError($"monitor.seed.web.certificate and monitor.seed.web.key go together: name both files");
+            throw new UserError($"monitor.seed.web.certificate and monitor.seed.web.key must be set together");
         }
 
         var proxies = settings.GetStrings("monitor.seed.web.proxies")
             .Select(p => IPAddress.TryParse(p, out var proxy)
                 ? proxy
-                : throw new UserError($"monitor.seed.web.proxies names \"{p}\"; it must be an address, as 10.0.0.2"))
+                : throw new UserError($"invalid entry \"{p}\" in monitor.seed.web.proxies: must be an IP address such as 10.0.0.2"))
             .ToList();
         return IPAddress.IsLoopback(host) || certificate is not null || proxies.Count > 0
             ? new WebSettings(host, settings.GetPort("monitor.seed.web.port"), certificate is null ? null : (certificate, key!), proxies)
@@ -52,11 +52,11 @@ internal sealed record WebSettings(
                 PublicUrl = ReadPublicUrl(settings),
             }
             : throw new UserError(
-                "monitor.seed.web.host opens the pages to others without encryption: name monitor.seed.web.certificate and "
-                    + "monitor.seed.web.key, or the proxy in front that encrypts, in monitor.seed.web.proxies");
+                "monitor.seed.web.host would expose the web UI without TLS; set monitor.seed.web.certificate and "
+                    + "monitor.seed.web.key, or list a TLS-terminating proxy in monitor.seed.web.proxies");
     }
 
     private static Uri? ReadPublicUrl(MonitorSettings settings) => settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null
         : Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri
-        : throw settings.InvalidValueError("monitor.seed.web.address", "an address such as https://monitor.example/");
+        : throw settings.InvalidValueError("monitor.seed.web.address", "a URL such as https://monitor.example/");
 }

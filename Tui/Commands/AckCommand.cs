@@ -6,10 +6,10 @@ internal static class AckCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("ack", "Acknowledges an alert: it is no longer repeated or escalated");
-        var id = new Argument<string>("ID") { Description = "Id of an alert (a17), or of all alerts in a message (i3)" };
-        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, shown with it", DefaultValueFactory = _ => "" };
-        var undo = new Option<bool>("--undo") { Description = "Take the acknowledgement back" };
+        var command = runner.Root.AddCommand("ack", "Acknowledge an alert to stop repeat notifications and escalation");
+        var id = new Argument<string>("ID") { Description = "Alert ID (a17) or alert group ID (i3)" };
+        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to show with the acknowledgement", DefaultValueFactory = _ => "" };
+        var undo = new Option<bool>("--undo") { Description = "Remove the acknowledgement" };
         command.Add(id, reason, undo);
         command.SetHandler(run => OperatorCommandRunner.RunAsync(run, userName => new AckAlert
         {

@@ -8,24 +8,24 @@ internal static class ActionCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("do", "Acts on a machine as far as its owner allows; without an action it lists what is allowed");
-        var node = new Argument<string>("NODE") { Description = "Name of the node" };
+        var command = runner.Root.AddCommand("do", "Run an allowed action on a node, or list the allowed actions");
+        var node = new Argument<string>("NODE") { Description = "Node name" };
         var action = new Argument<string?>("ACTION")
         {
-            Description = "restart, start, stop or log, of a unit or container; run a command of the owner's; end a process",
+            Description = "restart, start, stop or log (unit or container), run (predefined command), or end (process)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var target = new Argument<string?>("TARGET")
         {
-            Description = "nginx.service, container:web, the name of a command, or the number of a process",
+            Description = "Unit (nginx.service), container (container:web), command name or process ID",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var skipConfirmation = new Option<bool>("--yes", "-y") { Description = "Don't ask first" };
-        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, kept with the event" };
-        var alert = new Option<string>("--alert") { HelpName = "ID", Description = "The alert that it is done for, such as a17" };
-        var follow = new Option<bool>("--follow", "-f") { Description = "With log: keep printing new lines" };
-        var lines = new Option<int>("--lines", "-n") { HelpName = "COUNT", Description = "With log: lines from before [default: 200]" };
-        var grep = new Option<string>("--with") { HelpName = "TEXT", Description = "With log: only lines that contain this" };
+        var skipConfirmation = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt" };
+        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to record in the audit log" };
+        var alert = new Option<string>("--alert") { HelpName = "ID", Description = "ID of the related alert, such as a17" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Follow the log output (log only)" };
+        var lines = new Option<int>("--lines", "-n") { HelpName = "COUNT", Description = "Number of previous lines to show (log only) [default: 200]" };
+        var grep = new Option<string>("--with") { HelpName = "TEXT", Description = "Show only lines that contain TEXT (log only)" };
         command.Add(node, action, target, skipConfirmation, reason, alert, follow, lines, grep);
         command.SetHandler(async run =>
         {
@@ -50,7 +50,7 @@ internal static class ActionCommand
 
             if (actionRequest.Target.Length == 0)
             {
-                throw new UsageError($"{actionRequest.Verb} needs a target: Tui do {ShellQuoting.QuoteIfNeeded(actionRequest.Node)} lists what is allowed there");
+                throw new UsageError($"{actionRequest.Verb} requires a target; run Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)} to list the allowed actions");
             }
 
             if (actionRequest.Verb == "end")
@@ -88,14 +88,14 @@ internal static class ActionCommand
     {
         var processes = await link.AskAsync<ProcessList>(new ProcessesQuery { Node = actionRequest.Node }).ConfigureAwait(false);
         return processes.Processes.FirstOrDefault(p => p.Pid.ToString(CultureInfo.InvariantCulture) == actionRequest.Target)
-            ?? throw new UserError($"{actionRequest.Node} has no process {actionRequest.Target}");
+            ?? throw new UserError($"process {actionRequest.Target} not found on {actionRequest.Node}");
     }
 
     private static async Task<bool> ConfirmAsync(ProgramRun run, SeedLink link, DoAction actionRequest)
     {
         if (!run.Context.Terminals.Input)
         {
-            throw new UsageError("nobody is there to be asked: say --yes");
+            throw new UsageError("cannot prompt for confirmation because standard input is not a terminal; use --yes");
         }
 
         var state = actionRequest.Verb == "end"

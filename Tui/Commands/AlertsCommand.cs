@@ -6,7 +6,7 @@ internal static class AlertsCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("alerts", "Lists alerts, worst first; with --since or --from, those of the past");
+        var command = runner.Root.AddCommand("alerts", "List active alerts by severity, or past alerts with --since or --from");
         var json = JsonLines.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         command.Add([.. rangeOptions.All, json]);

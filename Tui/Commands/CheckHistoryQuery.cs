@@ -15,7 +15,7 @@ internal static class CheckHistoryQuery
     {
         var frame = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
         var check = frame.Services.FirstOrDefault(s => s.Name == checkName)
-            ?? throw new UsageError($"which metric of {checkName}? Only services that are checked need none, and none of them is called so");
+            ?? throw new UsageError($"check \"{checkName}\" not found; to query a node, specify a metric");
         List<PlaceSeen> locations = [.. check.Places.Where(p => p.Last is { Outcome: not CheckOutcome.NotDone })];
         foreach (var (phase, _) in Phases.Where(p => p.Phase == "all"
             || locations.Exists(s => p.Microseconds(s.Last.Phases ?? new CheckPhases()) > 0)))
@@ -25,6 +25,6 @@ internal static class CheckHistoryQuery
 
         return locations.Count > 0
             ? locations.ConvertAll(p => p.NodeId)
-            : throw new UserError($"{checkName} was not checked yet: {check.Standing.Reason}");
+            : throw new UserError($"check {checkName} has no results yet: {check.Standing.Reason}");
     }
 }

@@ -6,8 +6,8 @@ internal static class ChecksCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("checks", "Shows checked services; with NAME, one in detail");
-        var name = new Argument<string>("NAME") { Description = "Name of a check", Arity = ArgumentArity.ZeroOrOne };
+        var command = runner.Root.AddCommand("checks", "List checks, or show the details of one check");
+        var name = new Argument<string>("NAME") { Description = "Check name", Arity = ArgumentArity.ZeroOrOne };
         var json = JsonLines.CreateOption();
         command.Add(name, json);
         command.SetHandler(async run =>

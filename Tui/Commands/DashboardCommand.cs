@@ -10,7 +10,7 @@ internal static class DashboardCommand
     {
         runner.Root.AddOption(
             "--seed", "monitor.dashboard.seed", "HOST:PORT",
-            "The seed to watch [default: 127.0.0.1:4053]", OptionValidators.ValidateAddress, recursive: true);
+            "Seed to connect to [default: 127.0.0.1:4053]", OptionValidators.ValidateAddress, recursive: true);
         runner.Root.AddOption(
             "--colors", "monitor.dashboard.colors", "DEPTH",
             "auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(Appearance.ColorDepths));
@@ -19,8 +19,8 @@ internal static class DashboardCommand
             "auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(Appearance.GlyphTiers));
         runner.Root.AddOption(
             "--theme", "monitor.dashboard.theme", "NAME",
-            "Colours of what is drawn: auto, dark, light, contrast, colour-blind, or one of your own [default: auto]", OptionValidators.ValidateNotEmpty);
-        runner.Root.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Leave the mouse to the terminal");
+            "Color theme: auto, dark, light, contrast, colour-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);
+        runner.Root.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Disable mouse input");
         runner.Root.SetHandler(run => RunAsync(run, JoinedSeed.ResolveAddress(run.Settings)));
     }
 
@@ -40,13 +40,13 @@ internal static class DashboardCommand
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
         if (!run.Context.Terminals.IsInteractive)
         {
-            throw new UserError("the dashboard needs a terminal; in a script use Tui status, Tui events, Tui history or Tui frame");
+            throw new UserError("the dashboard requires a terminal; in scripts, use Tui status, Tui events, Tui history or Tui frame");
         }
 
         if (GetEnvironmentVariable("TERM") is null or "" or "dumb")
         {
             throw new UserError(
-                $"the dashboard can't be drawn on a terminal of type \"{GetEnvironmentVariable("TERM")}\"; set TERM to what it is, or use Tui status");
+                $"unsupported terminal type \"{GetEnvironmentVariable("TERM")}\"; set TERM correctly or use Tui status");
         }
 
         var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);

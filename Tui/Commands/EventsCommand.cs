@@ -6,10 +6,10 @@ internal static class EventsCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("events", "Lists changes of state and actions on machines, oldest first");
+        var command = runner.Root.AddCommand("events", "List state changes and node actions in chronological order");
         var json = JsonLines.CreateOption();
         var rangeOptions = new TimeRangeOptions();
-        var follow = new Option<bool>("--follow", "-f") { Description = "Keep printing new events" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
         command.Add([.. rangeOptions.All, json, follow]);
         command.SetHandler(async run =>
         {
@@ -17,7 +17,7 @@ internal static class EventsCommand
             var isFollowing = run.Arguments.GetValue(follow);
             if (isFollowing && rangeOptions.HasEnd(run.Arguments))
             {
-                throw new UsageError("--follow and --to exclude each other");
+                throw new UsageError("--follow and --to are mutually exclusive");
             }
 
             await using var link = SeedLink.Open(run);
@@ -31,7 +31,7 @@ internal static class EventsCommand
                 var actions = await link.AskAsync<object>(log.CreateActionsQuery(from, query.ToMs)).ConfigureAwait(false);
                 if (actions is QueryRefused refused)
                 {
-                    run.Context.WriteError($"actions on machines are missing: {refused.Text}");
+                    run.Context.WriteError($"failed to load node actions: {refused.Text}");
                 }
 
                 return [.. log.Append(changes).Concat(log.Append(actions as AlertsAnswer ?? new())).OrderBy(l => l.TimeMs)];

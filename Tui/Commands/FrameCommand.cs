@@ -12,18 +12,18 @@ internal static class FrameCommand
     public static void Register(ProgramRunner runner)
     {
         var viewNames = ViewCatalog.Names.ToArray();
-        var command = runner.Root.AddCommand("frame", "Prints one frame of the dashboard as plain text");
+        var command = runner.Root.AddCommand("frame", "Print one dashboard frame as plain text");
         var view = new Option<string>("--view") { HelpName = "NAME", Description = $"{string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
-        var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "[default: 120x40]" };
-        var node = new Option<string>("--node") { HelpName = "NODE", Description = "The node of the view \"node\" [default: the first]" };
-        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Show the past: {TimeParser.Hint}" };
+        var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "Frame size [default: 120x40]" };
+        var node = new Option<string>("--node") { HelpName = "NODE", Description = "Node to show in the node view [default: first node]" };
+        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show: {TimeParser.Hint}" };
         command.Add(view, size, node, at);
         command.SetHandler(async run =>
         {
             var name = run.Arguments.GetValue(view) ?? viewNames[0];
             if (!viewNames.Contains(name))
             {
-                throw new UsageError($"--view is \"{name}\"; it must be one of {string.Join(", ", viewNames)}");
+                throw new UsageError($"invalid --view \"{name}\": must be one of {string.Join(", ", viewNames)}");
             }
 
             var (width, height) = ParseSize(run.Arguments.GetValue(size) ?? "120x40");
@@ -45,7 +45,7 @@ internal static class FrameCommand
         var parts = text.Split('x');
         return parts.Length == 2 && TryParseDimension(parts[0], out var width) && TryParseDimension(parts[1], out var height)
             ? (width, height)
-            : throw new UsageError($"--size is \"{text}\"; it must be COLUMNSxROWS such as 120x40, each from 1 to 1000");
+            : throw new UsageError($"invalid --size \"{text}\": must be COLUMNSxROWS such as 120x40, with each value between 1 and 1000");
 
         static bool TryParseDimension(string part, out int value) =>
             int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value is >= 1 and <= 1000;
@@ -72,8 +72,8 @@ internal static class FrameCommand
         {
             var detail = state.ConnectionError.Length > 0 ? $": {state.ConnectionError}" : "";
             throw new UserError(
-                $"no answer from seed {link.Seed} in {LoadTimeout.TotalSeconds:0} s{detail}; is it running there? Start it with Seed, or say "
-                    + "where it is with --seed HOST:PORT");
+                $"no response from seed {link.Seed} after {LoadTimeout.TotalSeconds:0} s{detail}; start it with Seed, or specify "
+                    + "its address with --seed HOST:PORT");
         }
 
         return screen.Dump(trimRight: true);
@@ -123,7 +123,7 @@ internal static class FrameCommand
 
         if (options.Node is { } nodeName)
         {
-            var row = state.LiveFleet.FindByName(nodeName) ?? throw new UserError($"the seed knows no node {nodeName}; Tui status lists them");
+            var row = state.LiveFleet.FindByName(nodeName) ?? throw new UserError($"node \"{nodeName}\" not found; run Tui status to list nodes");
             state.Nodes.Select(row.Id);
             state.Node.Open(row.Id);
         }

@@ -10,28 +10,28 @@ internal static class HistoryCommand
 
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("history", "Prints metrics of nodes over time");
+        var command = runner.Root.AddCommand("history", "Print the metric history of nodes");
         var node = new Argument<string>("NODE")
         {
-            Description = "Name or id; several with commas, and * for any part of a name. Or a service that is checked",
+            Description = "Node name or ID (comma-separated, * is a wildcard), or a check name",
         };
         var metrics = new Argument<string[]>("METRIC")
         {
-            Description = "Such as system.cpu.utilization or 'system.disk.io{device=sda}' (may be repeated); a service needs none",
+            Description = "Metric such as system.cpu.utilization or 'system.disk.io{device=sda}' (repeatable; not required for a check)",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var attributes = new Option<string[]>("--attr")
         {
             HelpName = "KEY=VALUE",
-            Description = "An attribute of all metrics without braces, such as device=eth0 (may be repeated)",
+            Description = "Attribute for all metrics that do not specify their own, such as device=eth0 (repeatable)",
         };
         var step = new Option<string>("--step")
         {
             HelpName = "DURATION",
-            Description = "Interval between points [default: 10s, more for long times]",
+            Description = "Interval between points [default: 10s, larger for long ranges]",
         };
-        var json = new Option<bool>("--json") { Description = "As one JSON object; many series as JSON lines" };
-        var csv = new Option<bool>("--csv") { Description = "Print comma-separated values" };
+        var json = new Option<bool>("--json") { Description = "Output a JSON object, or JSON Lines for multiple series" };
+        var csv = new Option<bool>("--csv") { Description = "Output CSV" };
         var rangeOptions = new TimeRangeOptions();
         command.Add([node, metrics, attributes, .. rangeOptions.All, step, json, csv]);
         command.SetHandler(async run =>
@@ -39,7 +39,7 @@ internal static class HistoryCommand
             var arguments = run.Arguments;
             if (arguments.GetValue(json) && arguments.GetValue(csv))
             {
-                throw new UsageError("give either --json or --csv, not both");
+                throw new UsageError("--json and --csv are mutually exclusive");
             }
 
             var (from, to) = rangeOptions.GetRange(arguments, run.Context.Time);
@@ -103,7 +103,7 @@ internal static class HistoryCommand
         var missing = nodePattern.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .FirstOrDefault(part => !fleet.Rows.Any(r => MatchesPattern(r.Name, part) || r.Id == part));
         return missing is not null
-            ? throw new UserError($"no node is called \"{missing}\": Tui status lists them")
+            ? throw new UserError($"node \"{missing}\" not found; run Tui status to list nodes")
             : [.. fleet.Rows
                 .Where(r => MatchesPattern(r.Name, nodePattern) || nodePattern.Split(',').Contains(r.Id))
                 .Order(Comparer<FleetRow>.Create((a, b) => NaturalOrder.Compare(a.Name, b.Name)))

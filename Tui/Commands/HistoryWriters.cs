@@ -123,7 +123,7 @@ internal sealed class HistoryTableWriter(ProgramContext context) : IHistoryWrite
             if (_rowCount > MaxRows)
             {
                 throw new UsageError(
-                    $"that is a table of more than {MaxRows} lines: ask for a longer --step or a shorter time, or for --csv or --json");
+                    $"the result exceeds {MaxRows} rows; use a larger --step, a shorter time range, --csv or --json");
             }
 
             var existingIndex = _series.FindIndex(s => s.Part.Node == chunk.Node && Equals(s.Series.Selector, series.Selector));

@@ -12,24 +12,24 @@ internal static class JoinDashboardCommand
     public static void Register(ProgramRunner runner)
     {
         var command = runner.Root.AddCommand(
-            "join", "Joins a seed to watch it from this machine; Seed token create --role dashboard there prints the line to paste");
-        var seed = new Argument<string>("HOST:PORT") { Description = "The seed" };
+            "join", "Join a remote seed. To get the join command, run Seed token create --role dashboard on the seed");
+        var seed = new Argument<string>("HOST:PORT") { Description = "Seed address" };
         seed.Validators.Add(result =>
         {
             if (result.Tokens is [var argument] && OptionValidators.ValidateAddress(argument.Value) is { } error)
             {
-                result.AddError($"the seed is \"{argument.Value}\"; it {error}");
+                result.AddError($"invalid seed address \"{argument.Value}\": {error}");
             }
         });
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "The token, from Seed token create --role dashboard",
+            Description = "Join token from Seed token create --role dashboard",
             Required = true,
         };
         command.Add(seed, token);
         command.AddOption(
-            "--name", "monitor.name", "NAME", "Name of this certificate in the seed's lists [default: user-machine]", OptionValidators.ValidateNodeName);
+            "--name", "monitor.name", "NAME", "Certificate name shown on the seed [default: USER-HOSTNAME]", OptionValidators.ValidateNodeName);
         command.SetHandler(run =>
         {
             HostPort.TryParse(run.Arguments.GetValue(seed)!, JoinedSeed.DefaultPort, out var seedAddress, out _);
@@ -46,8 +46,8 @@ internal static class JoinDashboardCommand
         if (Directory.Exists(dataFolder.CaDirectory) || File.Exists(dataFolder.SeedCertificate.Certificate))
         {
             throw new UserError(
-                $"{dataFolder.Path} is a seed's own data folder: its dashboards need no token, plain Tui {dataFolder.CommandLineOption} is enough; to watch "
-                    + "another seed from here, give --data another folder");
+                $"{dataFolder.Path} is a seed data directory and does not require a token; run Tui {dataFolder.CommandLineOption}, or, to join "
+                    + "another seed, specify a different directory with --data");
         }
 
         dataFolder.Create(dataFolder.DashboardDirectory);
@@ -59,8 +59,8 @@ internal static class JoinDashboardCommand
         LocalCertificateFile.Write(dataFolder.DashboardCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.GroupFile);
         FileModes.WriteAtomically(JoinedSeed.GetFilePath(dataFolder), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
         context.WriteError(
-            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}); key and certificate are in {dataFolder.DashboardDirectory}, and from now on plain Tui "
-                + "with the same --data is enough");
+            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}); saved the key and certificate in {dataFolder.DashboardDirectory}. To connect, run Tui "
+                + "with the same --data");
         return ExitCodes.Success;
     }
 }

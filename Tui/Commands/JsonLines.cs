@@ -4,7 +4,7 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class JsonLines
 {
-    public static Option<bool> CreateOption() => new("--json") { Description = "One JSON object per line" };
+    public static Option<bool> CreateOption() => new("--json") { Description = "Output one JSON object per line" };
 
     public static void Write<T>(ProgramRun run, IEnumerable<T> items)
     {

@@ -6,7 +6,7 @@ internal static class MeshCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("mesh", "Lists distances between agents, and to the seed, worst first");
+        var command = runner.Root.AddCommand("mesh", "Show latency between agents and to the seed, worst first");
         var json = JsonLines.CreateOption();
         command.Command.Add(json);
         command.SetHandler(async run =>
@@ -30,7 +30,7 @@ internal static class MeshCommand
     {
         if (frame.Pairs.Count == 0)
         {
-            context.Out.WriteLine("nothing was measured yet: agents start within 10 s");
+            context.Out.WriteLine("no measurements yet; agents start measuring within 10 s");
             return;
         }
 
@@ -46,6 +46,6 @@ internal static class MeshCommand
             pair.Reason,
         }).ToList();
         ReportTables.Write(
-            context, ["FROM", "TO", "BY", "ROUND TRIP", "SINCE", "BEFORE", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 3);
+            context, ["FROM", "TO", "METHOD", "ROUND TRIP", "SINCE", "PREVIOUS", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 3);
     }
 }

@@ -6,19 +6,19 @@ internal static class SilenceCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("silence", "Mutes alerts that match all given options");
-        var id = new Argument<string?>("ID") { Description = "Id of an alert; with --end, of a silence", Arity = ArgumentArity.ZeroOrOne };
-        var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rules, such as filesystem-*" };
-        var node = new Option<string>("--node") { HelpName = "PATTERN", Description = "Names of nodes, such as web-*" };
+        var command = runner.Root.AddCommand("silence", "Silence alerts that match all specified options");
+        var id = new Argument<string?>("ID") { Description = "Alert ID, or silence ID with --end", Arity = ArgumentArity.ZeroOrOne };
+        var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rule name pattern, such as filesystem-*" };
+        var node = new Option<string>("--node") { HelpName = "PATTERN", Description = "Node name pattern, such as web-*" };
         var labels = new Option<string[]>("--label")
         {
             HelpName = "K=V",
-            Description = "A label or attribute with a pattern, such as rack=a* (may be repeated)",
+            Description = "Label or attribute matcher, such as rack=a* (repeatable)",
         };
-        var durationOption = new Option<string>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d" };
+        var durationOption = new Option<string>("--for") { HelpName = "TIME", Description = "Silence duration, for example 30m, 2h or 1d" };
         durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
-        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, shown with it", DefaultValueFactory = _ => "" };
-        var end = new Option<bool>("--end") { Description = "End the silence ID instead" };
+        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
+        var end = new Option<bool>("--end") { Description = "Expire the silence with the specified ID" };
         command.Add(id, rule, node, labels, durationOption, reason, end);
         command.SetHandler(run =>
         {
@@ -27,7 +27,7 @@ internal static class SilenceCommand
             if (arguments.GetValue(end))
             {
                 return OperatorCommandRunner.RunAsync(
-                    run, userName => new EndSilence { Id = RequireNonEmpty(targetId, "name the silence: Tui alerts lists them"), Who = userName });
+                    run, userName => new EndSilence { Id = RequireNonEmpty(targetId, "a silence ID is required; run Tui alerts to list silences"), Who = userName });
             }
 
             var silence = new SetSilence
@@ -41,14 +41,14 @@ internal static class SilenceCommand
             {
                 var (key, value) = label.Split('=', 2) is [{ Length: > 0 } k, { Length: > 0 } v]
                     ? (k, v)
-                    : throw new UsageError($"--label is \"{label}\"; it must be K=V");
+                    : throw new UsageError($"invalid --label \"{label}\": expected K=V");
                 silence.Labels[key] = value;
             }
 
             RequireNonEmpty(
                 silence.AlertId + silence.Rule + silence.Node + string.Concat(silence.Labels.Keys),
-                "name what to silence: an alert's ID, --rule, --node or --label");
-            var duration = TimeRangeOptions.ParseDuration("--for", RequireNonEmpty(arguments.GetValue(durationOption) ?? "", "add a time: --for 2h"), default);
+                "specify an alert ID, --rule, --node or --label");
+            var duration = TimeRangeOptions.ParseDuration("--for", RequireNonEmpty(arguments.GetValue(durationOption) ?? "", "--for is required, for example --for 2h"), default);
             silence.ForMs = (long)duration.TotalMilliseconds;
             return OperatorCommandRunner.RunAsync(run, userName =>
             {

@@ -8,10 +8,10 @@ internal static class StatusCommand
 
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("status", "Prints the fleet, now or at a time of the past");
-        var json = new Option<bool>("--json") { Description = "As one JSON object" };
-        var at = new Option<string>("--at") { Description = $"Show the past: {TimeParser.Hint}", HelpName = "TIME" };
-        var follow = new Option<bool>("--follow", "-f") { Description = "With --json: again each second, an object per line" };
+        var command = runner.Root.AddCommand("status", "Show the current or past status of all nodes");
+        var json = new Option<bool>("--json") { Description = "Output a JSON object" };
+        var at = new Option<string>("--at") { Description = $"Point in time to show: {TimeParser.Hint}", HelpName = "TIME" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Output one JSON object per second (requires --json)" };
         command.Add(json, at, follow);
         command.SetHandler(async run =>
         {
@@ -21,7 +21,7 @@ internal static class StatusCommand
             var isFollowing = run.Arguments.GetValue(follow);
             if (isFollowing && (requestedTime is not null || !run.Arguments.GetValue(json)))
             {
-                throw new UsageError("--follow needs --json and no --at; people follow the fleet with Tui alone");
+                throw new UsageError("--follow requires --json and cannot be used with --at; run Tui for an interactive view");
             }
 
             await using var link = SeedLink.Open(run);

@@ -8,9 +8,9 @@ internal sealed class TimeRangeOptions
 {
     private static readonly TimeSpan DefaultRange = TimeSpan.FromHours(1);
 
-    private readonly Option<string> _since = new("--since") { HelpName = "DURATION", Description = "Length of the past [default: 1h]" };
-    private readonly Option<string> _from = new("--from") { HelpName = "TIME", Description = $"Start: {TimeParser.Hint}" };
-    private readonly Option<string> _to = new("--to") { HelpName = "TIME", Description = "End [default: now]" };
+    private readonly Option<string> _since = new("--since") { HelpName = "DURATION", Description = "How far back to query [default: 1h]" };
+    private readonly Option<string> _from = new("--from") { HelpName = "TIME", Description = $"Start time: {TimeParser.Hint}" };
+    private readonly Option<string> _to = new("--to") { HelpName = "TIME", Description = "End time [default: now]" };
 
     public Option[] All => [_since, _from, _to];
 
@@ -28,19 +28,19 @@ internal sealed class TimeRangeOptions
         var to = arguments.GetValue(_to);
         if (since is not null && (from is not null || to is not null))
         {
-            throw new UsageError("give either --since or --from and --to, not both");
+            throw new UsageError("--since cannot be used with --from or --to");
         }
 
         if (to is not null && from is null)
         {
-            throw new UsageError("--to needs --from");
+            throw new UsageError("--to requires --from");
         }
 
         var end = to is null ? time.GetUtcNow() : ParseTime("--to", to, time);
         var start = from is null ? end - ParseDuration("--since", since, DefaultRange) : ParseTime("--from", from, time);
         return start < end
             ? (start.ToUnixTimeMilliseconds(), end.ToUnixTimeMilliseconds())
-            : throw new UsageError("the time range ends before it starts");
+            : throw new UsageError("the end of the time range must be after its start");
     }
 
     public static TimeSpan ParseDuration(string option, string? text, TimeSpan defaultValue)
@@ -52,9 +52,9 @@ internal sealed class TimeRangeOptions
 
         return HoconUnits.TryDuration(text, out var value) && value > TimeSpan.Zero && value < TimeSpan.FromDays(36_500)
             ? value
-            : throw new UsageError($"{option} is \"{text}\"; it must be a duration such as 10s, 5m, 2h, 1d");
+            : throw new UsageError($"invalid {option} \"{text}\": must be a duration such as 10s, 5m, 2h or 1d");
     }
 
     public static DateTimeOffset ParseTime(string option, string text, TimeProvider time) =>
-        TimeParser.TryParse(text, time, out var value) ? value : throw new UsageError($"{option} is \"{text}\"; it must be {TimeParser.Hint}");
+        TimeParser.TryParse(text, time, out var value) ? value : throw new UsageError($"invalid {option} \"{text}\": must be {TimeParser.Hint}");
 }

@@ -11,24 +11,24 @@ internal static class TopCommand
 
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("top", "Lists the nodes with the highest values of a metric");
-        var metric = new Argument<string>("METRIC") { Description = "Such as system.cpu.utilization" };
+        var command = runner.Root.AddCommand("top", "List the top nodes by a metric");
+        var metric = new Argument<string>("METRIC") { Description = "Metric name, such as system.cpu.utilization" };
         var attributes = new Option<string[]>("--attr")
         {
             HelpName = "KEY=VALUE",
-            Description = "An attribute, such as device=eth0 (may be repeated)",
+            Description = "Attribute filter, such as device=eth0 (repeatable)",
         };
-        var count = new Option<int>("--count", "-k") { HelpName = "N", Description = "How many", DefaultValueFactory = _ => 10 };
+        var count = new Option<int>("--count", "-k") { HelpName = "N", Description = "Number of nodes to list", DefaultValueFactory = _ => 10 };
         count.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && !(int.TryParse(token.Value, out var number) && number is >= 1 and <= MaxCount))
             {
-                result.AddError($"--count is \"{token.Value}\"; it must be a number from 1 to {MaxCount}");
+                result.AddError($"invalid --count \"{token.Value}\": must be between 1 and {MaxCount}");
             }
         });
-        var aggregation = new Option<string>("--by") { HelpName = "WHAT", Description = "mean, max, min or last [default: mean]" };
+        var aggregation = new Option<string>("--by") { HelpName = "AGGREGATION", Description = "Aggregation: mean, max, min or last [default: mean]" };
         var lowest = new Option<bool>("--lowest") { Description = "List the lowest values instead" };
-        var json = new Option<bool>("--json") { Description = "As one JSON object" };
+        var json = new Option<bool>("--json") { Description = "Output a JSON object" };
         var rangeOptions = new TimeRangeOptions();
         command.Add([metric, attributes, .. rangeOptions.All, count, aggregation, lowest, json]);
         command.SetHandler(async run =>
@@ -61,5 +61,5 @@ internal static class TopCommand
 
     private static TopBy ParseAggregation(string name) => TopAggregations.Find(name)
         ?? throw new UsageError(string.Create(
-            CultureInfo.InvariantCulture, $"--by is \"{name}\"; it must be one of {string.Join(", ", TopAggregations.All.Select(TopAggregations.GetName))}"));
+            CultureInfo.InvariantCulture, $"invalid --by \"{name}\": must be one of {string.Join(", ", TopAggregations.All.Select(TopAggregations.GetName))}"));
 }

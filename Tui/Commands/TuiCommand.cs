@@ -4,7 +4,7 @@ internal static class TuiCommand
 {
     public static ProgramRunner Build(ProgramContext context)
     {
-        var runner = new ProgramRunner(context, "The dashboard: watches the fleet of a seed, and answers scripts");
+        var runner = new ProgramRunner(context, "Terminal dashboard and command-line client for ClusterMonitor");
         DashboardCommand.Register(runner);
         StatusCommand.Register(runner);
         HistoryCommand.Register(runner);
@@ -20,15 +20,15 @@ internal static class TuiCommand
         FrameCommand.Register(runner);
         JoinDashboardCommand.Register(runner);
 
-        runner.AddExample("Tui", "The dashboard of the seed on this machine");
-        runner.AddExample("Tui --seed seed.example:4053", "That of another machine's, after Tui join");
-        runner.AddExample("Tui status --json", "The state of all nodes, for scripts");
-        runner.AddExample("Tui status --at 20:15", "The state at that time");
-        runner.AddExample("Tui history web-1 system.cpu.utilization --since 1h --step 10s", "One number of one machine over time");
-        runner.AddExample("Tui top system.cpu.utilization --since 24h -k 10", "The busiest machines of a day");
-        runner.AddExample("Tui containers", "The containers of all machines, the busiest first");
-        runner.AddExample("Tui jobs", "Whether last night's backup ran");
-        runner.AddExample("Tui events --follow", "Events as they happen");
+        runner.AddExample("Tui", "Open the dashboard for the local seed");
+        runner.AddExample("Tui --seed seed.example:4053", "Open the dashboard for a remote seed (requires Tui join)");
+        runner.AddExample("Tui status --json", "Print the status of all nodes as JSON");
+        runner.AddExample("Tui status --at 20:15", "Show the status at a past time");
+        runner.AddExample("Tui history web-1 system.cpu.utilization --since 1h --step 10s", "Show the history of a metric on one node");
+        runner.AddExample("Tui top system.cpu.utilization --since 24h -k 10", "List the top 10 nodes by CPU usage over the last 24 hours");
+        runner.AddExample("Tui containers", "List containers on all nodes, busiest first");
+        runner.AddExample("Tui jobs", "Show the last run of each job");
+        runner.AddExample("Tui events --follow", "Follow new events");
         return runner;
     }
 }

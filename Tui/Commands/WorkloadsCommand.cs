@@ -6,16 +6,16 @@ internal static class WorkloadsCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        Register(runner, WorkloadKind.WorkloadContainers, "containers", "Lists the containers of all nodes as they are now, the busiest first");
-        Register(runner, WorkloadKind.WorkloadUnits, "units", "Lists the services of systemd on all nodes as they are now, the busiest first");
-        Register(runner, WorkloadKind.WorkloadJobs, "jobs", "Lists the last run of each job, those in trouble first");
+        Register(runner, WorkloadKind.WorkloadContainers, "containers", "List the current containers on all nodes, busiest first");
+        Register(runner, WorkloadKind.WorkloadUnits, "units", "List the current systemd units on all nodes, busiest first");
+        Register(runner, WorkloadKind.WorkloadJobs, "jobs", "List the last run of each job, failing jobs first");
     }
 
     private static void Register(ProgramRunner runner, WorkloadKind kind, string name, string description)
     {
         var command = runner.Root.AddCommand(name, description);
-        var node = new Option<string>("--node") { HelpName = "NODE", Description = "Only those of this node" };
-        var json = new Option<bool>("--json") { Description = "As one JSON object" };
+        var node = new Option<string>("--node") { HelpName = "NODE", Description = "Filter by node" };
+        var json = new Option<bool>("--json") { Description = "Output a JSON object" };
         command.Add(node, json);
         command.SetHandler(async run =>
         {
@@ -40,7 +40,7 @@ internal static class WorkloadsCommand
                 }
             }
 
-            var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} nodes did not answer" : "";
+            var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} node(s) did not respond" : "";
             var countText = list.Workloads.Count < list.Total ? $"{list.Workloads.Count} of {list.Total}" : $"{list.Total}";
             run.Context.Out.WriteLine($"{(list.Total == 0 ? "no" : countText)} {name}{unresponsiveSuffix}");
             return ExitCodes.Success;
@@ -80,6 +80,6 @@ internal static class WorkloadsCommand
             workload.NextMs == 0 ? "" : clock.FormatLongTime(workload.NextMs, buffer).ToString(),
             workload.Output,
         }).ToList();
-        ReportTables.Write(context, ["NODE", "NAME", "STATE", "LAST RUN", "TOOK", "NEXT", "OUTPUT"], rows, firstNumericColumn: 4, lastNumericColumn: 4);
+        ReportTables.Write(context, ["NODE", "NAME", "STATE", "LAST RUN", "DURATION", "NEXT", "OUTPUT"], rows, firstNumericColumn: 4, lastNumericColumn: 4);
     }
 }

@@ -200,7 +200,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         public ResponseListener(TimeSpan timeout, Func<object, object> createMessage)
         {
             SetReceiveTimeout(timeout);
-            Receive<ReceiveTimeout>(_ => Complete(new RequestFailed($"no answer in {timeout.TotalSeconds:0} s")));
+            Receive<ReceiveTimeout>(_ => Complete(new RequestFailed($"request timed out after {timeout.TotalSeconds:0}s")));
             Receive<Status.Failure>(failure => Complete(new RequestFailed(failure.Cause.Message)));
             ReceiveAny(Complete);
 

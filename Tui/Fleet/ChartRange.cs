@@ -51,5 +51,5 @@ internal sealed record ChartDefinition(SummaryColumn Column, ChartStyle Style)
     private static ChartDefinition Create(string title, uint color) =>
         SummaryColumn.Find(title) is { } column
             ? new ChartDefinition(column, new ChartStyle(column.Title, AreaChart.ParseUnit(column.Unit), color))
-            : throw new ArgumentException($"the summary has no column \"{title}\"", nameof(title));
+            : throw new ArgumentException($"unknown summary column \"{title}\"", nameof(title));
 }

@@ -79,7 +79,7 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
         else if (response is QueryRefused refused)
         {
             var choices = refused.Choices.Select(c => $"{c.Metric}{{{FormatAttributes(c)}}}");
-            Error = refused.Choices.Count == 0 ? refused.Text : $"{Key} may be {string.Join(" or ", choices)}";
+            Error = refused.Choices.Count == 0 ? refused.Text : $"{Key}: did you mean {string.Join(" or ", choices)}?";
         }
     }
 

@@ -107,7 +107,7 @@ internal sealed class FormView : View
         var area = new Rect(bounds.X, bounds.Y, bounds.Width, bounds.Height);
         screen.Fill(area, _theme.IsMonochrome ? Rgb.Default : _theme.Panel);
         var inner = Panel.Draw(
-            screen, area, _theme, Form.Title, _fields.Count > 0 ? "Tab goes on  Esc leaves" : "Esc leaves", highlighted: true);
+            screen, area, _theme, Form.Title, _fields.Count > 0 ? "Tab next  Esc cancel" : "Esc cancel", highlighted: true);
         var nextRow = inner.Y;
         foreach (var (field, view) in _fields.Where(f => f.View.Visible))
         {
@@ -117,7 +117,7 @@ internal sealed class FormView : View
             nextRow = y + 1;
         }
 
-        var hint = _fields.FirstOrDefault(f => f.View.HasFocus).Field?.Hint ?? (Form.Fields.Count > 0 ? "Enter presses the button" : "");
+        var hint = _fields.FirstOrDefault(f => f.View.HasFocus).Field?.Hint ?? (Form.Fields.Count > 0 ? "Press Enter to confirm" : "");
         if (nextRow < inner.Bottom - 1)
         {
             screen.DrawField(inner.X + LabelWidth + 1, nextRow++, hint, Math.Max(0, inner.Width - LabelWidth - 2), new Style(_theme.Muted));

@@ -5,34 +5,34 @@ namespace ClusterMonitor.Tui.Forms;
 internal sealed class ReceiverForm : Form
 {
     private readonly FormField _type = new(
-        "by", "email", "Space chooses: a mail, a push message to a phone by ntfy, or JSON to an address of a chat or program")
+        "Type", "email", "Press Space to select email, ntfy (push notification) or webhook (JSON)")
     {
         Options = ["email", "ntfy", "webhook"],
     };
-    private readonly FormField _name = new("called", "ops", "how rules and routes name it");
+    private readonly FormField _name = new("Name", "ops", "Name used in rules and routes");
     private readonly FormField _to;
     private readonly FormField _from;
     private readonly FormField _server;
 
     public ReceiverForm(AppState state)
     {
-        _to = new FormField("to", "", "you@example.org; for ntfy a topic; for a webhook https://chat.example.org/hook");
+        _to = new FormField("To", "", "Email address, ntfy topic or webhook URL");
         _from = new FormField(
-            "from", $"monitor@{(state.LiveFleet.Seed.Name.Length > 0 ? state.LiveFleet.Seed.Name : "localhost")}", "the mail's sender")
+            "From", $"monitor@{(state.LiveFleet.Seed.Name.Length > 0 ? state.LiveFleet.Seed.Name : "localhost")}", "Sender address")
         {
             IsApplicable = () => _type.Text == "email",
         };
         _server = new FormField(
-            "server", "localhost:25", "the mail server that takes it: localhost:25, mx.example.org:587; for ntfy empty, or your own")
+            "Server", "localhost:25", "SMTP server (mx.example.org:587), or ntfy server (empty for the default)")
         {
             IsApplicable = () => _type.Text != "webhook",
         };
         Fields = [_type, _to, _server, _from, _name];
-        Actions = [new FormAction("send a test", SendTest), new FormAction("keep it", Save)];
-        Message = new FormMessage("Without a receiver nobody is notified of alerts. Send a test first: it shows what is wrong.");
+        Actions = [new FormAction("Send test", SendTest), new FormAction("Save", Save)];
+        Message = new FormMessage("A receiver is required for alert notifications. Send a test to verify the settings.");
     }
 
-    public override string Title => "who is told";
+    public override string Title => "New receiver";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
@@ -77,7 +77,7 @@ internal sealed class ReceiverForm : Form
     private bool Validate()
     {
         var hasRecipient = _to.Text.Trim().Length > 0;
-        Message = hasRecipient ? Message : new FormMessage("say to whom", false);
+        Message = hasRecipient ? Message : new FormMessage("a recipient is required", false);
         return hasRecipient;
     }
 }

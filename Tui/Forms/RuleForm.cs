@@ -12,25 +12,25 @@ internal sealed class RuleForm : Form
     private static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(60);
 
     private readonly FormField _metric;
-    private readonly FormField _comparison = new("is", "above", "Space chooses") { Options = ["above", "below"] };
+    private readonly FormField _comparison = new("condition", "above", "Space to select") { Options = ["above", "below"] };
     private readonly FormField _threshold;
-    private readonly FormField _duration = new("for", "1m", "how long the condition must hold before anybody is notified: 30s, 5m, 1h");
-    private readonly FormField _nodes = new("on nodes", "*", "* is all of them; or names, such as web-* db-1");
-    private readonly FormField _severity = new("severity", "warning", "Space chooses") { Options = ["info", "warning", "critical"] };
-    private readonly FormField _name = new("called", "", "empty: a name is made of the above");
+    private readonly FormField _duration = new("for", "1m", "how long the condition must hold before the alert fires: 30s, 5m, 1h");
+    private readonly FormField _nodes = new("nodes", "*", "* for all nodes, or name patterns such as web-* db-1");
+    private readonly FormField _severity = new("severity", "warning", "Space to select") { Options = ["info", "warning", "critical"] };
+    private readonly FormField _name = new("name", "", "leave empty to generate a name");
     private string _replayedRule = "";
     private bool _isSaved;
 
     /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
     public RuleForm(MetricChoice metric, double value, string unit)
     {
-        _metric = new FormField("tell me when", metric.Text, "cpu mem disk rx tx load, or a metric such as system.disk.io{direction=read}");
-        _threshold = new FormField("limit", RuleDraft.SuggestThreshold(value, unit), "90%, 50MB, 16");
+        _metric = new FormField("metric", metric.Text, "cpu mem disk rx tx load, or a metric such as system.disk.io{direction=read}");
+        _threshold = new FormField("threshold", RuleDraft.SuggestThreshold(value, unit), "90%, 50MB, 16");
         Fields = [_metric, _comparison, _threshold, _duration, _nodes, _severity, _name];
-        Actions = [new FormAction("keep this rule", Save), new FormAction("add who is told", state => state.Form = new ReceiverForm(state))];
+        Actions = [new FormAction("save", Save), new FormAction("add receiver", state => state.Form = new ReceiverForm(state))];
     }
 
-    public override string Title => "a rule";
+    public override string Title => "new alert rule";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
@@ -56,7 +56,7 @@ internal sealed class RuleForm : Form
     private RuleDraft? CreateDraft(out string error)
     {
         var metric = MetricChoice.Parse(_metric.Text.Trim(), out error);
-        error = error.Length == 0 && _threshold.Text.Trim().Length == 0 ? "say a limit" : error;
+        error = error.Length == 0 && _threshold.Text.Trim().Length == 0 ? "threshold is required" : error;
         return error.Length > 0 ? null : new RuleDraft
         {
             Metric = metric!,
@@ -79,7 +79,7 @@ internal sealed class RuleForm : Form
         {
             ReplayAnswer replay => new FormMessage(FormatReplaySummary(replay)),
             QueryRefused refused => new FormMessage(refused.Text, false),
-            _ => new FormMessage("the last day could not be tested in time", false),
+            _ => new FormMessage("timed out testing the rule against the last 24 hours", false),
         };
         _replayedRule = response is QueryRefused ? "" : rule;
     }
@@ -88,15 +88,15 @@ internal sealed class RuleForm : Form
     {
         if (replay.Total == 0)
         {
-            return "In the last 24 hours nobody would have been called. The rule is about "
+            return "Would not have fired in the last 24 hours. The rule applies to "
                 + $"{(replay.Nodes == 1 ? "1 node" : $"{replay.Nodes} nodes")}.";
         }
 
         var firingsByNode = replay.Firings.GroupBy(f => f.Node).OrderByDescending(g => g.Count()).ToList();
-        var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} {g.Count()}x")) + (firingsByNode.Count > 3 ? " and others" : "");
-        return $"In the last 24 hours it would have called {(replay.Total == 1 ? "once" : $"{replay.Total} times")}, about {firingsByNode.Count} "
-            + $"of {replay.Nodes} nodes: {topNodes}."
-            + (replay.Total > 20 ? " That is a lot: nobody reads so many." : "");
+        var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} {g.Count()}x")) + (firingsByNode.Count > 3 ? " and more" : "");
+        return $"Would have fired {(replay.Total == 1 ? "once" : $"{replay.Total} times")} in the last 24 hours on {firingsByNode.Count} "
+            + $"of {replay.Nodes} node(s): {topNodes}."
+            + (replay.Total > 20 ? " This rule may be too noisy." : "");
     }
 
     private void Save(AppState state)
@@ -107,7 +107,7 @@ internal sealed class RuleForm : Form
         }
         else if (_replayedRule != draft.ToHocon())
         {
-            Message = new FormMessage(Message.IsSuccess == false ? Message.Text : "one moment: testing the rule on the last day", Message.IsSuccess);
+            Message = new FormMessage(Message.IsSuccess == false ? Message.Text : "testing the rule against the last 24 hours; please wait", Message.IsSuccess);
         }
         else
         {

@@ -2,23 +2,23 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {
-    private readonly FormField _role = new("for", "agent", "Space chooses: a machine to be watched, or a person who looks")
+    private readonly FormField _role = new("role", "agent", "Space to select: agent for a monitored node, dashboard for a viewer")
     {
         Options = ["agent", "dashboard"],
     };
-    private readonly FormField _lifetime = new("good for", "1h", "how long the line may be used, once: 10m, 1h, 7d");
-    private readonly FormField _namePattern = new("named", "*", "which name it may take: *, or such as web-*");
+    private readonly FormField _lifetime = new("expires in", "1h", "lifetime of the single-use token: 10m, 1h, 7d");
+    private readonly FormField _namePattern = new("name", "*", "allowed name pattern, such as * or web-*");
 
     private string? _joinCommand;
 
     public TokenForm()
     {
         Fields = [_role, _lifetime, _namePattern];
-        Actions = [new FormAction("make the line to paste", CreateToken), new FormAction("copy it", CopyJoinCommand)];
-        Message = new FormMessage("The line holds a secret that lets one machine in, once.");
+        Actions = [new FormAction("create join command", CreateToken), new FormAction("copy", CopyJoinCommand)];
+        Message = new FormMessage("The join command contains a secret single-use token.");
     }
 
-    public override string Title => "add a machine";
+    public override string Title => "add node";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
@@ -28,16 +28,16 @@ internal sealed class TokenForm : Form
     {
         state.PendingClipboardText = _joinCommand;
         Message = _joinCommand is null
-            ? new FormMessage("there is no line yet", false)
+            ? new FormMessage("create a join command first", false)
             : new FormMessage(
-                $"{Message.Text}\nIt was given to your terminal's clipboard; where nothing can be pasted, that does not take it.", true);
+                $"{Message.Text}\nSent to the terminal clipboard. If pasting fails, the terminal does not support clipboard access.", true);
     }
 
     private void CreateToken(AppState state)
     {
         if (!Hocon.HoconUnits.TryDuration(_lifetime.Text.Trim(), out var lifetime) || lifetime <= TimeSpan.Zero)
         {
-            Message = new FormMessage($"\"{_lifetime.Text}\" is no time: 10m, 1h, 7d", false);
+            Message = new FormMessage($"invalid duration \"{_lifetime.Text}\"; expected a value such as 10m, 1h or 7d", false);
             return;
         }
 

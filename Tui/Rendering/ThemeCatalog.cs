@@ -47,7 +47,7 @@ internal sealed class ThemeCatalog
         {
             themes = value is HoconObject config
                 ? themes.SetItem(name, ParseTheme(name, config, themes))
-                : throw CreateInvalidValueError(value, name, "a group { good = \"#73daca\" }");
+                : throw CreateInvalidValueError(value, name, "an object such as { good = \"#73daca\" }");
         }
 
         return new ThemeCatalog(themes, IsLightBackground(getEnvironmentVariable("COLORFGBG")));
@@ -78,7 +78,7 @@ internal sealed class ThemeCatalog
                 "tiles" => colors with { TileColors = ParseColorList(value, $"{name}.tiles") },
                 _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colors, ParseColor(value, $"{name}.{role}")),
                 _ => throw new UserError(
-                    $"{value.Origin}: a theme has no colour "
+                    $"{value.Origin}: unknown theme key "
                         + $"{role}{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "like"])}")
                 {
                     ExitCode = ExitCodes.Usage,
@@ -91,16 +91,16 @@ internal sealed class ThemeCatalog
 
     private static uint[] ParseColorList(HoconValue value, string key) => value is HoconArray { Items.Count: >= 2 and <= 32 } list
         ? [.. list.Items.Select(i => ParseColor(i, key))]
-        : throw CreateInvalidValueError(value, key, "a list of 2 to 32 colours, cool to hot");
+        : throw CreateInvalidValueError(value, key, "a list of 2 to 32 colors, ordered from low to high load");
 
     private static uint ParseColor(HoconValue value, string key) =>
         value is HoconScalar { Text: ['#', _, _, _, _, _, _] text }
             && uint.TryParse(text.AsSpan(1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var rgb)
             ? Rgb.FromHex(rgb)
-            : throw CreateInvalidValueError(value, key, "a colour such as \"#73daca\", in quotes");
+            : throw CreateInvalidValueError(value, key, "a quoted color such as \"#73daca\"");
 
     private static UserError CreateInvalidValueError(HoconValue value, string key, string expected) =>
-        new($"{value.Origin}: {ConfigKey}.{key} is {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)}; it must be {expected}")
+        new($"{value.Origin}: invalid value {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)} for {ConfigKey}.{key}; expected {expected}")
         {
             ExitCode = ExitCodes.Usage,
         };

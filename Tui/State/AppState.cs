@@ -231,7 +231,7 @@ internal sealed class AppState
         {
             OperatorDone done => (done.Text, true),
             QueryRefused refused => (refused.Text, false),
-            _ => ("the seed did not answer; it may or may not have done it", false),
+            _ => ("no response from the seed; the command may or may not have been applied", false),
         };
         onCompleted(text, succeeded);
     })

@@ -8,7 +8,7 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
     private const int MaxVisibleSuggestions = 8;
     private const int MaxHistoryLength = 100;
 
-    private readonly Prompt _prompt = new(":", "a page, a key's word or a verb; Tab completes, Esc leaves");
+    private readonly Prompt _prompt = new(":", "view or command name; Tab complete, Esc cancel");
     private readonly List<string> _history = [];
     private List<Suggestion> _suggestions = [];
     private int _historyIndex;

@@ -87,22 +87,22 @@ internal sealed class DetailMetrics
         var parts = new List<string>();
         if (pending > 0)
         {
-            parts.Add(Quantity.Say(pending, "{update}") + " waiting");
+            parts.Add(Quantity.Say(pending, "{update}") + " pending");
         }
 
         if (security > 0)
         {
-            parts.Add(Quantity.Say(security, "") + " for security");
+            parts.Add(Quantity.Say(security, "") + " security-related");
         }
 
         if (Find("system.updates.age") is > 7 * 86_400 and var age)
         {
-            parts.Add($"its lists of updates are {Durations.Say((long)(age * 1000))} old");
+            parts.Add($"package index is {Durations.Say((long)(age * 1000))} old");
         }
 
         if (Find("system.reboot.required") > 0)
         {
-            parts.Add("has to restart");
+            parts.Add("reboot required");
         }
 
         return string.Join(", ", parts);

@@ -10,7 +10,7 @@ internal sealed record HardwarePart(string Name, string Readings, string State, 
     // The hw.status states that are displayed, in descending order of severity.
     private static readonly (string State, string Word, int Badness)[] ReportedStates =
     [
-        ("failed", "failed", 3), ("degraded", "degraded", 2), ("low", "almost empty", 2), ("discharging", "on battery", 1),
+        ("failed", "failed", 3), ("degraded", "degraded", 2), ("low", "low battery", 2), ("discharging", "on battery", 1),
         ("disconnected", "unplugged", 0),
     ];
 
@@ -34,14 +34,14 @@ internal sealed record HardwarePart(string Name, string Readings, string State, 
             FormatReading("hw.power", "W"),
             FormatReading("hw.fan.speed", "rpm"),
             FormatReading("hw.battery.charge", "1"),
-            FormatReading("hw.battery.time_left", "s", " left"),
+            FormatReading("hw.battery.time_left", "s", " remaining"),
             FormatReading("hw.ups.utilization", "1", " load"),
-            FormatReading("hw.physical_disk.endurance_utilization", "1", " of its life left"),
+            FormatReading("hw.physical_disk.endurance_utilization", "1", " life remaining"),
         ];
         var states = values.Where(v => v.Metric.Name == "hw.status").ToList();
         var (_, label, severityLevel) = Array.Find(ReportedStates, s => states.Exists(v => v.Value > 0 && GetAttribute(v.Metric, "state") == s.State));
         var isSuspended = type == "gpu" && double.IsNaN(GetValue("hw.gpu.utilization"));
-        label ??= isSuspended ? "asleep" : states.Exists(v => !double.IsNaN(v.Value)) ? "ok" : "";
+        label ??= isSuspended ? "suspended" : states.Exists(v => !double.IsNaN(v.Value)) ? "ok" : "";
         return new HardwarePart($"{type} {device}", string.Join("  ", readings.Where(f => f.Length > 0)), label, severityLevel);
 
         double GetValue(string name) => values.Where(v => v.Metric.Name == name).Select(v => v.Value).DefaultIfEmpty(double.NaN).First();

@@ -89,7 +89,7 @@ internal sealed class PreferencesFile(string path)
         }
         catch (HoconException e)
         {
-            errorMessage = $"what you chose last time is lost: {e.Message}";
+            errorMessage = $"failed to load preferences: {e.Message}";
             return new Preferences();
         }
     }
@@ -103,7 +103,7 @@ internal sealed class PreferencesFile(string path)
             return "";
         }
 
-        var errorMessage = _writeTask.Exception?.InnerException is { } error ? $"your choices can't be kept: {error.Message}" : "";
+        var errorMessage = _writeTask.Exception?.InnerException is { } error ? $"failed to save preferences: {error.Message}" : "";
         _writeTask = Task.CompletedTask;
         var text = preferences.ToHocon();
         if (text != _savedText)

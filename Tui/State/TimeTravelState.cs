@@ -64,7 +64,7 @@ internal sealed class TimeTravelState(Clock clock)
             }
             else
             {
-                SetError(atMs, response is QueryRefused refused ? refused.Text : "the seed did not answer");
+                SetError(atMs, response is QueryRefused refused ? refused.Text : "no response from the seed");
             }
         })
         {

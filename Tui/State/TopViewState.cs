@@ -61,7 +61,7 @@ internal sealed class TopViewState
                 }
                 else if (selection == GetSelection(atMs))
                 {
-                    SetError(response is QueryRefused refused ? refused.Text : "the seed did not answer: a shorter time is read faster");
+                    SetError(response is QueryRefused refused ? refused.Text : "no response from the seed; try a shorter time range");
                 }
             })
         { Interval = atMs is null ? PollInterval : null, Timeout = RequestTimeout, IsThrottled = true };

@@ -32,7 +32,7 @@ internal sealed unsafe class TerminalPort : IDisposable
     {
         if (Libc.IsTerminal(descriptor) != 1)
         {
-            throw new IOException("there is no terminal");
+            throw new IOException("output is not a terminal");
         }
 
         // Reopen the terminal so that writes cannot block indefinitely on a stalled connection. Making the shared file description
@@ -46,14 +46,14 @@ internal sealed unsafe class TerminalPort : IDisposable
         {
             if (Libc.GetAttributes(_terminal, original) != 0)
             {
-                throw new IOException("the terminal's attributes can't be read: error " + Marshal.GetLastPInvokeError());
+                throw new IOException("cannot read terminal attributes: errno " + Marshal.GetLastPInvokeError());
             }
         }
 
         var wakePipe = stackalloc int[2];
         if (Libc.Pipe(wakePipe, Libc.OpenNonBlocking | Libc.OpenCloseOnExec) != 0)
         {
-            throw new IOException("cannot make a pipe: error " + Marshal.GetLastPInvokeError());
+            throw new IOException("cannot create pipe: errno " + Marshal.GetLastPInvokeError());
         }
 
         _wakeRead = wakePipe[0];

@@ -14,7 +14,7 @@ internal static class TimeKeys
     /// The key hints for the history bar, most useful first. The arrow keys are omitted because their step depends on the view.
     /// </summary>
     public static readonly (string Key, string Meaning)[] Hints =
-        [("n", "now"), ("[ ]", "10 s"), ("{ }", "1 min"), ("( )", "10 min"), ("< >", "1 h"), ("t", "a time")];
+        [("n", "now"), ("[ ]", "10 s"), ("{ }", "1 min"), ("( )", "10 min"), ("< >", "1 h"), ("t", "go to")];
 
     private static readonly (char Back, char Forward, long Step)[] BracketSteps =
         [('[', ']', 10 * SecondMs), ('{', '}', MinuteMs), ('(', ')', 10 * MinuteMs), ('<', '>', HourMs)];
@@ -77,7 +77,7 @@ internal static class TimeKeys
     {
         if (!state.Clock.TryParse(text, out var timeMs))
         {
-            return "that is no time";
+            return "invalid time";
         }
 
         state.SeekTo(timeMs);

@@ -197,7 +197,7 @@ internal static class Header
             { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Bad),
             { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warn),
             { LiveFleet.Seed.FramesShed: > 0 } =>
-                ($"{state.LiveFleet.Seed.FramesShed} messages of the last minute were dropped: an agent sends more than its share", theme.Warn),
+                ($"{state.LiveFleet.Seed.FramesShed} message(s) dropped in the last minute: an agent is exceeding its rate limit", theme.Warn),
             _ => ("", 0u),
         };
         if (text.Length == 0)
@@ -216,8 +216,8 @@ internal static class Header
         var age = Durations.Write(state.Clock.Now - state.LastFrameAt, buffer).ToString();
         var reasonSuffix = state.ConnectionError.Length > 0 ? ": " + state.ConnectionError : "";
         return state.History.Fleet is not null
-            ? $"no word from seed {state.SeedAddress} for {age}{reasonSuffix}"
-            : $"no word from seed {state.SeedAddress} for {age}, what you see is of "
+            ? $"no response from seed {state.SeedAddress} for {age}{reasonSuffix}"
+            : $"no response from seed {state.SeedAddress} for {age}, showing data from "
                 + $"{state.Clock.FormatTimeOfDay(state.LiveFleet.TimeMs, buffer)}{reasonSuffix}";
     }
 }

@@ -15,14 +15,14 @@ internal static class Input
     public static readonly KeyMap GlobalKeys = AddTabKeys(new KeyMap
     {
         {
-            "from view to view",
+            "switch view",
             new PageKey(
                 "1 2 3 …  Tab", "", 0, (Key.Tab, static state => CycleTab(state, 1)), (Key.Tab.WithShift, static state => CycleTab(state, -1)))
         },
-        { "this help, and back", new PageKey("?", "", 0, ('?', ToggleHelp), (Key.F1, ToggleHelp)) },
-        { "a command: all that has a key or a verb; Tab completes", new PageKey(':', "", 0, static state => state.CommandInput.Begin(state)) },
+        { "toggle help", new PageKey("?", "", 0, ('?', ToggleHelp), (Key.F1, ToggleHelp)) },
+        { "open the command line; Tab completes", new PageKey(':', "", 0, static state => state.CommandInput.Begin(state)) },
         { "redraw the screen", new PageKey("Ctrl-L", "", 0, (Key.L.WithCtrl, static state => state.RedrawRequested = true)) },
-        { "to the shell; fg comes back", new PageKey("Ctrl-Z", "", 0, (Key.Z.WithCtrl, static state => state.SuspendRequested = true)) },
+        { "suspend to the shell; resume with fg", new PageKey("Ctrl-Z", "", 0, (Key.Z.WithCtrl, static state => state.SuspendRequested = true)) },
         { "quit", new PageKey("q  Ctrl-C", "", 0, ('q', Quit), (Key.C.WithCtrl, Quit)) },
     });
 

@@ -21,10 +21,10 @@ internal static class PageKeys
     public static readonly PageKey Time = new("←→", "time", 0);
     public static readonly PageKey Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
 
-    public static readonly PageKey NewAlert = new('w', "warn me", 0, static state => state.Form = CreateRuleForm(state)) { RequiresOperator = true };
+    public static readonly PageKey NewAlert = new('w', "new alert", 0, static state => state.Form = CreateRuleForm(state)) { RequiresOperator = true };
 
     public static readonly PageKey AddNode =
-        new('a', "add a machine", 0, static state => state.Form = new TokenForm()) { RequiresOperator = true };
+        new('a', "add node", 0, static state => state.Form = new TokenForm()) { RequiresOperator = true };
 
     public static readonly PageKey Processes = new('p', "processes", 0, static state =>
     {

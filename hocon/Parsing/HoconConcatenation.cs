@@ -19,7 +19,7 @@ internal static class HoconConcatenation
         foreach (var other in values.Where(v => v.GetType() != first!.GetType()))
         {
             throw new HoconException(
-                origin, $"{first!.Kind} and {other.Kind} can't be joined; separate them by a comma or a new line");
+                origin, $"cannot concatenate {first!.Kind} and {other.Kind}; separate them with a comma or a newline");
         }
 
         return first switch
@@ -47,7 +47,7 @@ internal static class HoconConcatenation
             text.Append(part is WhitespaceNode blank ? blank.Text : isSubstitutedNull ? "" : (value as HoconScalar)?.Text);
             if (text.Length > HoconLimits.MaxResultSize)
             {
-                throw new HoconException(origin, "the text grows without end; are substitutions doubling it?");
+                throw new HoconException(origin, "concatenated string is too long; check for substitutions that expand exponentially");
             }
         }
 

@@ -37,7 +37,7 @@ internal sealed class HoconParser
         _scanner.SkipTrivia();
         if (_scanner.Peek() == '[')
         {
-            throw new HoconException(_scanner.Origin, "a configuration is made of `key = value` lines, not of a list");
+            throw new HoconException(_scanner.Origin, "the root of a configuration must be an object with `key = value` fields, not a list");
         }
 
         var hasBraces = _scanner.Peek() == '{' && !_scanner.IsAtEnd;
@@ -54,8 +54,8 @@ internal sealed class HoconParser
         if (!_scanner.IsAtEnd)
         {
             throw new HoconException(_scanner.Origin, _scanner.Peek() == '}'
-                ? "this } closes nothing; remove it, or add the missing {"
-                : $"{HoconScanner.FormatChar(_scanner.Peek())} follows the closing }} of the whole text");
+                ? "unmatched }; remove it or add the missing {"
+                : $"unexpected {HoconScanner.FormatChar(_scanner.Peek())} after the closing }} of the root object");
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class HoconParser
         ParseFields(target, path, depth);
         if (!_scanner.TryConsume('}'))
         {
-            throw new HoconException(openOrigin, "this { is never closed; add the missing }");
+            throw new HoconException(openOrigin, "unclosed {; add the missing }");
         }
     }
 
@@ -93,14 +93,14 @@ internal sealed class HoconParser
             _scanner.SkipTrivia();
             if (_scanner.Peek() == ',')
             {
-                throw new HoconException(_scanner.Origin, "two commas in a row; remove one");
+                throw new HoconException(_scanner.Origin, "unexpected second comma; remove it");
             }
         }
         else if (!sawNewLine && !_scanner.IsAtEnd && _scanner.Peek() != closing)
         {
             throw new HoconException(
                 _scanner.Origin,
-                $"{HoconScanner.FormatChar(_scanner.Peek())} is not expected here; put a text with special characters in quotes, and each {elementName} "
+                $"unexpected {HoconScanner.FormatChar(_scanner.Peek())}; quote strings that contain special characters, and put each {elementName} "
                     + "on its own line");
         }
     }
@@ -126,8 +126,8 @@ internal sealed class HoconParser
         {
             var key = HoconPath.Render(keys);
             throw new HoconException(origin, key.Length > MaxDisplayedKeyLength
-                ? $"this key of {key.Length} characters has no value; write KEY = …"
-                : $"the key {key} has no value; write {key} = …");
+                ? $"missing value for a key of {key.Length} characters; expected KEY = …"
+                : $"missing value for key {key}; expected {key} = …");
         }
 
         _scanner.SkipTrivia();
@@ -162,7 +162,7 @@ internal sealed class HoconParser
 
         return parts.Count switch
         {
-            0 => throw new HoconException(ownerOrigin, "a value is missing here; write \"\" for an empty text, null for none"),
+            0 => throw new HoconException(ownerOrigin, "missing value; use \"\" for an empty string or null for no value"),
             1 => parts[0],
             _ => new ConcatenationNode(parts, parts[0].Origin),
         };
@@ -190,7 +190,7 @@ internal sealed class HoconParser
             ? new ValueNode(new HoconScalar(word, quoted: false, origin))
             : throw new HoconException(
                 origin,
-                $"{HoconScanner.FormatChar(_scanner.Peek())} is not allowed in a bare value; put the value in quotes, or end the line before it");
+                $"{HoconScanner.FormatChar(_scanner.Peek())} is not allowed in an unquoted value; quote the value or insert a line break before the character");
     }
 
     private ArrayNode ParseArray(int depth)
@@ -208,7 +208,7 @@ internal sealed class HoconParser
 
         return _scanner.TryConsume(']')
             ? new ArrayNode(items, openOrigin)
-            : throw new HoconException(openOrigin, "this [ is never closed; add the missing ]");
+            : throw new HoconException(openOrigin, "unclosed [; add the missing ]");
     }
 
     private SubstitutionNode ParseSubstitution()
@@ -219,7 +219,7 @@ internal sealed class HoconParser
         var path = HoconPathParser.Parse(_scanner);
         return _scanner.TryConsume('}')
             ? new SubstitutionNode(path, _prefix, optional, openOrigin)
-            : throw new HoconException(openOrigin, "this ${ is not closed; write ${path} or ${?path}");
+            : throw new HoconException(openOrigin, "unclosed ${; expected ${path} or ${?path}");
     }
 
     private bool IsInclude()
@@ -250,7 +250,7 @@ internal sealed class HoconParser
         {
             throw new HoconException(
                 origin,
-                "write include \"file\", include file(\"file\") or include required(\"file\"); put quotes around a key named include");
+                "expected include \"file\", include file(\"file\") or include required(\"file\"); a key named include must be quoted");
         }
 
         var requested = _scanner.ReadQuoted();
@@ -259,7 +259,7 @@ internal sealed class HoconParser
             _scanner.ReadWhitespace();
             if (!_scanner.TryConsume(')'))
             {
-                throw new HoconException(origin, "the ( of this include is not closed; add the missing )");
+                throw new HoconException(origin, "unclosed ( in include; add the missing )");
             }
         }
 
@@ -285,7 +285,7 @@ internal sealed class HoconParser
     {
         if (depth > HoconLimits.MaxDepth)
         {
-            throw new HoconException(origin, $"nested more than {HoconLimits.MaxDepth} deep");
+            throw new HoconException(origin, $"nesting exceeds the maximum depth of {HoconLimits.MaxDepth}");
         }
     }
 }

@@ -17,7 +17,7 @@ internal static class HoconPathParser
             keys.Add(ParseKey(scanner));
             if (keys.Count > HoconLimits.MaxDepth)
             {
-                throw new HoconException(origin, $"a path has at most {HoconLimits.MaxDepth} keys");
+                throw new HoconException(origin, $"path exceeds the limit of {HoconLimits.MaxDepth} keys");
             }
         }
         while (scanner.TryConsume('.'));
@@ -56,8 +56,8 @@ internal static class HoconPathParser
         }
 
         throw new HoconException(scanner.Origin, scanner.IsAtEnd
-            ? "a key is missing before the end"
-            : $"a key is missing before {HoconScanner.FormatChar(scanner.Peek())}; put quotes around a key with other characters "
+            ? "unexpected end of input; expected a key"
+            : $"expected a key before {HoconScanner.FormatChar(scanner.Peek())}; quote keys that contain characters other "
                 + "than letters, digits, - and _");
     }
 }

@@ -32,7 +32,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             }
             else if (field.Layers[0].State is { ActiveLevel: > 0 } && field.Layers[0] is not SubstitutionNode { IsOptional: true })
             {
-                throw new HoconException(field.Layers[0].Origin, $"the value of {HoconPath.RenderKey(field.Key)} refers to itself");
+                throw new HoconException(field.Layers[0].Origin, $"circular reference in the value of {HoconPath.RenderKey(field.Key)}");
             }
         }
 
@@ -186,7 +186,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             ArrayNode array => HoconObject.EnsureWithinLimits(new HoconArray([.. array.Items.Select(ResolveNode).OfType<HoconValue>()], array.Origin)),
             SubstitutionNode substitution => Substitute(substitution),
             ConcatenationNode parts => Concatenate(parts),
-            _ => throw new HoconException(node.Origin, "+= needs a key"),
+            _ => throw new HoconException(node.Origin, "+= requires a key"),
         };
     }
 
@@ -205,7 +205,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         {
             null or HoconScalar { IsNull: true } => [],
             HoconArray list => list.Items.ToList(),
-            _ => throw new HoconException(appends[0].Origin, $"+= adds to a list, but at {previousValue.Origin} the key was set to {previousValue.Kind}"),
+            _ => throw new HoconException(appends[0].Origin, $"+= requires a list, but the key was set to {previousValue.Kind} at {previousValue.Origin}"),
         };
         ChargeWork(items.Count, appends[0].Origin);
         foreach (var append in appends)
@@ -238,8 +238,8 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
             ? null
             : throw new HoconException(
                 node.Origin,
-                $"${{{HoconPath.Render(node.Path)}}} is set neither here nor in the environment, or only by itself; write "
-                    + $"${{?{HoconPath.Render(node.Path)}}} if it may be missing");
+                $"cannot resolve ${{{HoconPath.Render(node.Path)}}}: it is undefined in the configuration and the environment, or refers only to itself; use "
+                    + $"${{?{HoconPath.Render(node.Path)}}} to make it optional");
     }
 
     /// <summary>Resolves only the fields along the path, so that sibling fields can refer to each other.</summary>
@@ -302,7 +302,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
     {
         if (++_depth > HoconLimits.MaxResolveDepth)
         {
-            throw new HoconException(origin, "substitutions lead through too many others; shorten the chain");
+            throw new HoconException(origin, "substitution chain is too deep; reduce the number of indirections");
         }
 
         ChargeWork(1, origin);
@@ -314,7 +314,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         StepCount += steps;
         if (StepCount > HoconLimits.MaxResolveSteps)
         {
-            throw new HoconException(origin, "the substitutions of this configuration multiply without end; simplify them");
+            throw new HoconException(origin, "substitutions exceed the expansion limit; simplify the configuration");
         }
     }
 

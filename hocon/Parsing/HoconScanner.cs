@@ -30,7 +30,7 @@ internal sealed partial class HoconScanner
         if (text.Length > HoconLimits.MaxTextLength)
         {
             throw new HoconException(
-                new HoconOrigin(source, 0, 0), $"longer than {HoconLimits.MaxTextLength} characters: is this a configuration?");
+                new HoconOrigin(source, 0, 0), $"input exceeds the limit of {HoconLimits.MaxTextLength} characters; check that this is a configuration file");
         }
 
         _position = text.StartsWith('\ufeff') ? 1 : 0;
@@ -64,7 +64,7 @@ internal sealed partial class HoconScanner
             if (_text[_position] is TextFile.Unreadable or '\0')
             {
                 throw new HoconException(
-                    Origin, "this letter is not in UTF-8; save the file as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 OLD >NEW");
+                    Origin, "invalid UTF-8 character; save the file as UTF-8 or convert it: iconv -f WINDOWS-1252 -t UTF-8 OLD >NEW");
             }
 
             if (_text[_position++] == '\n')
@@ -163,7 +163,7 @@ internal sealed partial class HoconScanner
             if (IsAtEnd || c == '\n')
             {
                 throw new HoconException(
-                    origin, "the quote is not closed on its line; end it with \" (or use \"\"\" for text of several lines)");
+                    origin, "unterminated string; close it with \" on the same line, or use \"\"\" for multiline strings");
             }
 
             if (c == '"')
@@ -180,7 +180,7 @@ internal sealed partial class HoconScanner
 
             if (c < ' ' && c != '\t' && c != '\r')
             {
-                throw new HoconException(Origin, $"the control character {FormatChar(c)} must be written as \\u{(int)c:x4} inside quotes");
+                throw new HoconException(Origin, $"control character {FormatChar(c)} must be escaped as \\u{(int)c:x4} in a quoted string");
             }
 
             builder.Append(c);
@@ -201,7 +201,7 @@ internal sealed partial class HoconScanner
         {
             throw new HoconException(
                 Origin,
-                $"{FormatChar(Peek())} does not quote, it would be part of the text; put the text between straight double quotes: \"text\"");
+                $"{FormatChar(Peek())} is not a valid quote character; use straight double quotes: \"text\"");
         }
     }
 
@@ -219,7 +219,7 @@ internal sealed partial class HoconScanner
         var end = _text.IndexOf("\"\"\"", _position, StringComparison.Ordinal);
         if (end < 0)
         {
-            throw new HoconException(origin, "the text in \"\"\" is never closed; end it with \"\"\"");
+            throw new HoconException(origin, "unterminated multiline string; close it with \"\"\"");
         }
 
         // In a run of more than three quotes, the extra quotes are part of the string.
@@ -242,7 +242,7 @@ internal sealed partial class HoconScanner
             if (_position + 6 > _text.Length
                 || !ushort.TryParse(_text.AsSpan(_position + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var codeUnit))
             {
-                throw new HoconException(origin, "\\u takes exactly four hexadecimal digits, as in \\u00e9");
+                throw new HoconException(origin, "\\u must be followed by exactly four hexadecimal digits, such as \\u00e9");
             }
 
             Skip(6);
@@ -259,7 +259,7 @@ internal sealed partial class HoconScanner
             'r' => '\r',
             't' => '\t',
             _ => throw new HoconException(
-                origin, "unknown escape; known are \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\uXXXX (write \\\\ for a backslash)"),
+                origin, "invalid escape sequence; expected one of \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\uXXXX (use \\\\ for a backslash)"),
         };
     }
 }

@@ -19,19 +19,19 @@ internal sealed class IncludeScope(HoconIncludeResolver? resolver)
     {
         if (resolver is null)
         {
-            throw new HoconException(origin, "include is not possible here; write the settings in place");
+            throw new HoconException(origin, "include is not supported here; specify the settings inline");
         }
 
         if (_includeStack.Count > HoconLimits.MaxIncludeDepth || ++_includeCount > HoconLimits.MaxIncludes)
         {
-            throw new HoconException(origin, $"too many includes (at most {HoconLimits.MaxIncludeDepth} deep, {HoconLimits.MaxIncludes} in all)");
+            throw new HoconException(origin, $"too many includes (maximum depth {HoconLimits.MaxIncludeDepth}, maximum total {HoconLimits.MaxIncludes})");
         }
 
         var source = resolver(origin.Source, requested);
         if (source is null)
         {
             return required
-                ? throw new HoconException(origin, $"the required include {HoconRenderer.Quote(requested)} does not exist")
+                ? throw new HoconException(origin, $"required include {HoconRenderer.Quote(requested)} not found")
                 : null;
         }
 
@@ -40,12 +40,12 @@ internal sealed class IncludeScope(HoconIncludeResolver? resolver)
         {
             throw new HoconException(
                 origin,
-                $"the included files have more than {HoconLimits.MaxIncludedLength} characters, "
-                    + "counted as often as they are included; include less");
+                $"included files exceed the total limit of {HoconLimits.MaxIncludedLength} characters, "
+                    + "counting repeated includes each time; reduce their number or size");
         }
 
         return _includeStack.Contains(source.Name, StringComparer.Ordinal)
-            ? throw new HoconException(origin, $"include goes in a circle: {string.Join(" -> ", _includeStack.Append(source.Name))}")
+            ? throw new HoconException(origin, $"include cycle detected: {string.Join(" -> ", _includeStack.Append(source.Name))}")
             : source;
     }
 

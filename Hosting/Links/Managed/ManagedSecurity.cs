@@ -71,13 +71,13 @@ internal sealed class ManagedSecurity : LinkSecurity
             var store = new Pkcs12StoreBuilder().Build();
             store.Load(new MemoryStream(pkcs12), NoPassword.ToCharArray());
             var name = store.Aliases.FirstOrDefault(store.IsKeyEntry)
-                ?? throw new CryptographicException("it holds no private key; remove it and join again");
+                ?? throw new CryptographicException("the file contains no private key; delete it and join again");
             return new ManagedIdentity(store.GetKey(name).Key, store.GetCertificate(name).Certificate);
         }
         catch (Exception e) when (e is not CryptographicException)
         {
             // BouncyCastle throws various exception types for a corrupt file.
-            throw new CryptographicException($"it is no PKCS #12 file without password: {e.Message}", e);
+            throw new CryptographicException($"not a valid unencrypted PKCS #12 file: {e.Message}", e);
         }
     }
 }

@@ -125,7 +125,7 @@ internal sealed class ManagedTlsStream(Stream socket) : Stream
             {
                 if (!await ReceiveAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    throw new IOException("it closed the connection during the TLS handshake");
+                    throw new IOException("connection closed by peer during the TLS handshake");
                 }
 
                 await SendAsync(cancellationToken).ConfigureAwait(false);
@@ -164,7 +164,7 @@ internal sealed class ManagedTlsStream(Stream socket) : Stream
     {
         if (Interlocked.Exchange(ref _isWriting, 1) != 0)
         {
-            throw new NotSupportedException("another write is under way");
+            throw new NotSupportedException("another write is already in progress");
         }
 
         lock (_lock)

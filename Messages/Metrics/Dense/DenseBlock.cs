@@ -39,7 +39,7 @@ public static class DenseBlock
         ArgumentOutOfRangeException.ThrowIfGreaterThan((long)samples.Count * samples.Values.Length, SampleBlock.MaxValues, nameof(samples));
         if (Array.Find(samples.Values, v => v.Length != samples.Count) is { } mismatched)
         {
-            throw new ArgumentException($"a column has {mismatched.Length} rows where there are {samples.Count} times", nameof(samples));
+            throw new ArgumentException($"column has {mismatched.Length} rows; expected {samples.Count}", nameof(samples));
         }
 
         var writer = DenseColumnWriter.ThreadInstance;

@@ -23,16 +23,16 @@ internal sealed class DenseBlockReader : SampleBlockReader
         var bytes = body.Span;
         if (bytes.Length < HeaderBytes || (bytes[1] & ~(SampleBlock.HasFlags | SampleBlock.HasProcesses)) != 0)
         {
-            throw new InvalidDataException("a dense block is too short, or has options that this program does not know");
+            throw new InvalidDataException("dense block is too short or has unsupported options");
         }
 
         SchemaHash = BinaryPrimitives.ReadUInt64LittleEndian(bytes[2..]);
         var offset = HeaderBytes;
-        Count = VarInt.ReadUnsigned(bytes, ref offset, SampleBlock.MaxSamples, "samples");
-        Columns = VarInt.ReadUnsigned(bytes, ref offset, Math.Min(MaxColumns, bytes.Length), "columns");
+        Count = VarInt.ReadUnsigned(bytes, ref offset, SampleBlock.MaxSamples, "sample count");
+        Columns = VarInt.ReadUnsigned(bytes, ref offset, Math.Min(MaxColumns, bytes.Length), "column count");
         if (Count == 0 || (long)Count * Columns > SampleBlock.MaxValues)
         {
-            throw new InvalidDataException($"a dense block claims {Count} samples of {Columns} columns in {bytes.Length} bytes");
+            throw new InvalidDataException($"invalid dense block size: {Count} samples and {Columns} columns in {bytes.Length} bytes");
         }
 
         SetTimestamps(ReadStandalone(Count, ref offset));
@@ -66,7 +66,7 @@ internal sealed class DenseBlockReader : SampleBlockReader
         var counts = ReadStandalone(Count, ref offset);
         var entryCount = ProcessColumns.CountEntries(counts);
         var names = ReadNames(entryCount, ref offset);
-        var processCount = VarInt.ReadUnsigned(_body.Span, ref offset, entryCount, "processes");
+        var processCount = VarInt.ReadUnsigned(_body.Span, ref offset, entryCount, "process count");
         return new ProcessColumns(counts, names)
         {
             Pids = ReadStandalone(processCount, ref offset),
@@ -88,7 +88,7 @@ internal sealed class DenseBlockReader : SampleBlockReader
 
     private byte[][] ReadNames(int maxCount, ref int offset)
     {
-        var lengths = ReadStandalone(VarInt.ReadUnsigned(_body.Span, ref offset, maxCount, "names"), ref offset);
+        var lengths = ReadStandalone(VarInt.ReadUnsigned(_body.Span, ref offset, maxCount, "name count"), ref offset);
         var total = 0;
         foreach (var length in lengths)
         {

@@ -11,7 +11,7 @@ internal readonly struct DenseColumnHeader
     /// <exception cref="InvalidDataException">The header is malformed.</exception>
     public DenseColumnHeader(ReadOnlySpan<byte> source, ref int offset)
     {
-        Kind = VarInt.ReadUnsigned(source, ref offset, DenseColumn.SomeMissing, "kind of column");
+        Kind = VarInt.ReadUnsigned(source, ref offset, DenseColumn.SomeMissing, "column kind");
         switch (Kind)
         {
             case DenseColumn.Constant:
@@ -21,17 +21,17 @@ internal readonly struct DenseColumnHeader
                 FirstValue = MetricValue.Missing;
                 break;
             case DenseColumn.SomeMissing:
-                PresentCount = VarInt.ReadUnsigned(source, ref offset, SampleBlock.MaxValues, "values");
+                PresentCount = VarInt.ReadUnsigned(source, ref offset, SampleBlock.MaxValues, "value count");
                 PresenceMaskOffset = SkipNestedColumn(source, ref offset);
                 PresentValuesOffset = SkipNestedColumn(source, ref offset);
                 break;
             case DenseColumn.Coded:
-                Flags = VarInt.ReadUnsigned(source, ref offset, 31, "form of column");
+                Flags = VarInt.ReadUnsigned(source, ref offset, 31, "column flags");
                 FirstValue = VarInt.ReadSigned(source, ref offset);
                 Divisor = VarInt.ReadUnsigned(source, ref offset);
-                BaseBits = VarInt.ReadUnsigned(source, ref offset, DenseColumn.MaxBaseBits, "base bits");
+                BaseBits = VarInt.ReadUnsigned(source, ref offset, DenseColumn.MaxBaseBits, "base bit count");
                 CompanionDistance = (Flags & DenseColumn.HasCompanion) != 0 ? ValidateDistance(VarInt.ReadUnsigned(source, ref offset)) : 0;
-                TermCount = (Flags & DenseColumn.HasTerms) != 0 ? VarInt.ReadUnsigned(source, ref offset, DenseEncoding.MaxTerms, "terms") : 0;
+                TermCount = (Flags & DenseColumn.HasTerms) != 0 ? VarInt.ReadUnsigned(source, ref offset, DenseEncoding.MaxTerms, "term count") : 0;
                 var terms = default(DenseTerms);
                 for (var t = 0; t < TermCount; t++)
                 {
@@ -42,7 +42,7 @@ internal readonly struct DenseColumnHeader
                 Terms = terms;
                 if (TermCount > 0 && Model != DenseEncoding.Delta)
                 {
-                    throw new InvalidDataException($"a column of a dense block has terms with model {Model}");
+                    throw new InvalidDataException($"dense block column model {Model} does not support terms");
                 }
 
                 SymbolRange = ReadByteRange(source, ref offset);
@@ -70,7 +70,7 @@ internal readonly struct DenseColumnHeader
                 SkipVarInts(source, ref offset, (flags & DenseColumn.HasCompanion) != 0 ? 4 : 3);
                 if ((flags & DenseColumn.HasTerms) != 0)
                 {
-                    SkipVarInts(source, ref offset, VarInt.ReadUnsigned(source, ref offset, DenseEncoding.MaxTerms, "terms"));
+                    SkipVarInts(source, ref offset, VarInt.ReadUnsigned(source, ref offset, DenseEncoding.MaxTerms, "term count"));
                 }
 
                 ReadByteRange(source, ref offset);
@@ -127,7 +127,7 @@ internal readonly struct DenseColumnHeader
     private static int ValidateDistance(ulong distance) =>
         distance is > 0 and <= int.MaxValue
             ? (int)distance
-            : throw new InvalidDataException("a column of a dense block leans on one that is not there");
+            : throw new InvalidDataException("invalid column reference in dense block");
 
     private static int SkipNestedColumn(ReadOnlySpan<byte> source, ref int offset)
     {
@@ -135,7 +135,7 @@ internal readonly struct DenseColumnHeader
         var start = offset;
         return offset < source.Length && source[offset] < DenseColumn.SomeMissing && !new DenseColumnHeader(source, ref offset).HasReferences
             ? start
-            : throw new InvalidDataException("a column of a dense block marks missing values twice, or refers to others where it can't");
+            : throw new InvalidDataException("nested dense block column must not have a presence mask or reference other columns");
     }
 
     private static void SkipVarInts(ReadOnlySpan<byte> source, ref int offset, int count)
@@ -146,11 +146,11 @@ internal readonly struct DenseColumnHeader
         }
     }
 
-    private static InvalidDataException CreateTruncatedException() => new("a dense block ends within a column");
+    private static InvalidDataException CreateTruncatedException() => new("unexpected end of dense block in column");
 
     private static Range ReadByteRange(ReadOnlySpan<byte> source, ref int offset)
     {
-        var length = VarInt.ReadUnsigned(source, ref offset, source.Length - offset, "bytes of a column");
+        var length = VarInt.ReadUnsigned(source, ref offset, source.Length - offset, "column length");
         var start = offset;
         offset = length <= source.Length - offset ? offset + length : throw CreateTruncatedException();
         return start..offset;

@@ -83,7 +83,7 @@ internal sealed class DenseColumnReader
 
         if (decoder.IsExhausted)
         {
-            throw new InvalidDataException("a column of a dense block ends before its rows do");
+            throw new InvalidDataException("unexpected end of dense block column");
         }
 
         if (recent is null)
@@ -97,7 +97,7 @@ internal sealed class DenseColumnReader
         ReadNestedColumn(_header.PresenceMaskOffset, destination);
         if (destination.ContainsAnyExceptInRange(0, 1) || destination.Count(1L) != _header.PresentCount || _header.PresentCount == 0)
         {
-            throw new InvalidDataException("a column of a dense block does not mark its missing values");
+            throw new InvalidDataException("dense block column has an invalid presence mask");
         }
 
         var presentValues = new long[_header.PresentCount];

@@ -37,7 +37,7 @@ internal sealed class DenseColumns(ReadOnlyMemory<byte> body)
         var column = new DenseColumnReader(body, ref offset);
         if (column.Encoding is not { CompanionDistance: 0, Terms: [] })
         {
-            throw new InvalidDataException("a column of a dense block refers to others where there are none");
+            throw new InvalidDataException("standalone dense block column must not reference other columns");
         }
 
         column.Read(destination, null, [], []);
@@ -66,7 +66,7 @@ internal sealed class DenseColumns(ReadOnlyMemory<byte> body)
 
         if (column < 0 || depth > MaxReferenceDepth || CreateReader(column) is not { IsCoded: true } reader)
         {
-            throw new InvalidDataException("a column of a dense block refers to one that is missing or not coded");
+            throw new InvalidDataException("dense block column references a missing or uncoded column");
         }
 
         referenced = new DenseReferenceColumn(new long[rowCount], new byte[rowCount]);

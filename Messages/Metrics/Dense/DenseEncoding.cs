@@ -111,7 +111,7 @@ internal sealed class RecentValues
     /// <summary>Returns the value at the specified index.</summary>
     /// <exception cref="InvalidDataException">The index is out of range.</exception>
     public long GetValue(int index) =>
-        index < _count ? _values[index] : throw new InvalidDataException("a column of a dense block repeats a value that was not there");
+        index < _count ? _values[index] : throw new InvalidDataException("dense block column has an invalid recent-value index");
 
     /// <summary>Moves a value to the front of the list. An index of <see cref="Capacity"/> inserts a new value.</summary>
     public void MoveToFront(long value, int index)

@@ -25,7 +25,7 @@ internal static class VarInt
         {
             if (offset >= source.Length)
             {
-                throw new InvalidDataException("a dense block ends within a number");
+                throw new InvalidDataException("unexpected end of dense block in varint");
             }
 
             var current = source[offset++];
@@ -36,7 +36,7 @@ internal static class VarInt
             }
         }
 
-        throw new InvalidDataException("a dense block has a number of more than 64 bits");
+        throw new InvalidDataException("varint in dense block exceeds 64 bits");
     }
 
     public static long ReadSigned(ReadOnlySpan<byte> source, ref int offset) => ZigZag.Decode(ReadUnsigned(source, ref offset));
@@ -47,6 +47,6 @@ internal static class VarInt
         var count = ReadUnsigned(source, ref offset);
         return count <= (ulong)max
             ? (int)count
-            : throw new InvalidDataException($"a dense block claims {count} {fieldName}; at most {max} can be");
+            : throw new InvalidDataException($"invalid {fieldName} in dense block: {count} exceeds the maximum of {max}");
     }
 }

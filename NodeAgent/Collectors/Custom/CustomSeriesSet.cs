@@ -44,12 +44,12 @@ internal sealed class CustomSeriesSet
             {
                 if (!owners.TryAdd(value.Metric, source))
                 {
-                    error ??= $"{value.Metric.Name} with the same labels is also in {owners[value.Metric].Name}";
+                    error ??= $"duplicate series: {value.Metric.Name} with the same labels is also reported by {owners[value.Metric].Name}";
                     continue;
                 }
 
                 var isInRange = ValueScale.IsInRange(value.Value);
-                error ??= isInRange ? null : $"{value.Metric.Name} is out of range: the magnitude of a value must be below 1e30";
+                error ??= isInRange ? null : $"{value.Metric.Name} is out of range: the absolute value must be less than 1e30";
                 if (UpdateSeries(isInRange ? value : value with { Value = double.NaN }, tick) is { } newSeries)
                 {
                     pending.Add(newSeries);
@@ -64,7 +64,7 @@ internal sealed class CustomSeriesSet
 
         if (waitingSources.Count > 0 && !IsChangeAllowed(tick, waitingSources))
         {
-            errors.AddRange(incompleteSources.Select(s => s.FormatError("new series wait up to 10 minutes, as names or labels change too often")));
+            errors.AddRange(incompleteSources.Select(s => s.FormatError("metric names or labels change too often; new series are delayed by up to 10 minutes")));
         }
         else if (waitingSources.Count > 0 ? tick - _lastChangeTick >= BatchIntervalTicks : IsCleanupDue(tick))
         {

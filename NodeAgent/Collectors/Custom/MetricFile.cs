@@ -14,7 +14,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
     // Files up to this size are exempt from the limit so that large files cannot displace them.
     private const int SmallFileBytes = 32 * 1024;
 
-    private const string BudgetExceededMessage = "skipped: the files above 32 KiB in its folder exceed 8 MiB in total; remove or shrink some";
+    private const string BudgetExceededMessage = "skipped: files larger than 32 KiB in this directory exceed the combined limit of 8 MiB; remove files or reduce their size";
 
     private (DateTime Written, long Length, bool Fits)? _lastStamp;
 
@@ -48,10 +48,10 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
             _lastStamp = null;
-            var error = e is NotSupportedException ? "it is no file"
+            var error = e is NotSupportedException ? "not a regular file"
                 : !File.Exists(path) ? null // Deleted after enumeration.
-                : FileStamp.FromPath(path) == default ? "it is a symbolic link whose target is missing or not accessible"
-                : "it can't be read: may the agent's user do so?";
+                : FileStamp.FromPath(path) == default ? "the symbolic link target is missing or inaccessible"
+                : "cannot read the file; check that the agent user has read permission";
             return new CustomMetricSource(name, [], error);
         }
     }

@@ -31,7 +31,7 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
     private bool _isStalled;
 
     public IReadOnlyList<CustomMetricSource> Sources => _isStalled
-        ? [new CustomMetricSource(path, [], "reading the folder takes more than 30 s; its file system or a link's target is not responding")]
+        ? [new CustomMetricSource(path, [], "directory scan timed out after 30s; the file system or a symbolic link target is not responding")]
         : store.GetSources(path);
 
     /// <summary>Starts a scan if one is due. Returns true if the directory became unresponsive or recovered.</summary>
@@ -80,7 +80,7 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
         var exists = Directory.Exists(path);
-        var error = exists ? ListEntries(names) : File.Exists(path) ? "it is not a folder" : null;
+        var error = exists ? ListEntries(names) : File.Exists(path) ? "not a directory" : null;
         foreach (var name in _files.Keys.Concat(_programs.Keys).Where(name => !names.Contains(name)).ToList())
         {
             RemoveSource(name);
@@ -130,11 +130,11 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
         }
         catch (Exception e)
         {
-            return e is UnauthorizedAccessException ? "the agent's user is not allowed to list the folder" : SafeName.Sanitize(e.Message);
+            return e is UnauthorizedAccessException ? "cannot list the directory: permission denied for the agent user" : SafeName.Sanitize(e.Message);
         }
 
         return skippedCount == 0 ? null : string.Create(
-            CultureInfo.InvariantCulture, $"{skippedCount} files after {SafeName.Sanitize(names.Max!, 60)} are skipped: the limit is {MaxSources}");
+            CultureInfo.InvariantCulture, $"skipped {skippedCount} file(s) after {SafeName.Sanitize(names.Max!, 60)}: the limit is {MaxSources} files");
     }
 
     private void UpdateSource(string name, long tick, ref long remainingBytes, CancellationToken cancellationToken)
@@ -151,7 +151,7 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
         else if (TrustedPath.Validate(file) is { } trustError)
         {
             RemoveSource(name);
-            store.Set(path, name, new CustomMetricSource(name, [], $"not run: {SafeName.Sanitize(trustError)}"));
+            store.Set(path, name, new CustomMetricSource(name, [], $"skipped: {SafeName.Sanitize(trustError)}"));
         }
         else
         {

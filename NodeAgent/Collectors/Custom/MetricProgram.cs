@@ -67,7 +67,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         {
             // Retry early so that a fix takes effect without waiting for a long interval.
             DueTick = tick + (long)MinInterval.TotalSeconds;
-            publish(new CustomMetricSource(_name, [], $"it can't be started: {FormatStartError(e)}"));
+            publish(new CustomMetricSource(_name, [], $"failed to start: {FormatStartError(e)}"));
         }
     }
 
@@ -82,10 +82,10 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
 
     private string FormatStartError(Win32Exception e) => OperatingSystem.IsWindows() ? Sanitize(e.Message) : e.NativeErrorCode switch
     {
-        ExecFormatErrno => "its first line must be like #!/bin/sh",
-        FileNotFoundErrno when HasWindowsLineEndings() => "it has Windows line endings (CRLF); convert it with dos2unix",
-        FileNotFoundErrno => "its first line names a program that isn't there",
-        AccessDeniedErrno => "the agent's user is not allowed to execute it; run chmod a+rx on it",
+        ExecFormatErrno => "missing shebang line, such as #!/bin/sh",
+        FileNotFoundErrno when HasWindowsLineEndings() => "the script has Windows line endings (CRLF); convert it with dos2unix",
+        FileNotFoundErrno => "the interpreter in the shebang line was not found",
+        AccessDeniedErrno => "permission denied for the agent user; run chmod a+rx on the file",
         _ => Sanitize(e.Message),
     };
 
@@ -114,7 +114,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         catch (OperationCanceledException)
         {
             var seconds = runTimeout.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
-            result = new CustomMetricSource(_name, [], $"ended, as it ran for longer than {seconds} s");
+            result = new CustomMetricSource(_name, [], $"timed out after {seconds}s");
         }
         catch (Exception e)
         {

@@ -70,7 +70,7 @@ internal sealed class MetricSocket : IDisposable
         var now = _time.GetTimestamp();
         var readAt = new ReadingTime((long)_time.GetElapsedTime(0, now).TotalMilliseconds, IsPushed: true);
         var parsed = message.Length > MaxMessageBytes
-            ? new CustomMetricSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"a message has at most {MaxMessageBytes} bytes"))
+            ? new CustomMetricSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"message exceeds the maximum size of {MaxMessageBytes} bytes"))
             : OpenMetricsParser.Parse(SourceName, message.Span, readAt);
         lock (_series)
         {

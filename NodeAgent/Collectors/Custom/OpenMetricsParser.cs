@@ -14,7 +14,7 @@ internal static partial class OpenMetricsParser
     public const int MaxBytes = 1 << 20;
 
     /// <summary>The error message for a source that exceeds <see cref="MaxBytes"/>.</summary>
-    public const string TooLargeMessage = "it has more than 1 MiB";
+    public const string TooLargeMessage = "input exceeds the maximum size of 1 MiB";
 
     // The seed rejects schemas that exceed these limits.
     private const int MaxLabels = 16;
@@ -68,9 +68,9 @@ internal static partial class OpenMetricsParser
 
             // Invalid UTF-8 corrupts only the label text, so the sample is still accepted.
             var parseError = ReadSample(line, families, out var value);
-            var lineError = parseError is null ? AddValue(value) : includeTextInErrors ? parseError : "it is not like name{label=\"value\"} 1";
-            lineError = !Utf8.IsValid(raw) ? "it is not valid UTF-8; change the encoding"
-                : lineError is not null && raw.Contains((byte)0) ? "it contains null bytes; UTF-16 needs a byte-order mark"
+            var lineError = parseError is null ? AddValue(value) : includeTextInErrors ? parseError : "invalid sample; expected name{label=\"value\"} 1";
+            lineError = !Utf8.IsValid(raw) ? "invalid UTF-8; convert the input to UTF-8"
+                : lineError is not null && raw.Contains((byte)0) ? "unexpected null bytes; UTF-16 input requires a byte order mark"
                 : lineError;
             if (lineError is not null)
             {
@@ -82,7 +82,7 @@ internal static partial class OpenMetricsParser
         {
             0 => null,
             1 => firstError,
-            _ => string.Create(CultureInfo.InvariantCulture, $"{errorCount} bad lines, the first is {firstError}"),
+            _ => string.Create(CultureInfo.InvariantCulture, $"{errorCount} invalid lines; first error on {firstError}"),
         };
         return new CustomMetricSource(source, values.ToImmutable(), error) { DroppedCount = droppedCount };
 
@@ -97,7 +97,7 @@ internal static partial class OpenMetricsParser
 
             if (!seenSeries.Add(value.Metric))
             {
-                return "the same name and labels are above";
+                return "duplicate series with the same name and labels";
             }
 
             size = newSize;
@@ -160,15 +160,15 @@ internal static partial class OpenMetricsParser
         if (name is null or { Length: > MaxTextLength })
         {
             return name is null
-                ? $"\"{GetExcerpt(line)}\" doesn't start with a name of letters, digits and _"
-                : $"a name has at most {MaxTextLength} characters";
+                ? $"invalid metric name in \"{GetExcerpt(line)}\"; expected letters, digits and underscores"
+                : $"metric name exceeds {MaxTextLength} characters";
         }
 
         var token = GetFirstToken(remaining);
         if (ParseNumber(token) is not { } number)
         {
-            var hint = token.Contains(',', StringComparison.Ordinal) ? "; write a point for the comma" : "";
-            return token.Length == 0 ? $"{name} has no value" : $"\"{GetExcerpt(token)}\" is no number{hint}";
+            var hint = token.Contains(',', StringComparison.Ordinal) ? "; use a period as the decimal separator" : "";
+            return token.Length == 0 ? $"missing value for {name}" : $"invalid number \"{GetExcerpt(token)}\"{hint}";
         }
 
         value = new CustomMetricValue(CreateDescriptor(name, labels, families), number);
@@ -196,17 +196,17 @@ internal static partial class OpenMetricsParser
 
             if (key is null || !TryConsume(ref remaining, '=') || ReadQuoted(ref remaining) is not { } text || !IsAtEndOfLabel(remaining))
             {
-                return $"its labels are not like {{name=\"value\"}} from \"{GetExcerpt(start.ToString())}\" on";
+                return $"invalid label syntax at \"{GetExcerpt(start.ToString())}\"; expected {{name=\"value\"}}";
             }
 
             if (key.Length > MaxTextLength || text.Length > MaxTextLength)
             {
-                return $"a label has at most {MaxTextLength} characters: {GetExcerpt(key)}";
+                return $"label name or value exceeds {MaxTextLength} characters: {GetExcerpt(key)}";
             }
 
             if (labels.Exists(l => l.Key == key))
             {
-                return $"the label {GetExcerpt(key)} is there twice";
+                return $"duplicate label {GetExcerpt(key)}";
             }
 
             // A label with an empty value is equivalent to an absent label.
@@ -217,7 +217,7 @@ internal static partial class OpenMetricsParser
 
             if (labels.Count > MaxLabels)
             {
-                return $"a metric has at most {MaxLabels} labels";
+                return $"too many labels; the maximum is {MaxLabels}";
             }
         }
     }

@@ -78,10 +78,10 @@ internal static class SeriesBudget
     /// <summary>Formats the error message for a source whose series were dropped.</summary>
     public static string FormatOverflowError(CustomMetricSource source)
     {
-        var largest = source.Values.IsEmpty ? "" : $"; {source.Values.CountBy(v => v.Metric.Name).MaxBy(n => n.Value).Key} has the most";
+        var largest = source.Values.IsEmpty ? "" : $"; highest cardinality: {source.Values.CountBy(v => v.Metric.Name).MaxBy(n => n.Value).Key}";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{source.DroppedCount} series dropped: custom metrics share {Max.SeriesCount} series and 1 MiB of names and labels{largest}");
+            $"{source.DroppedCount} series dropped: custom metrics are limited to {Max.SeriesCount} series and 1 MiB of names and labels{largest}");
     }
 
     private static int ComputeFairShare(IEnumerable<int> demands, int limit)

@@ -32,7 +32,7 @@ internal static class JobFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log($"{path}: the past runs of jobs can't be read: {e.Message}");
+            log($"Failed to read job history from {path}: {e.Message}");
         }
 
         return jobs;
@@ -55,7 +55,7 @@ internal static class JobFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log($"{path}: the runs of jobs can't be kept: {e.Message}");
+            log($"Failed to save job history to {path}: {e.Message}");
         }
     }
 

@@ -58,7 +58,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
     {
         if (!IsValidName(name))
         {
-            return Reject(source, name, $"the name of a job has 1 to {MaxNameLength} letters");
+            return Reject(source, name, $"job name must be 1 to {MaxNameLength} characters long");
         }
 
         lock (_lock)
@@ -66,7 +66,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             var now = Refresh();
             if (!_jobs.ContainsKey(name) && _jobs.Values.Count(j => j.Source == source) >= MaxJobsPerSource)
             {
-                return Reject(source, name, $"this machine has {MaxJobsPerSource} jobs already");
+                return Reject(source, name, $"this node has reached the limit of {MaxJobsPerSource} jobs");
             }
 
             var job = _jobs.GetValueOrDefault(name) ?? new Job(name, []) { Source = source };
@@ -130,7 +130,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
 
     private string Reject(JobSource source, string name, string error)
     {
-        SetError(source, $"\"{SafeName.Sanitize(name, 60)}\" was dropped: {error}");
+        SetError(source, $"rejected \"{SafeName.Sanitize(name, 60)}\": {error}");
         return error;
     }
 

@@ -25,7 +25,7 @@ internal sealed class JobReportSocket(ILocalPrograms programs, string socketPath
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SocketException)
         {
-            log($"{socketPath}: NodeAgent job can't report runs here: {e.Message}");
+            log($"Failed to listen for job reports on {socketPath}: {e.Message}");
             return null;
         }
     }
@@ -47,7 +47,7 @@ internal sealed class JobReportSocket(ILocalPrograms programs, string socketPath
 
     private static void HandleMessage(ReadOnlySpan<byte> message, JobRegistry jobs)
     {
-        if ((message.Length > MaxMessageBytes ? $"a report is larger than {MaxMessageBytes} bytes" : ApplyMessage(message, jobs)) is { } error)
+        if ((message.Length > MaxMessageBytes ? $"report exceeds {MaxMessageBytes} bytes" : ApplyMessage(message, jobs)) is { } error)
         {
             jobs.SetError(JobSource.Local, error);
         }
@@ -56,7 +56,7 @@ internal sealed class JobReportSocket(ILocalPrograms programs, string socketPath
     /// <summary>Applies an untrusted message from a local user. Returns an error message if it is not a valid report.</summary>
     private static string? ApplyMessage(ReadOnlySpan<byte> message, JobRegistry jobs)
     {
-        const string InvalidReportMessage = "a report is not a JSON object like {\"job\": \"backup\", \"exit_code\": 0}";
+        const string InvalidReportMessage = "invalid report; expected a JSON object such as {\"job\": \"backup\", \"exit_code\": 0}";
         try
         {
             var report = message.IsEmpty ? null : JsonNode.Parse(message) as JsonObject;

@@ -41,7 +41,7 @@ internal sealed class KernelFile(string path) : IDisposable
             {
                 if (length >= MaxBytes)
                 {
-                    throw new IOException($"{path} is larger than {MaxBytes} bytes");
+                    throw new IOException($"{path} exceeds the maximum size of {MaxBytes} bytes");
                 }
 
                 Array.Resize(ref buffer, length * 2);

@@ -40,7 +40,7 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
         var total = ParseTotalBytes(text);
         if (total <= 0)
         {
-            throw new InvalidDataException($"{procPath}/meminfo has no MemTotal");
+            throw new InvalidDataException($"MemTotal not found in {procPath}/meminfo");
         }
 
         var free = ParseBytes(text, "\nMemFree:"u8);

@@ -22,7 +22,7 @@ internal sealed partial class MessageSocket : IDisposable
         _path = path;
         if (Send(path, []))
         {
-            throw new IOException("another agent of this machine has it");
+            throw new IOException("the socket is in use by another agent on this host");
         }
 
         File.Delete(path); // Remove a stale socket file.

@@ -58,7 +58,7 @@ internal static unsafe partial class NativeMethods
     public static SafeFileHandle OpenUnlocked(string path, bool nonBlocking = false) =>
         Open([.. Encoding.UTF8.GetBytes(path), 0], nonBlocking) is >= 0 and var fd
         ? new SafeFileHandle(fd, ownsHandle: true)
-        : throw new IOException($"{path} can't be opened");
+        : throw new IOException($"cannot open {path}");
 
     public static int GetMaxOpenFiles()
     {

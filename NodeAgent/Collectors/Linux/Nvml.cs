@@ -39,12 +39,12 @@ internal sealed unsafe class Nvml : IDisposable
         nint library = 0;
         if (!Array.Exists(path is null ? LibraryPaths : [path], p => NativeLibrary.TryLoad(p, out library)))
         {
-            throw new IOException("libnvidia-ml.so.1, which comes with the driver, can't be loaded");
+            throw new IOException("cannot load libnvidia-ml.so.1; check the NVIDIA driver installation");
         }
 
         var nvml = new Nvml(library);
         var code = nvml.GetExport("nvmlInit_v2") is not 0 and var init ? ((delegate* unmanaged[Cdecl]<int>)init)() : FunctionNotFound;
-        var hint = code == NoPermission ? "; check that this user may read /dev/nvidiactl" : "";
+        var hint = code == NoPermission ? "; check that the current user can read /dev/nvidiactl" : "";
         return code == 0 ? nvml : throw new IOException($"nvmlInit failed: {nvml.GetErrorString(code)} (error {code}){hint}");
     }
 
@@ -145,7 +145,7 @@ internal sealed unsafe class Nvml : IDisposable
     private string GetErrorString(int code)
     {
         var call = (delegate* unmanaged[Cdecl]<int, byte*>)GetExport("nvmlErrorString");
-        return call == null ? "no description" : SafeName.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(call(code)));
+        return call == null ? "unknown error" : SafeName.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(call(code)));
     }
 
     private nint GetExport(string function) => NativeLibrary.TryGetExport(_library, function, out var address) ? address : 0;

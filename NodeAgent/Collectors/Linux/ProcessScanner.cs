@@ -135,7 +135,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
         if (length < 0)
         {
             Dispose();
-            throw new IOException($"the processes in {procPath} cannot be listed");
+            throw new IOException($"cannot list processes in {procPath}");
         }
     }
 
@@ -277,7 +277,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
         _procFd = _procFd >= 0 ? _procFd : NativeMethods.Open(_procPathBytes);
         if (_procFd < 0)
         {
-            throw new IOException($"{procPath} cannot be opened");
+            throw new IOException($"cannot open {procPath}");
         }
     }
 

@@ -32,14 +32,14 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
         var results = new Dictionary<string, string>(StringComparer.Ordinal);
         for (var lines = 0; lines < MaxResponseLines; lines++)
         {
-            var line = reader.ReadLine() ?? throw new IOException("the UPS server hung up");
+            var line = reader.ReadLine() ?? throw new IOException("the UPS server closed the connection");
             if (line.StartsWith("ERR ", StringComparison.Ordinal))
             {
                 // These errors mean that the driver lost the UPS or is still starting. They describe the device state and are not protocol
                 // failures.
                 return line is "ERR DATA-STALE" or "ERR DRIVER-NOT-CONNECTED"
                     ? results
-                    : throw new IOException($"the UPS server answers {SafeName.Sanitize(Encoding.UTF8.GetBytes(line), 100)}");
+                    : throw new IOException($"the UPS server returned {SafeName.Sanitize(Encoding.UTF8.GetBytes(line), 100)}");
             }
 
             if (line.StartsWith("END LIST", StringComparison.Ordinal))
@@ -53,7 +53,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
             }
         }
 
-        throw new IOException("the UPS server's answer has no end");
+        throw new IOException("the UPS server response is too long");
     }
 
     protected override void Poll(Readings readings, long tick, TimeSpan elapsed)

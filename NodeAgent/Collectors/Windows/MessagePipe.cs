@@ -54,7 +54,7 @@ internal sealed class MessagePipe : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new IOException("another agent of this machine has it", e);
+            throw new IOException("the pipe is in use by another agent on this host", e);
         }
     }
 

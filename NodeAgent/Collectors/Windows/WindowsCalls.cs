@@ -56,7 +56,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         return Marshal.GetLastPInvokeError() switch
         {
             ErrorNotSupported => default,
-            ErrorInvalidFunction => throw new IOException("its counters are off: diskperf -Y turns them on"),
+            ErrorInvalidFunction => throw new IOException("disk performance counters are disabled; run diskperf -Y to enable them"),
             var error => throw CreateException(error),
         };
     }
@@ -313,7 +313,7 @@ internal sealed unsafe partial class WindowsCalls : IWindows
     /// <summary>Allocates a pinned buffer, because query results contain pointers into the buffer.</summary>
     private static byte[] AllocateBuffer(long length) => length <= MaxBufferSize
         ? GC.AllocateUninitializedArray<byte>((int)length, pinned: true)
-        : throw new IOException($"Windows asks for a buffer larger than the limit of {MaxBufferSize >> 20} MiB");
+        : throw new IOException($"the required buffer size exceeds the limit of {MaxBufferSize >> 20} MiB");
 
     private static SafeProcessHandle OpenProcessHandle(int processId) => new(OpenProcess(QueryLimitedInformation, 0, processId), ownsHandle: true);
 }

@@ -24,7 +24,7 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
 
     public RunningProgram Start(string path)
     {
-        var startInfo = CreateStartInfo(path) ?? throw new ArgumentException($"{path} is not a program", nameof(path));
+        var startInfo = CreateStartInfo(path) ?? throw new ArgumentException($"{path} is not an executable or a supported script", nameof(path));
         startInfo.WorkingDirectory = "/";
         return Start(startInfo);
     }

@@ -60,7 +60,7 @@ internal sealed class WindowsServiceWatcher(IWindows windows) : IUnitSource
         }
         catch (IOException e)
         {
-            LastError = $"the services can't be listed: {e.Message}";
+            LastError = $"cannot list services: {e.Message}";
         }
     }
 

@@ -97,5 +97,5 @@ internal sealed record AllowedCommand(string CommandLine, string User, TimeSpan 
     public static string ValidateName(string name, ConfigBlock block) =>
         name.Length <= MaxNameLength && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
             ? name
-            : throw block.InvalidValueError(name, $"a name of letters, digits, - and _, of at most {MaxNameLength}");
+            : throw block.InvalidValueError(name, $"a name of at most {MaxNameLength} letters, digits, hyphens or underscores");
 }

@@ -10,7 +10,7 @@ internal sealed record ActionRequest(string Action, string Target, string Reques
     private const int DefaultLineCount = 200;
     private const int MaxLineCount = 10_000;
 
-    public string Description => Action == ActionNames.Kill ? $"end of process {Target}" : $"{Action} of {Target}";
+    public string Description => Action == ActionNames.Kill ? $"termination of process {Target}" : $"{Action} of {Target}";
 
     public static ActionRequest FromMessage(DoAction message) => new(
         SanitizeArgument(message.Verb),
@@ -27,7 +27,7 @@ internal sealed record ActionRequest(string Action, string Target, string Reques
             && long.TryParse(started, CultureInfo.InvariantCulture, out var startedMs)
             && int.TryParse(lines, CultureInfo.InvariantCulture, out var count)
                 ? new ActionRequest(actionName, target, requestedBy, startedMs, filter, Math.Clamp(count, 0, MaxLineCount), follow == "follow")
-                : throw new IOException("no action: are agent and helper of the same version?");
+                : throw new IOException("invalid action request; check that the agent and helper versions match");
 
     public IEnumerable<string> ToArguments() =>
     [

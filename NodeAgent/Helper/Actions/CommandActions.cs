@@ -19,7 +19,7 @@ internal static class CommandActions
         foreach (var (name, command) in commands)
         {
             var isActive = await systemctl.IsActiveAsync(GetUnitName(name)).ConfigureAwait(false);
-            actions.Add((ActionNames.Run, name, isActive ? "running" : $"at most {FormatDuration(command.Timeout)}, as {command.User}"));
+            actions.Add((ActionNames.Run, name, isActive ? "running" : $"timeout {FormatDuration(command.Timeout)}, user {command.User}"));
         }
 
         return actions;
@@ -35,16 +35,16 @@ internal static class CommandActions
         var unit = GetUnitName(actionRequest.Target);
         if (await new Systemctl(request).IsActiveAsync(unit).ConfigureAwait(false))
         {
-            throw new IOException($"{actionRequest.Target} is running already: systemctl status {unit}");
+            throw new IOException($"{actionRequest.Target} is already running; see systemctl status {unit}");
         }
 
-        var systemdRun = SystemTool.Find(request.Root, "systemd-run") ?? throw new IOException("this machine has no systemd-run");
+        var systemdRun = SystemTool.Find(request.Root, "systemd-run") ?? throw new IOException("systemd-run not found on this node");
         var startTimestamp = request.Time.GetTimestamp();
         var exitCode = await systemdRun.RunStreamingAsync(
             [
                 "--quiet", "--pipe", "--wait", "--collect",
                 $"--unit={unit}",
-                $"--description={actionRequest.Target}, started by an operator of ClusterMonitor",
+                $"--description={actionRequest.Target}, started by a ClusterMonitor operator",
                 $"--property=User={command.User}",
                 string.Create(CultureInfo.InvariantCulture, $"--property=RuntimeMaxSec={command.Timeout.TotalSeconds:0}"),
                 // Double each dollar sign to prevent systemd from expanding variables. See systemd.service(5).
@@ -53,7 +53,7 @@ internal static class CommandActions
             line => request.WriteLineAsync(RunActionTask.OutputPrefix + line),
             request.CancellationToken).ConfigureAwait(false);
         return exitCode == 0 ? (0, "done")
-            : request.Time.GetElapsedTime(startTimestamp) >= command.Timeout ? (exitCode, $"ended after {FormatDuration(command.Timeout)}, its time limit")
+            : request.Time.GetElapsedTime(startTimestamp) >= command.Timeout ? (exitCode, $"timed out after {FormatDuration(command.Timeout)}")
             : (exitCode, string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}"));
     }
 

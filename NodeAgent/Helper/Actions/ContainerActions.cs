@@ -44,7 +44,7 @@ internal static class ContainerActions
 
     private static async Task<ContainerInfo> GetContainerAsync(string name, HelperRequest request) =>
         (await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)).FirstOrDefault(c => c.Name == name)
-            ?? throw new IOException($"this machine has no container {name}");
+            ?? throw new IOException($"container {name} not found on this node");
 
     private static string FormatState(ContainerInfo container) =>
         container.Health.Length > 0 ? $"{container.State} ({container.Health})" : container.State;

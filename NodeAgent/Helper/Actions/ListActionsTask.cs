@@ -47,7 +47,7 @@ internal static class RunActionTask
         var actionRequest = ActionRequest.Parse(request.Arguments);
         if (actionRequest.Action == ActionNames.Log)
         {
-            throw new IOException("logs are read by another task");
+            throw new IOException("log requests must use the log task");
         }
 
         request.Log($"{actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}");
@@ -79,7 +79,7 @@ internal static class LogTask
         var actionRequest = ActionRequest.Parse(request.Arguments);
         if (actionRequest.Action != ActionNames.Log)
         {
-            throw new IOException("this task only reads logs");
+            throw new IOException("the log task only supports log requests");
         }
 
         request.Log($"{actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}");
@@ -94,7 +94,7 @@ internal static class LogTask
         await linkedCts.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(readTask, watchTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await completedTask.ConfigureAwait(false);
-        await request.WriteLineAsync("0 end of the log").ConfigureAwait(false);
+        await request.WriteLineAsync("0 end of log").ConfigureAwait(false);
 
         Task WriteIfMatchAsync(string line) => line.Contains(actionRequest.Filter, StringComparison.OrdinalIgnoreCase)
             ? request.WriteLineAsync(RunActionTask.OutputPrefix + line)

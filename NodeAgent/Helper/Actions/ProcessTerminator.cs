@@ -35,24 +35,24 @@ internal static partial class ProcessTerminator
 
         if (!int.TryParse(actionRequest.Target, NumberStyles.None, CultureInfo.InvariantCulture, out var pid) || pid <= 0)
         {
-            throw new IOException($"a process has a number, not \"{actionRequest.Target}\"");
+            throw new IOException($"invalid process ID \"{actionRequest.Target}\"");
         }
 
         var pidfd = Call(PidfdOpen, pid, 0, 0, 0);
         if (pidfd < 0)
         {
             throw new IOException(Marshal.GetLastPInvokeError() == NoSuchProcessErrno
-                ? $"there is no process {pid}: it has ended"
-                : $"this kernel can't hold on to a process: {Marshal.GetLastPInvokeErrorMessage()}");
+                ? $"process {pid} not found; it might have already exited"
+                : $"pidfd_open failed: {Marshal.GetLastPInvokeErrorMessage()}");
         }
 
         using var process = new SafeFileHandle((nint)pidfd, ownsHandle: true);
         var name = ValidateProcess(pid, actionRequest.StartedMs, request);
-        foreach (var (signal, outcome) in new[] { (SigTerm, "has ended"), (SigKill, "was killed, as it did not end within 10 s") })
+        foreach (var (signal, outcome) in new[] { (SigTerm, "terminated"), (SigKill, "was killed because it did not exit within 10s") })
         {
             if (Call(PidfdSendSignal, process.DangerousGetHandle(), signal, 0, 0) < 0 && Marshal.GetLastPInvokeError() != NoSuchProcessErrno)
             {
-                throw new IOException($"{name} can't be ended: {Marshal.GetLastPInvokeErrorMessage()}");
+                throw new IOException($"cannot terminate {name}: {Marshal.GetLastPInvokeErrorMessage()}");
             }
 
             if (await WaitForExitAsync(process, request).ConfigureAwait(false))
@@ -61,7 +61,7 @@ internal static partial class ProcessTerminator
             }
         }
 
-        return (1, $"{name} is still there: it waits for the kernel, perhaps for a disk");
+        return (1, $"{name} did not exit after SIGKILL; it might be blocked in the kernel on disk I/O");
     }
 
     /// <summary>
@@ -77,14 +77,14 @@ internal static partial class ProcessTerminator
         var name = $"{ControlCharEscaper.Escape(stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..nameEnd])} ({pid})";
         if (pid == 1 || (flags & KernelThreadFlag) != 0)
         {
-            throw new IOException($"{name} is part of the system and is never ended");
+            throw new IOException($"cannot terminate system process {name}");
         }
 
         var uptimeMs = (long)(double.Parse(File.ReadAllText($"{request.Root}/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture) * 1000);
         var actualStartMs = request.Time.GetUtcNow().ToUnixTimeMilliseconds() - uptimeMs + (startTicks * (1000 / TicksPerSecond));
         return Math.Abs(actualStartMs - startedMs) <= MaxClockSkewMs
             ? name
-            : throw new IOException($"process {pid} has ended, and {name} has its number now: look again");
+            : throw new IOException($"process {pid} has exited and its PID was reused by {name}; refresh the process list");
     }
 
     private static long ParseInt64(string field) => long.Parse(field, CultureInfo.InvariantCulture);

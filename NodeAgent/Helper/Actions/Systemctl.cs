@@ -9,7 +9,7 @@ internal sealed class Systemctl(HelperRequest request)
 
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(20);
 
-    public SystemTool Tool { get; } = SystemTool.Find(request.Root, ExecutableName) ?? throw new IOException("this machine has no systemctl");
+    public SystemTool Tool { get; } = SystemTool.Find(request.Root, ExecutableName) ?? throw new IOException("systemctl not found on this node");
 
     public static bool IsInstalled(HelperRequest request) => SystemTool.Find(request.Root, ExecutableName) is not null;
 
@@ -42,7 +42,7 @@ internal sealed class Systemctl(HelperRequest request)
         string[] arguments = ["--no-pager", "show", "--property=LoadState,ActiveState,SubState", "--", .. units];
         var (_, output) = await Tool.RunAsync(arguments, CommandTimeout, request.CancellationToken).ConfigureAwait(false);
         var states = output.Split("\n\n", StringSplitOptions.RemoveEmptyEntries).Select(ParseState).ToList();
-        return states.Count == units.Count ? states : throw new IOException("systemctl show does not answer for each unit");
+        return states.Count == units.Count ? states : throw new IOException("systemctl show did not return a state for every unit");
     }
 
     /// <summary>Returns true if the unit is active, activating or deactivating.</summary>

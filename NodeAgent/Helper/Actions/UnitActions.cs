@@ -52,7 +52,7 @@ internal static partial class UnitActions
     public static async Task ReadLogAsync(ActionRequest actionRequest, HelperRequest request, Func<string, Task> writeLine)
     {
         var unit = await GetAuthorizedUnitAsync(actionRequest, request, new Systemctl(request)).ConfigureAwait(false);
-        var journalctl = SystemTool.Find(request.Root, "journalctl") ?? throw new IOException("this machine has no journalctl");
+        var journalctl = SystemTool.Find(request.Root, "journalctl") ?? throw new IOException("journalctl not found on this node");
         string[] follow = actionRequest.Follow ? ["--follow"] : [];
         await journalctl.RunStreamingAsync(
             ["--no-pager", "--quiet", "--output=short-iso", $"--lines={actionRequest.Lines}", $"--unit={unit}", .. follow],
@@ -78,6 +78,6 @@ internal static partial class UnitActions
 
         return patterns.Contains(unit) || (await systemctl.FindUnitsAsync([unit]).ConfigureAwait(false)).Contains(unit)
             ? unit
-            : throw new IOException($"this machine has no {unit}");
+            : throw new IOException($"unit {unit} not found on this node");
     }
 }

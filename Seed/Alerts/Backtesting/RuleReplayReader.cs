@@ -18,10 +18,10 @@ internal sealed class RuleReplayReader(INodeHistory history)
         try
         {
             var rule = RuleReader.Read(query.Name, HoconReader.Read(query.Rule, query.Name))
-                ?? throw CreateRejection($"{query.Name} is switched off");
+                ?? throw CreateRejection($"rule {query.Name} is disabled");
             return rule.Metric.StartsWith("monitor.", StringComparison.Ordinal)
-                ? throw CreateRejection($"{rule.Metric} is only measured live: the history does not have it")
-                : rule.Condition is ServiceWarningCondition ? throw CreateRejection("warnings of checks are not stored, so they can't be replayed")
+                ? throw CreateRejection($"cannot replay {rule.Metric}: the metric is not stored in the history")
+                : rule.Condition is ServiceWarningCondition ? throw CreateRejection("cannot replay check warnings because they are not stored")
                 : rule;
         }
         catch (HoconException e)

@@ -3,9 +3,9 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 /// <summary>The <c>absent = on</c> condition, which is true when a reporting node has no value for any matching series.</summary>
 internal sealed record AbsenceCondition(string Metric, KeyedPatterns Attributes) : SeriesCondition(Metric, Attributes, Sum: true)
 {
-    public override string DefaultText => $"{{node}} reports no {MetricDescription}";
+    public override string DefaultText => $"{{node}} is not reporting {MetricDescription}";
 
-    public override string DefaultResolvedText => $"{{node}} reports {MetricDescription} again";
+    public override string DefaultResolvedText => $"{{node}} is reporting {MetricDescription} again";
 
     public override bool DetectsAbsence => true;
 
@@ -19,7 +19,7 @@ internal sealed record AbsenceCondition(string Metric, KeyedPatterns Attributes)
         var (metric, attributes, _) = ReadSeriesSelector(fields);
         return fields.GetBoolean("absent", defaultValue: false)
             ? new AbsenceCondition(metric, attributes)
-            : throw fields.CreateError("absent", "must be on, or not be there");
+            : throw fields.CreateError("absent", "must be on or omitted");
     }
 
     public override bool? Evaluate(in SeriesReading reading) => !reading.IsPresent;

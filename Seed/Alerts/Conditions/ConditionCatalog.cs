@@ -22,7 +22,7 @@ internal static class ConditionCatalog
     ];
 
     /// <exception cref="HoconException">The rule has no condition, multiple conditions, or a malformed condition.</exception>
-    public static Condition Read(ConfigBlock fields) => SelectReader(fields, ConditionReaders, "what is it about?", "it is about")(fields);
+    public static Condition Read(ConfigBlock fields) => SelectReader(fields, ConditionReaders, "missing condition", "conflicting conditions")(fields);
 
     /// <summary>Returns true if the block contains a condition key or a likely misspelling of one.</summary>
     public static bool MayHaveCondition(ConfigBlock fields) =>
@@ -31,7 +31,7 @@ internal static class ConditionCatalog
     private static Condition ReadMetric(ConfigBlock fields)
     {
         SeriesCondition.ReadSeriesSelector(fields); // Registers keys for suggestions.
-        return SelectReader(fields, MetricConditionReaders, "when does it fire?", "it fires by")(fields);
+        return SelectReader(fields, MetricConditionReaders, "missing metric comparison", "conflicting metric comparisons")(fields);
     }
 
     private static Func<ConfigBlock, Condition> SelectReader(
@@ -41,8 +41,8 @@ internal static class ConditionCatalog
         return readers.Where(k => fields.Contains(k.Key)).ToList() switch
         {
             [var match] => match.Read,
-            [] => throw fields.MissingKeyError(keys, $"{missingMessage} Set one of {string.Join(", ", keys)}"),
-            var conflicts => throw fields.CreateError($"{conflictMessage} one of {string.Join(" and ", conflicts.Select(k => k.Key))}, not several"),
+            [] => throw fields.MissingKeyError(keys, $"{missingMessage}; set one of {string.Join(", ", keys)}"),
+            var conflicts => throw fields.CreateError($"{conflictMessage}; set only one of {string.Join(" and ", conflicts.Select(k => k.Key))}"),
         };
     }
 }

@@ -17,18 +17,18 @@ internal sealed record ProcessCondition(string Command, bool Above, int Count)
     public const string CountMetric = "process.watched.count";
     public const string CommandAttribute = "command";
 
-    public override string DefaultText => "{node}: {value} with the command line \"{command}\"";
+    public override string DefaultText => "{node}: {value} matching \"{command}\"";
 
     public override string DefaultResolvedText => Above
-        ? "{node}: {value} with the command line \"{command}\", as it should be"
-        : "{node}: \"{command}\" runs again";
+        ? "{node}: {value} matching \"{command}\", back within the threshold"
+        : "{node}: \"{command}\" is running again";
 
     public static new ProcessCondition Read(ConfigBlock fields)
     {
         var command = fields.GetString("process");
         if (command.Length is 0 or > 255)
         {
-            throw fields.CreateError("process", "must be a command line of 1 to 255 letters; * matches any");
+            throw fields.CreateError("process", "must be a command line of 1 to 255 characters (* is a wildcard)");
         }
 
         var hasUpperBound = fields.Contains("more-than");

@@ -18,7 +18,7 @@ internal sealed record ServiceWarningCondition(ImmutableArray<CheckWarningKind> 
 
     public override string DefaultText => "{node}: {warning}";
 
-    public override string DefaultResolvedText => "{node}: the warning has cleared";
+    public override string DefaultResolvedText => "{node}: warning cleared";
 
     public static new ServiceWarningCondition Read(ConfigBlock fields) => new(fields.GetChoices(Key, KindsByName));
 

@@ -10,9 +10,9 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool Sum, bool Above, double Threshold, double ClearThreshold)
     : SeriesCondition(Metric, Attributes, Sum)
 {
-    public override string DefaultText => $"{{node}}: {Metric} {{instance}} is {{value}} (limit {{limit}})";
+    public override string DefaultText => $"{{node}}: {Metric} {{instance}} is {{value}} (threshold {{limit}})";
 
-    public override string DefaultResolvedText => $"{{node}}: {Metric} {{instance}} is back at {{value}}";
+    public override string DefaultResolvedText => $"{{node}}: {Metric} {{instance}} recovered to {{value}}";
 
     public override double? ThresholdValue => Threshold;
 
@@ -30,7 +30,7 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
         return above == (clear <= threshold) || clear == threshold
             ? clear
             : throw fields.CreateError(
-                "clear", $"must be {(above ? "below" : "above")} the limit, or the alert would end and start at the same value");
+                "clear", $"must be {(above ? "below" : "above")} the threshold; otherwise the alert would fire and resolve at the same value");
     }
 
     public override Condition WithThreshold(double threshold, double? clear) =>

@@ -17,16 +17,16 @@ internal sealed record UnitCondition(string Unit, string DisplayName)
     public const string ActiveMetric = "systemd.unit.active";
     public const string UnitAttribute = "unit";
 
-    public override string DefaultText => $"{{node}}: {DisplayName} does not run";
+    public override string DefaultText => $"{{node}}: {DisplayName} is not running";
 
-    public override string DefaultResolvedText => $"{{node}}: {DisplayName} runs again";
+    public override string DefaultResolvedText => $"{{node}}: {DisplayName} is running again";
 
     public static new UnitCondition Read(ConfigBlock fields)
     {
         var unit = fields.GetString("unit");
         if (unit.Length is 0 or > 255 || unit != unit.Trim() || unit.Any(c => char.IsControl(c) || c is '*' or '?' or '!'))
         {
-            throw fields.CreateError("unit", "must be the name of a unit of systemd, such as nginx.service, or of a service of Windows");
+            throw fields.CreateError("unit", "must be the name of a systemd unit, such as nginx.service, or a Windows service");
         }
 
         // Windows agents strip the .service suffix.

@@ -192,7 +192,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
                     source.Remove(ruleInstance.State.Key);
                     var displayName = ruleInstance.State.Key.Instance.Length > 0 ? ruleInstance.State.Key.Instance : ruleInstance.State.Rule.Metric;
                     _scheduled.Remove(ruleInstance.State.Key);
-                    _results.Add(CreateResult(node, ruleInstance, ruleInstance.State, ConditionStep.Gone, $"{displayName} is no longer there"));
+                    _results.Add(CreateResult(node, ruleInstance, ruleInstance.State, ConditionStep.Gone, $"{displayName} is no longer reported"));
                 }
             }
         }

@@ -90,12 +90,12 @@ internal sealed class Trend(long windowMs)
         var seconds = SecondsTo(target, value);
         if (double.IsNaN(seconds))
         {
-            return "trend not known yet";
+            return "trend not available yet";
         }
 
         if (Math.Abs(Slope) * 86_400 < 0.001 * Math.Max(1, Math.Abs(target)))
         {
-            return "level";
+            return "not growing";
         }
 
         if (seconds < 30 * 86_400)

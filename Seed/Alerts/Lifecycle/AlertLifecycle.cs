@@ -53,7 +53,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     public void FireReceiverFailure(string receiver, string error, long sinceMs, ClockReading now)
     {
         var key = GetReceiverFailureKey(receiver);
-        var text = $"receiver {receiver} can't be reached: {error}";
+        var text = $"receiver {receiver} is unreachable: {error}";
         if (state.Find(key) is not { } open)
         {
             var alert = new AlertInfo
@@ -95,7 +95,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         foreach (var silence in expired)
         {
             // Persist the expiry, so that a clock change cannot revive the silence after a restart.
-            Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo("", "its time is over", now) }, now);
+            Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo("", "expired", now) }, now);
         }
 
         foreach (var adjusted in state.Silences.Values.Select(s => s.AdjustForClockChange(now)).OfType<SilenceInfo>().ToList())
@@ -121,15 +121,15 @@ internal sealed class AlertLifecycle(AlertsState state)
             : [.. alertGroup.Alerts.Select(id => state.Open.GetValueOrDefault(id)).OfType<AlertInfo>()];
         if (alerts.Count == 0)
         {
-            return Reject(alertGroup is not null ? $"all of {ack.Id} is over"
-                : state.Find(ack.Id) is { } resolved ? $"{ack.Id} is over: {resolved.Ended}"
-                : $"there is no alert \"{ack.Id}\": Tui alerts lists them");
+            return Reject(alertGroup is not null ? $"all alerts in {ack.Id} are already resolved"
+                : state.Find(ack.Id) is { } resolved ? $"{ack.Id} is already resolved: {resolved.Ended}"
+                : $"alert \"{ack.Id}\" not found; run Tui alerts to list alerts");
         }
 
         alerts.RemoveAll(a => ack.Undo && a.Acknowledged is null);
         if (alerts.Count == 0)
         {
-            return Reject($"nobody has acknowledged {ack.Id}");
+            return Reject($"{ack.Id} is not acknowledged");
         }
 
         foreach (var alert in alerts)
@@ -137,25 +137,25 @@ internal sealed class AlertLifecycle(AlertsState state)
             Emit(new AlertAcknowledged { Id = alert.Id, Word = CreateAuditInfo(ack.Who, ack.Why, now), Undone = ack.Undo }, now);
         }
 
-        var subject = alerts is [var single] ? $"{single.Id} is" : $"{alerts.Count} alerts are";
-        return new OperatorDone { Text = ack.Undo ? $"{subject} no longer acknowledged" : $"{subject} acknowledged: {alerts[0].Text}" };
+        var subject = alerts is [var single] ? $"{single.Id}" : $"{alerts.Count} alerts";
+        return new OperatorDone { Text = ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {alerts[0].Text}" };
     }
 
     public IMessage CreateSilence(SetSilence request, ClockReading now)
     {
         if (request.ForMs is <= 0 or > 366L * 86_400_000)
         {
-            return Reject("a silence lasts up to 366 days", QueryRefusal.BadRange);
+            return Reject("silence duration must be positive and at most 366 days", QueryRefusal.BadRange);
         }
 
         if (request.Rule.Length + request.Node.Length + request.AlertId.Length + request.Labels.Count == 0)
         {
-            return Reject("name what to silence: a rule, a node, labels, or one alert");
+            return Reject("a silence requires a rule, node, label or alert ID");
         }
 
         if (request.AlertId.Length > 0 && !state.Open.ContainsKey(request.AlertId))
         {
-            return Reject($"there is no open alert \"{request.AlertId}\": Tui alerts lists them");
+            return Reject($"open alert \"{request.AlertId}\" not found; run Tui alerts to list alerts");
         }
 
         var silence = new SilenceInfo
@@ -172,7 +172,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         Emit(new SilenceChanged { Silence = silence }, now);
         return new OperatorDone
         {
-            Text = $"{Lifecycle.Silence.Describe(silence)} is silenced until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})",
+            Text = $"Silenced {Lifecycle.Silence.Describe(silence)} until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})",
         };
     }
 
@@ -180,11 +180,11 @@ internal sealed class AlertLifecycle(AlertsState state)
     {
         if (!state.Silences.TryGetValue(request.Id, out var silence))
         {
-            return Reject($"there is no silence \"{request.Id}\": Tui alerts lists them");
+            return Reject($"silence \"{request.Id}\" not found; run Tui alerts to list silences");
         }
 
         Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);
-        return new OperatorDone { Text = $"{Lifecycle.Silence.Describe(silence.Info)} is no longer silenced" };
+        return new OperatorDone { Text = $"Removed the silence for {Lifecycle.Silence.Describe(silence.Info)}" };
     }
 
     private static QueryRefused Reject(string text, QueryRefusal reason = QueryRefusal.Unspecified) =>
@@ -202,7 +202,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         if (fireCount >= flapping.FireCount)
         {
             alert.Flapping = true;
-            alert.Text += $" (it flaps: {fireCount} times in {Durations.Say(flapping.WindowMs)})";
+            alert.Text += $" (flapping: fired {fireCount} times in {Durations.Say(flapping.WindowMs)})";
             conditionState.StableForMs = flapping.StableForMs;
         }
 

@@ -252,7 +252,7 @@ internal sealed class AlertsState : IEventSourcedState
             _open[alert.Id] = alert;
             RecordAuditEntry(
                 acknowledged.Word,
-                acknowledged.Undone ? $"took the acknowledgement of {alert.Id} back" : $"acknowledged {alert.Id}",
+                acknowledged.Undone ? $"unacknowledged {alert.Id}" : $"acknowledged {alert.Id}",
                 alert.Id);
         }
     }

@@ -15,7 +15,7 @@ internal static class NotificationBuilder
         {
             NotificationKind.Resolved => "resolved",
             NotificationKind.Reminder => "still " + severity.Word(),
-            NotificationKind.Escalation => "unanswered, " + severity.Word(),
+            NotificationKind.Escalation => "unacknowledged, " + severity.Word(),
             _ => severity.Word(),
         };
         if (alerts is [var single])
@@ -30,10 +30,10 @@ internal static class NotificationBuilder
         var summary = rules is [var rule] ? rule : $"{alerts.Count} alerts";
         if (kind == NotificationKind.Resolved)
         {
-            summary = rules is [var ruleName] ? $"{ruleName} is over" : $"{alerts.Count} alerts are over";
+            summary = rules is [var ruleName] ? $"{ruleName}" : $"{alerts.Count} alerts";
         }
 
-        var subjectKind = alerts.All(a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)) ? "services" : "nodes";
+        var subjectKind = alerts.All(a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)) ? "checks" : "nodes";
         return nodes.Count == 1
             ? $"{prefix}: {summary}{(kind == NotificationKind.Resolved ? "" : $": {alerts.Count}")} on {nodeList}"
             : $"{prefix}: {summary} on {nodes.Count} {subjectKind}: {nodeList}";

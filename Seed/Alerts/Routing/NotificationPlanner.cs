@@ -55,7 +55,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
                     Kind = (int)NotificationKind.Resolved,
                     TimeMs = now.WallMs,
                     Severity = severity,
-                    Title = $"{NotificationBuilder.FormatTitle(NotificationKind.Resolved, severity, resolved)} (in quiet hours)",
+                    Title = $"{NotificationBuilder.FormatTitle(NotificationKind.Resolved, severity, resolved)} (during quiet hours)",
                     Alerts = { resolved.OrderBy(a => a.FiredMs).Select(a => a.Id) },
                 },
                 now);

@@ -37,7 +37,7 @@ internal static class ReportPlanner
                         Receiver = receiver,
                         Kind = (int)NotificationKind.Report,
                         TimeMs = now.WallMs,
-                        Title = $"report about {period.Name}",
+                        Title = $"{period.Name} report",
                         Severity = Severity.Info,
                         Report = new ReportQuery { Period = period.Id, Zone = period.Zone.Id, DecimalComma = schedule.UseDecimalComma },
                     },

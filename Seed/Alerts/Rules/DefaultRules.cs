@@ -39,17 +39,17 @@ internal static class DefaultRules
             var defaultRule = Set.Find(name);
             if (defaultRule is null && value is HoconObject { Fields: [{ Key: "enabled" }] })
             {
-                yield return $"{value.Origin}: {path} is disabled, but no rule has this name"
+                yield return $"{value.Origin}: {path} disables an unknown rule"
                     + DidYouMean.FormatHint(name, Set.Rules.Select(r => r.Name));
             }
             else if (defaultRule is not null && rules.Find(name) is { Nodes.HasIncludes: true } edited)
             {
-                var targetKind = edited.Condition is ServiceCondition ? "services" : "nodes";
+                var targetKind = edited.Condition is ServiceCondition ? "checks" : "nodes";
                 var node = edited.Nodes.Name.Included is [var first, ..] ? HoconPath.Render([first]) : "NAME";
                 var setting = RuleOverride.GetExampleSetting(edited.Condition);
-                yield return $"{file.Find(["rules", name, "nodes"])!.Origin}: {path}.nodes turns this default rule off for all other "
-                    + $"{targetKind}. To change it only for some, write {path}.overrides.{node} {{ {setting} }} instead. "
-                    + $"To keep it only for some, write overrides {{ \"*\".enabled = off, {node}.enabled = on }}";
+                yield return $"{file.Find(["rules", name, "nodes"])!.Origin}: {path}.nodes disables this default rule for all other "
+                    + $"{targetKind}. To change the rule for a subset, use {path}.overrides.{node} {{ {setting} }} instead. "
+                    + $"To enable the rule only for a subset, use overrides {{ \"*\".enabled = off, {node}.enabled = on }}";
             }
         }
     }
@@ -80,7 +80,7 @@ internal static class DefaultRules
     private static HoconObject ReadEmbeddedRules()
     {
         using var stream = typeof(DefaultRules).Assembly.GetManifestResourceStream("rules.conf")
-            ?? throw new InvalidOperationException("the rules are missing from this build");
+            ?? throw new InvalidOperationException("embedded resource rules.conf not found");
         using var reader = new StreamReader(stream);
         return HoconReader.Read(reader.ReadToEnd(), "rules.conf");
     }

@@ -19,6 +19,6 @@ internal sealed record RemediationConfig(string Command, string Target, long Wai
         return fields.GetOptionalString("repair") is not { } text ? null
             : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var command, var target] && Commands.Contains(command)
                 ? new RemediationConfig(command, target, waitMs, maxAttempts)
-                : throw fields.InvalidValueError("repair", $"{string.Join(", ", Commands)}, and a target: restart nginx.service");
+                : throw fields.InvalidValueError("repair", $"a command ({string.Join(", ", Commands)}) followed by a target, such as \"restart nginx.service\"");
     }
 }

@@ -8,7 +8,7 @@ internal sealed record ReportSchedule(ReportLength Length, TimeZoneInfo Zone, bo
 /// <summary>Defines the monthly network traffic quota of a node.</summary>
 internal sealed record TrafficQuota(string Nodes, double Bytes, bool CountsReceived, bool CountsSent)
 {
-    public const string Hint = "a size such as 20TB, or \"20TB sent\" if only that counts, or \"20TB received\"";
+    public const string Hint = "a size with an optional direction, such as 20TB, \"20TB sent\" or \"20TB received\"";
 
     public static TrafficQuota? TryParse(string nodes, string text)
     {

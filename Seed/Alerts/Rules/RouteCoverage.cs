@@ -47,7 +47,7 @@ internal static class RouteCoverage
         var problem = coverage == Coverage.None
             ? "match no route, so no notification is sent"
             : "match a route only for some nodes or labels; no notification is sent for the others";
-        return $"routes: {severity.Word()} alerts of {listed} {problem}. "
-            + "Add a last route { receivers = NAME }, or { receivers = [] } to drop them on purpose";
+        return $"routes: {severity.Word()} alerts from {listed} {problem}. "
+            + "Add a catch-all route { receivers = NAME }, or { receivers = [] } to drop these alerts explicitly";
     }
 }

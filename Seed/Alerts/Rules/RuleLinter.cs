@@ -57,8 +57,7 @@ internal static class RuleLinter
         {
             yield return FormatWarning(
                 process,
-                $"{path} is \"{process.Text}\", but a program precedes its options: write \"* {process.Text}\" for any program with "
-                    + "them");
+                $"{path}: \"{process.Text}\" starts with an option instead of a program name; use \"* {process.Text}\" to match any program");
         }
     }
 
@@ -74,7 +73,7 @@ internal static class RuleLinter
             var hint = DidYouMean.FormatHint(condition.Metric, KnownMetric.All.Keys);
             yield return FormatWarning(
                 block.Find(["metric"])!,
-                $"{path}.metric is {condition.Metric}, which no agent of this version measures{hint} (NodeAgent sample prints them all)");
+                $"{path}.metric: unknown metric {condition.Metric}{hint} (run \"NodeAgent sample\" to list the available metrics)");
             yield break;
         }
 
@@ -83,7 +82,7 @@ internal static class RuleLinter
             var validAttributes = metric.Attributes.Length == 0 ? "no attributes" : "only " + string.Join(", ", metric.Attributes);
             yield return FormatWarning(
                 block.Find(["attributes"])!,
-                $"{path}.attributes has {key}, and {metric.Name} has {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
+                $"{path}.attributes: unknown attribute {key}; {metric.Name} has {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
         }
 
         var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
@@ -107,7 +106,7 @@ internal static class RuleLinter
         var unit = metric.Unit.EndsWith("/s", StringComparison.Ordinal) ? metric.Unit[..^2] : metric.Unit;
         var (name, example) = ThresholdParser.DescribeUnit(unit);
         return ThresholdParser.GetUnit(text) is { } specifiedUnit && specifiedUnit != unit
-            ? $"which is {ThresholdParser.DescribeUnit(specifiedUnit).Name}, and {metric.Name} is {name}: write {example}"
+            ? $"which is {ThresholdParser.DescribeUnit(specifiedUnit).Name}, but {metric.Name} is {name}; use {example}"
             : null;
     }
 
@@ -118,14 +117,14 @@ internal static class RuleLinter
 
         // A sum across cores or mount points can exceed 100%.
         var maxValue = condition.Sum && condition.Attributes.Find("cpu") is not { All: [""] } ? double.PositiveInfinity : metric.MaxValue;
-        var suggestion = threshold > 1 && metric.Unit == "1" ? $": write {threshold:0.##}%" : "";
+        var suggestion = threshold > 1 && metric.Unit == "1" ? $"; did you mean {threshold:0.##}%?" : "";
         return key switch
         {
-            "above" when threshold >= maxValue => $"and {metric.Name} is never more than {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
-            "reaches" when threshold > maxValue => $"and {metric.Name} never reaches more than {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
-            "below" when threshold > maxValue => $"and {metric.Name} is always less, {Quantity.Say(maxValue, metric.Unit)} at most{suggestion}",
-            "below" when threshold <= metric.MinValue => $"and {metric.Name} is never less than {Quantity.Say(metric.MinValue, metric.Unit)}",
-            "above" when threshold < metric.MinValue => $"and {metric.Name} is always more",
+            "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
+            "reaches" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
+            "below" when threshold > maxValue => $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, metric.Unit)}){suggestion}",
+            "below" when threshold <= metric.MinValue => $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, metric.Unit)}",
+            "above" when threshold < metric.MinValue => $"but {metric.Name} is always above this threshold",
             _ => null,
         };
     }
@@ -150,7 +149,7 @@ internal static class RuleLinter
 
     private static string? LintDuration(string text) =>
         decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number > 0
-            ? $"which is {number} milliseconds: write {number}s, or {number}ms if that is meant"
+            ? $"which is interpreted as {number} milliseconds; specify a unit, such as {number}s or {number}ms"
             : null;
 
     private static string FormatWarning(HoconValue value, string warning) => $"{value.Origin}: {warning}";

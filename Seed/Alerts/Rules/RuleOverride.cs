@@ -39,9 +39,9 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
         {
             var block = overrides.IsBlock(key)
                 ? overrides.GetSection(key)!
-                : throw overrides.InvalidValueError(key, $"a block for a node or a label, such as db-1 {{ {GetExampleSetting(condition)} }}");
+                : throw overrides.InvalidValueError(key, $"a block of settings for a node or label, such as db-1 {{ {GetExampleSetting(condition)} }}");
             return block.Keys.FirstOrDefault(block.IsBlock) is { } nested
-                ? throw block.CreateError(nested, $"is a block; put a name with dots in quotes: overrides.\"{JoinNestedKeys(key, block)}\"")
+                ? throw block.CreateError(nested, $"must not be a block; quote names that contain dots: overrides.\"{JoinNestedKeys(key, block)}\"")
                 : overrides.ReadBlock(key, fields => Read(key, fields, condition));
         }
     }
@@ -83,5 +83,5 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
     private static double? ReadClear(ConfigBlock fields, string thresholdKey, double? threshold) =>
         !fields.Contains("clear") ? null
         : threshold is { } value ? ThresholdCondition.ReadClearThreshold(fields, thresholdKey == "above", value)
-        : throw fields.CreateError("clear", $"needs {thresholdKey} in the same override");
+        : throw fields.CreateError("clear", $"requires {thresholdKey} in the same override");
 }

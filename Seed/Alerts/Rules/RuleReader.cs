@@ -22,12 +22,12 @@ internal static class RuleReader
 
         if (name.Length is 0 or > MaxNameLength || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
         {
-            throw fields.CreateError($"a rule's name has up to {MaxNameLength} letters, digits, '-', '_' and '.'");
+            throw fields.CreateError($"rule name must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'");
         }
 
         if (name == Rule.ReceiverFailureRuleName)
         {
-            throw fields.CreateError("this name is taken: it is the rule of receivers that do not work");
+            throw fields.CreateError("rule name is reserved for the built-in receiver failure alert");
         }
 
         if (!ConditionCatalog.MayHaveCondition(fields))
@@ -35,7 +35,7 @@ internal static class RuleReader
             var hint = DidYouMean.FormatHint(name, (ruleNames ?? []).Where(other => other != name));
             if (hint.Length > 0 || block.Fields is [{ Key: "overrides" }])
             {
-                throw fields.CreateError($"there is no rule with this name to change{hint}");
+                throw fields.CreateError($"cannot override an unknown rule{hint}");
             }
         }
 

@@ -38,7 +38,7 @@ internal static class RuleSetReader
                 .ToImmutableSortedDictionary(r => r.Name, r => ReadReport(r.Fields), StringComparer.Ordinal),
             Maintenance = [.. ReadBlocks(root, file, "maintenance", ReadMaintenance).Values],
             Quotas = [.. root.GetPairs("quota").Select(q => TrafficQuota.TryParse(q.Key, q.Value)
-                ?? throw root.CreateError("quota", $"has \"{q.Value}\" for {q.Key}; it must be {TrafficQuota.Hint}"))],
+                ?? throw root.CreateError("quota", $"has invalid value \"{q.Value}\" for {q.Key}; expected {TrafficQuota.Hint}"))],
         };
         _ = root.Contains(DeadMansSwitchConfig.Key); // Parsed by RulesFile.
         root.RejectUnknownKeys();
@@ -59,7 +59,7 @@ internal static class RuleSetReader
             foreach (var (name, value) in all.Fields.Where(f => f.Value is not HoconScalar { IsNull: true }))
             {
                 var block = value as HoconObject
-                    ?? throw new HoconException(value.Origin, $"{key}.{name} is {value.Kind}; it must be a block: {{ … }}");
+                    ?? throw new HoconException(value.Origin, $"{key}.{name} must be a block, but is {value.Kind}");
                 if (read(name, block) is { } item)
                 {
                     blocks.Add(name, item);
@@ -121,9 +121,9 @@ internal static class RuleSetReader
         if (names.FirstOrDefault(n => n != OwnerReceiver && !receivers.ContainsKey(n)) is { } unknown)
         {
             var hint = receivers.Count == 0
-                ? "there are none: write receivers { NAME { … } }"
-                : "there are " + string.Join(", ", receivers.Keys);
-            throw fields.CreateError("receivers", $"names \"{unknown}\", and there is no such receiver; {hint}");
+                ? "no receivers are defined; add receivers { NAME { … } }"
+                : "available receivers: " + string.Join(", ", receivers.Keys);
+            throw fields.CreateError("receivers", $"refers to unknown receiver \"{unknown}\"; {hint}");
         }
 
         return names;
@@ -158,7 +158,7 @@ internal static class RuleSetReader
         var fields = new ConfigBlock(block, $"maintenance.{name}");
         if (!NodeName.IsValid(name))
         {
-            throw fields.CreateError($"its name must be {NodeName.Hint}");
+            throw fields.CreateError($"name must be {NodeName.Hint}");
         }
 
         var hours = ReadHours(fields, TimeZoneInfo.Utc);
@@ -181,14 +181,14 @@ internal static class RuleSetReader
     private static CalendarHours ReadHours(ConfigBlock fields, TimeZoneInfo zone)
     {
         var days = CalendarDays.TryParse(fields.GetStrings("days"), out var unknown)
-            ?? throw fields.CreateError("days", $"has \"{unknown}\"; it must be {CalendarDays.Hint}");
+            ?? throw fields.CreateError("days", $"has invalid value \"{unknown}\"; expected {CalendarDays.Hint}");
 
         if (fields.Contains("for"))
         {
             var length = fields.GetDuration("for", default, TimeSpan.FromMinutes(1), MaintenanceDraft.MaxDuration);
             var from = fields.Contains("from") ? ReadTimeOfDay(fields, "from") : TimeOnly.MinValue;
             return fields.Contains("to")
-                ? throw fields.CreateError("for", "and to both set the end; remove one of them")
+                ? throw fields.CreateError("for", "cannot be combined with \"to\"; remove one of them")
                 : new CalendarHours(days, from, from.Add(length), ReadZone(fields, zone)) { Length = length };
         }
 
@@ -204,10 +204,10 @@ internal static class RuleSetReader
     private static TimeZoneInfo ReadZone(ConfigBlock fields, TimeZoneInfo defaultZone) =>
         fields.GetOptionalString("zone") is not { } name ? defaultZone
         : TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone
-        : throw fields.CreateError("zone", $"is \"{name}\"; it must be a time zone such as Europe/Berlin");
+        : throw fields.CreateError("zone", $"has invalid value \"{name}\"; expected a time zone such as Europe/Berlin");
 
     private static TimeOnly ReadTimeOfDay(ConfigBlock fields, string key) =>
         TimeOnly.TryParseExact(fields.GetOptionalString(key) ?? "", "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
             ? time
-            : throw fields.CreateError(key, "must be a time of the day in quotes such as \"22:00\"");
+            : throw fields.CreateError(key, "must be a quoted time of day, such as \"22:00\"");
 }

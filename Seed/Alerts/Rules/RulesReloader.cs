@@ -26,7 +26,7 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
 
             apply(rules);
             log.Info(
-                _hasRules ? "The rules' file was read again: {Rules} rules, {Receivers} receivers" : "{Rules} rules, {Receivers} receivers",
+                _hasRules ? "Reloaded the rules file: {Rules} rule(s), {Receivers} receiver(s)" : "Loaded {Rules} rule(s), {Receivers} receiver(s)",
                 rules.Rules.Length,
                 rules.Receivers.Count);
             Error = "";
@@ -35,8 +35,8 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
         catch (HoconException e)
         {
             Error = e.Message;
-            Warning = "the rules' file is broken: " + e.Message;
-            log.Error("The rules' file is broken, the rules before it go on: {Problem}", e.Message);
+            Warning = "invalid rules file: " + e.Message;
+            log.Error("Failed to load the rules file; keeping the previous rules: {Error}", e.Message);
             if (!_hasRules)
             {
                 apply(file.Default);
@@ -51,11 +51,11 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
     {
         foreach (var warning in rules.Warnings)
         {
-            log.Warning("The rules' file is used, but can't be meant so: {Doubt}", warning);
+            log.Warning("Rules file loaded with a warning: {Warning}", warning);
         }
 
         return rules.Warnings is not [var first, ..] ? ""
-            : $"a rule can't be meant so: {first}"
+            : $"rule warning: {first}"
                 + (rules.Warnings.Length == 1 ? "" : $" (and {rules.Warnings.Length - 1} more, see Seed rules check)");
     }
 }

@@ -33,7 +33,7 @@ internal sealed class TextTemplate
                 var end = text.IndexOf('}', i);
                 if (end <= i + 1)
                 {
-                    error = "has a { without its name and }; write {{ for a brace";
+                    error = "contains an empty or unclosed placeholder; use {{ for a literal brace";
                     return Empty;
                 }
 

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// <summary>Parses rule thresholds written as numbers, percentages, sizes or durations.</summary>
 internal static class ThresholdParser
 {
-    public const string Hint = "a number, a share such as 90%, a size such as 10GiB, or a time such as 500ms";
+    public const string Hint = "a number, a percentage such as 90%, a size such as 10GiB, or a duration such as 500ms";
 
     /// <summary>Parses a threshold into its base unit, which is a ratio, bytes or seconds.</summary>
     public static bool TryParse(string text, out double value)
@@ -53,9 +53,9 @@ internal static class ThresholdParser
 
     public static (string Name, string Example) DescribeUnit(string unit) => unit switch
     {
-        "1" => ("a share", "90%"),
+        "1" => ("a percentage", "90%"),
         "By" => ("a size", "500MiB"),
-        "s" => ("a time", "500ms"),
+        "s" => ("a duration", "500ms"),
         "Cel" => ("a temperature", "a plain number"),
         _ => ("a count", "a plain number"),
     };

@@ -38,7 +38,7 @@ internal sealed class EnrollmentHandler(
     {
         bool IsRevoked(EnrollmentRegistry registry) => registry.IsRevoked(peer.Serial) || (request.Serial.Length > 0 && registry.IsRevoked(request.Serial));
 
-        var revokedResponse = new CertificateIssued { Refusal = "the certificate was revoked" };
+        var revokedResponse = new CertificateIssued { Refusal = "the certificate has been revoked" };
         if (IsRevoked(store.Read()))
         {
             return revokedResponse;
@@ -60,7 +60,7 @@ internal sealed class EnrollmentHandler(
             }
 
             log(
-                $"gave {name} ({role}) a new certificate, asked by {peer.Name} ({peer.Description}), valid until "
+                $"issued a new certificate for {name} ({role}), requested by {peer.Name} ({peer.Description}), valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new CertificateIssued
             {
@@ -78,7 +78,7 @@ internal sealed class EnrollmentHandler(
     {
         if (!_attemptLimiter.IsAllowed(remoteAddress))
         {
-            return Reject("", remoteAddress, "too many refused attempts from this address; wait a minute");
+            return Reject("", remoteAddress, "too many failed attempts from this address; retry in one minute");
         }
 
         EnrolmentRequest request;
@@ -88,7 +88,7 @@ internal sealed class EnrollmentHandler(
         }
         catch (InvalidProtocolBufferException)
         {
-            return Reject("", remoteAddress, "the request can't be read: is the program of another version?");
+            return Reject("", remoteAddress, "cannot parse the request; check that the client and seed versions are compatible");
         }
 
         // The name is untrusted input, so it is written to logs and events only if it is valid.
@@ -109,15 +109,15 @@ internal sealed class EnrollmentHandler(
             using var certificate = issued;
             var token = redemption.Token!;
             log(
-                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}, certificate {certificate.SerialNumber} until "
+                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}; certificate {certificate.SerialNumber} is valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new EnrolmentAnswer { Certificate = ByteString.CopyFrom(certificate.RawData), Role = token.Role };
         }
         catch (UserError e)
         {
             // This is a server-side failure. Log the details instead of returning them to the client.
-            log($"{name} at {remoteAddress} could not join: {e.Message}");
-            return new EnrolmentAnswer { Refusal = "the seed can't record who joins; the reason is in its log" };
+            log($"{name} at {remoteAddress} failed to join: {e.Message}");
+            return new EnrolmentAnswer { Refusal = "the seed failed to record the enrollment; see the seed log" };
         }
     }
 
@@ -128,19 +128,19 @@ internal sealed class EnrollmentHandler(
         var clientTime = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(request.ClockMs, 0, 4_000_000_000_000));
         if ((now - clientTime).Duration() > EnrollmentClient.MaxClockSkew)
         {
-            return $"the newcomer's clock shows {clientTime.UtcDateTime:yyyy-MM-dd HH:mm} UTC "
-                + $"and the seed's {now.UtcDateTime:yyyy-MM-dd HH:mm} UTC; "
-                + "set the one that is wrong and join again, the token is not spent";
+            return $"clock skew is too large: the client time is {clientTime.UtcDateTime:yyyy-MM-dd HH:mm} UTC "
+                + $"and the seed time is {now.UtcDateTime:yyyy-MM-dd HH:mm} UTC; "
+                + "correct the clock and retry (the token was not used)";
         }
 
         if (request.Role == PeerRoles.Agent && !HelloValidator.IsValidNodeId(request.NodeId))
         {
-            return "the request names no valid node id: remove the file node-id from the agent's folder";
+            return "invalid node ID; remove the node-id file from the agent data directory";
         }
 
         return IsValidSigningRequest(request.CertificateRequest.ToByteArray())
             ? null
-            : "the certificate request is malformed or not signed by its own key (ECDSA, P-256)";
+            : "the certificate request is malformed or has an invalid signature (ECDSA P-256 is required)";
     }
 
     private static bool IsValidSigningRequest(byte[] certificateRequest)
@@ -173,7 +173,7 @@ internal sealed class EnrollmentHandler(
         if (!IsRoleAllowed(preview.Token!.Role, request.Role))
         {
             var text =
-                $"token {preview.Token.Id} is for the role {preview.Token.Role}; paste the line that Seed token create printed for it";
+                $"token {preview.Token.Id} is for role {preview.Token.Role}; use the join command printed by Seed token create";
             return (preview with { Refusal = Refusal.InvalidName, ErrorMessage = text }, null);
         }
 
@@ -211,7 +211,7 @@ internal sealed class EnrollmentHandler(
     private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
     {
         _attemptLimiter.RecordFailure(remoteAddress);
-        onRejected(name, $"newcomer at {remoteAddress}", reason);
+        onRejected(name, $"joining peer at {remoteAddress}", reason);
         return new EnrolmentAnswer { Refusal = reason };
     }
 }

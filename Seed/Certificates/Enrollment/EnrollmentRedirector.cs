@@ -14,8 +14,8 @@ internal sealed class EnrollmentRedirector(
 
     public Task<byte[]> HandleRequestAsync(ReadOnlyMemory<byte> request, IPAddress remoteAddress)
     {
-        var reason = $"this seed gives no certificates, {issuingSeed.Name} does: join by {issuingSeed.Address}, with the same token";
-        onRejected("", $"newcomer at {remoteAddress}", reason);
+        var reason = $"this seed does not issue certificates; join through {issuingSeed.Name} at {issuingSeed.Address} with the same token";
+        onRejected("", $"joining peer at {remoteAddress}", reason);
         return Task.FromResult(new EnrolmentAnswer { Refusal = reason }.ToByteArray());
     }
 
@@ -24,7 +24,7 @@ internal sealed class EnrollmentRedirector(
         if (request.Role.Length > 0)
         {
             // The request was already forwarded by another seed. Reject it so that the sender tries the next seed.
-            return new CertificateIssued { Refusal = "this seed gives no certificates" };
+            return new CertificateIssued { Refusal = "this seed does not issue certificates" };
         }
 
         return await issuingSeed

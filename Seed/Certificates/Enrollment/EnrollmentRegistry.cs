@@ -29,12 +29,12 @@ internal sealed record EnrollmentRegistry(
         var hash = Convert.ToHexStringLower(secretHash);
         if (!Tokens.TryGetValue(JoinToken.GetId(secretHash), out var entry) || entry.SecretHash != hash)
         {
-            return Reject(null, Refusal.UnknownToken, "this seed does not know the token; make one here with Seed token create");
+            return Reject(null, Refusal.UnknownToken, "unknown token; create one on this seed with Seed token create");
         }
 
         if (entry.Revoked is not null)
         {
-            return Reject(entry, Refusal.RevokedToken, $"token {entry.Id} was revoked; make a new one with Seed token create");
+            return Reject(entry, Refusal.RevokedToken, $"token {entry.Id} has been revoked; create a new one with Seed token create");
         }
 
         if (now >= entry.Expires)
@@ -42,7 +42,7 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 Refusal.ExpiredToken,
-                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; make a new one with Seed token create");
+                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with Seed token create");
         }
 
         if (entry.Used >= entry.Uses)
@@ -50,28 +50,28 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 Refusal.ExhaustedToken,
-                $"token {entry.Id} has been used as often as it may be ({entry.Uses}); make a new one with Seed token create");
+                $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with Seed token create");
         }
 
         if (!NodeName.IsValid(name))
         {
-            return Reject(entry, Refusal.InvalidName, $"the name must be {NodeName.Hint}; choose one with --name");
+            return Reject(entry, Refusal.InvalidName, $"the name must be {NodeName.Hint}; specify a different name with --name");
         }
 
         if (!NamePattern.MatchesHost(entry.Pattern, name))
         {
             return Reject(
-                entry, Refusal.InvalidName, $"token {entry.Id} lets in names like {entry.Pattern}, not {name}; choose one with --name");
+                entry, Refusal.InvalidName, $"name {name} does not match the pattern {entry.Pattern} of token {entry.Id}; specify a different name with --name");
         }
 
         if (FindActiveCertificate(entry.Role, name, nodeId, now) is { } holder)
         {
-            var subject = holder.HasName(name) ? $"the name {name} has" : $"this node id has, as {holder.Name},";
+            var subject = holder.HasName(name) ? $"the name {name}" : $"this node ID (registered as {holder.Name})";
             return Reject(
                 entry,
                 Refusal.NameInUse,
-                $"{subject} a certificate already: choose another name with --name, or, if that machine has to join again, first Seed cert "
-                    + $"revoke {holder.Name}");
+                $"{subject} already has a certificate; specify a different name with --name or, to rejoin the same host, first run "
+                    + $"Seed cert revoke {holder.Name}");
         }
 
         var updatedEntry = entry with { Used = entry.Used + 1 };

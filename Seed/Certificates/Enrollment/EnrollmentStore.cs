@@ -12,7 +12,7 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
         Path.Combine(folder.SeedDirectory, "enrolment.json"),
         EnrollmentJson.Default.EnrollmentDocument,
         EnrollmentDocument.FromRegistry(EnrollmentRegistry.Empty),
-        "restore it from a backup; without it nobody would be shut out who was revoked")
+        "restore it from a backup, otherwise revoked certificates will be accepted again")
     {
         LockFile = Path.Combine(folder.SeedDirectory, "enrolment.lock"),
     };

@@ -24,7 +24,7 @@ internal static class CheckReader
             .ToList();
         return checks.Count <= MaxChecks
             ? checks
-            : throw new HoconException(file.Origin, $"there are {checks.Count} checks; a seed takes up to {MaxChecks}");
+            : throw new HoconException(file.Origin, $"too many checks: {checks.Count} (max {MaxChecks})");
     }
 
     public static bool IsValidName(string name) =>
@@ -35,7 +35,7 @@ internal static class CheckReader
         if (!IsValidName(name))
         {
             throw new HoconException(
-                value.Origin, $"\"{name}\" can't name a check: a name has up to {MaxNameLength} letters, digits, '-', '_' and '.'");
+                value.Origin, $"invalid check name \"{name}\": must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'");
         }
 
         if (value is HoconScalar address)
@@ -43,11 +43,11 @@ internal static class CheckReader
             var (parsedTarget, error) = CheckTarget.ParseAddress(address.Text);
             return parsedTarget is { } addressTarget
                 ? ApplyRevisionAndDefaults(new Check(name, CreateTask(name, addressTarget)) { Host = addressTarget.Host }, hasMinDaysValid: false)
-                : throw new HoconException(value.Origin, $"{name} is \"{address.Text}\"; it {error}");
+                : throw new HoconException(value.Origin, $"invalid address \"{address.Text}\" for check {name}: {error}");
         }
 
         var block = value as HoconObject
-            ?? throw new HoconException(value.Origin, $"{name} is {value.Kind}; it must be an address, or a block: {{ … }}");
+            ?? throw new HoconException(value.Origin, $"{name} must be an address or a block, but is {value.Kind}");
         var fields = new ConfigBlock(block, HoconPath.Render([name]));
         if (!fields.GetBoolean("enabled", defaultValue: true))
         {
@@ -74,7 +74,7 @@ internal static class CheckReader
         fields.RejectUnknownKeys();
         return check.Quorum <= locationCount
             ? ApplyRevisionAndDefaults(check, fields.Contains("days"))
-            : throw fields.CreateError("agree", $"is {check.Quorum}, but only {locationCount} places look: set places to at least as many");
+            : throw fields.CreateError("agree", $"({check.Quorum}) must not exceed the number of locations ({locationCount})");
     }
 
     private static CheckTask CreateTask(string name, CheckTarget target) =>
@@ -98,15 +98,15 @@ internal static class CheckReader
         fields.ReadDurationMs(key, defaultMs) is var durationMs && durationMs >= minMs && durationMs <= maxMs ? (int)durationMs
             : throw fields.CreateError(
                 key,
-                $"is \"{fields.GetOptionalString(key)}\"; it must be {Quantity.Say(minMs / 1000.0, "s")} to "
-                    + $"{Quantity.Say(maxMs / 1000.0, "s")}{(key == "every" ? "" : ", to fit into the check's other times")}");
+                $"has invalid value \"{fields.GetOptionalString(key)}\"; must be between {Quantity.Say(minMs / 1000.0, "s")} and "
+                    + $"{Quantity.Say(maxMs / 1000.0, "s")}{(key == "every" ? "" : " (limited by the check's interval and timeout)")}");
 
     /// <summary>Reads the <c>from</c> selector (<c>all</c>, names or labels) and the number of <c>locations</c>.</summary>
     private static (NodeSelector From, int Places) ReadLocations(ConfigBlock fields, CheckKind kind)
     {
         if (IsPerNodeCheck(kind) && !fields.Contains("from"))
         {
-            throw fields.CreateError("on which machines? Set from = all, from = \"web-*\" or from { LABEL = VALUE }");
+            throw fields.CreateError("\"from\" is required for this check type; set from = all, from = \"web-*\" or from { LABEL = VALUE }");
         }
 
         var from = NodeSelector.All;
@@ -130,7 +130,7 @@ internal static class CheckReader
             "all" => (from, int.MaxValue),
             var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 && number > 0 => (from, number),
-            var text => throw fields.CreateError("places", $"is \"{text}\"; it must be a number of agents, or all"),
+            var text => throw fields.CreateError("places", $"has invalid value \"{text}\"; expected a positive number or \"all\""),
         };
     }
 }

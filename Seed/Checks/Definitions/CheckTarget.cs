@@ -26,8 +26,8 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
         // Browsers display URLs without the scheme, so detect this common mistake.
         var isUrlWithoutScheme = text.Contains('/', StringComparison.Ordinal) && Parse(CheckKind.Http, "https://" + text).Target is not null;
         return (null, isUrlWithoutScheme
-            ? "must start with https:// or http://, as the address of a page"
-            : "must be a URL (https://shop.example/), HOST:PORT (a TCP port) or HOST (ping)");
+            ? "must start with https:// or http://"
+            : "must be a URL (https://shop.example/), HOST:PORT (TCP) or HOST (ping)");
     }
 
     public static CheckTarget Read(ConfigBlock fields)
@@ -37,9 +37,9 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
         {
             [var (key, kind)] => Parse(kind, fields.GetString(key)) is var (target, error) && target is { } parsedTarget
                 ? parsedTarget
-                : throw fields.CreateError(key, $"is \"{fields.GetString(key)}\"; it {error}"),
-            [] => throw fields.MissingKeyError(keys, $"what should be checked? Set one of {string.Join(", ", keys)}"),
-            var conflicting => throw fields.CreateError($"it looks at one of {string.Join(" and ", conflicting.Select(k => k.Key))}, not several"),
+                : throw fields.CreateError(key, $"has invalid value \"{fields.GetString(key)}\": {error}"),
+            [] => throw fields.MissingKeyError(keys, $"missing check target; set one of {string.Join(", ", keys)}"),
+            var conflicting => throw fields.CreateError($"{string.Join(" and ", conflicting.Select(k => k.Key))} are mutually exclusive"),
         };
     }
 
@@ -47,7 +47,7 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
     {
         if (text.Length is 0 or > MaxLength || text.Any(char.IsControl))
         {
-            return (null, $"must have 1 to {MaxLength} printable characters");
+            return (null, $"must be 1 to {MaxLength} printable characters");
         }
 
         switch (kind)
@@ -56,8 +56,8 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
                 return !HostNames.TryParseUrl(text, out var url)
                     ? (null, "must be a URL such as https://shop.example/ or http://10.0.0.5:8080/health")
                     : url.UserInfo.Length > 0
-                    ? (null, "must not have a name and password in it, as everybody sees the address: write them as headers "
-                        + "{ Authorization = … }")
+                    ? (null, "must not contain credentials because the URL is visible to all users; use headers "
+                        + "{ Authorization = … } instead")
                     : (new CheckTarget(kind, text, url.IdnHost.Trim('[', ']')), "");
             case CheckKind.Tcp or CheckKind.Tls:
                 return HostPort.TryParse(text, kind == CheckKind.Tls ? 443 : null, out var endpoint, out var parseError)
@@ -66,7 +66,7 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
             case CheckKind.Dns or CheckKind.Ping:
                 return HostNames.ToAscii(text) is { } host
                     ? (new CheckTarget(kind, host, host), "")
-                    : (null, "must be the name of a host, or its address");
+                    : (null, "must be a host name or IP address");
             default:
                 return (new CheckTarget(kind, text, ""), "");
         }

@@ -49,7 +49,7 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
             {
                 return ConfigFileEditor.RemoveLines(path, removed.Origin.Line, lineCount, file => Serialize(ReadFields(file)).SetEquals(remaining)
                     ? true
-                    : throw new HoconException(removed.Origin, "something else would change"));
+                    : throw new HoconException(removed.Origin, "the removal would affect other checks"));
             }
             catch (HoconException)
             {

@@ -24,12 +24,12 @@ internal static class ExpectationReader
                 task.Dns.Values.Add(fields.GetStrings("values"));
                 task.Dns.Match = ReadText(fields, "match") is var match && match is "" or "all" or "any"
                     ? match
-                    : throw fields.CreateError("match", $"is \"{fields.GetOptionalString("match")}\"; it must be all or any");
+                    : throw fields.CreateError("match", $"has invalid value \"{fields.GetOptionalString("match")}\"; expected \"all\" or \"any\"");
                 break;
             case CheckKind.Version:
                 task.Version = ReadText(fields, "runs") is { Length: > 0 } currentVersion
                     ? currentVersion
-                    : throw fields.CreateError("which version runs here? Set runs = \"1.2.3\"");
+                    : throw fields.CreateError("missing current version; set it with runs = \"1.2.3\"");
                 if (fields.Contains("text") || fields.Contains("json"))
                 {
                     task.Http = new HttpExpected { Text = ReadText(fields, "text") };
@@ -59,7 +59,7 @@ internal static class ExpectationReader
             http.Statuses.Add(int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var statusCode)
                 && statusCode is >= 100 and <= 599
                 ? statusCode
-                : throw fields.CreateError("status", $"has \"{status}\"; it must be numbers such as 200 or [200, 301]"));
+                : throw fields.CreateError("status", $"has invalid value \"{status}\"; expected HTTP status codes such as 200 or [200, 301]"));
         }
 
         ReadJson(fields, http);
@@ -75,7 +75,7 @@ internal static class ExpectationReader
             json.RejectUnknownKeys();
             if (http.JsonPath.Length == 0)
             {
-                throw json.CreateError("where in the answer? Set path = status, or path = \"items.0.name\"");
+                throw json.CreateError("missing JSON path; set path = status or path = \"items.0.name\", for example");
             }
         }
     }
@@ -83,7 +83,7 @@ internal static class ExpectationReader
     private static string ReadText(ConfigBlock fields, string key) =>
         fields.GetOptionalString(key) is not { } text ? ""
         : text.Length <= MaxTextLength ? text
-        : throw fields.CreateError(key, $"has {text.Length} characters; it may have {MaxTextLength}");
+        : throw fields.CreateError(key, $"is too long: {text.Length} characters (max {MaxTextLength})");
 
     private static long ReadSize(ConfigBlock fields, string key) =>
         fields.ReadQuantity(key) is not { } bytes ? 0

@@ -74,5 +74,5 @@ internal sealed class Ping(ClockReading createdAt)
         Latency.RoundTripUs > 0 ? ""
         : _lastResult is not null ? _lastResult.Reason
         : now.MonoMs - LastReportMonoMs < ReportTimeoutMs ? "not measured yet"
-        : "its agent does not answer: does it run an older release?";
+        : "no response from the agent; it may be running an older version";
 }

@@ -133,9 +133,9 @@ internal sealed class ProbeLocations(string localNodeName)
 
     public string GetNoLocationReason(Check check) =>
         All.Count == 0 ? "no agent has reported yet"
-        : GetRejectedResults(check).FirstOrDefault() is { } rejected ? $"no agent can look: {rejected.Node}: {rejected.Last?.Reason}"
-        : All.Any(p => check.From.Matches(p.Name, p.Labels)) ? "none of the agents that should look is up"
-        : "no agent fits the check's from";
+        : GetRejectedResults(check).FirstOrDefault() is { } rejected ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
+        : All.Any(p => check.From.Matches(p.Name, p.Labels)) ? "none of the selected agents is up"
+        : "no agent matches the \"from\" selector";
 
     private Rejection? FindRejection(Check check, ProbeLocation location) =>
         _rejections.TryGetValue((check.Name, location.NodeId), out var rejection) && rejection.Revision == check.Task.Revision

@@ -56,7 +56,7 @@ internal sealed class ChecksState : IEventSourcedState
                 break;
             default:
                 throw new InvalidDataException(
-                    $"checks know no event {e.Descriptor.FullName}: was the data folder written by a newer version?");
+                    $"unknown check event {e.Descriptor.FullName}; the data directory may have been written by a newer version");
         }
     }
 

@@ -65,8 +65,8 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool IsStale(Check check, ClockReading time) => time.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
 
     public string GetFailureReason(Check check) => Status == PlaceSays.Slow
-        ? $"answers only after {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} (limit {Quantity.Say(check.SlowerThanMs / 1000.0, "s")})"
-        : LastResult is { Reason.Length: > 0 } last ? last.Reason : "no reason given";
+        ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of {Quantity.Say(check.SlowerThanMs / 1000.0, "s")}"
+        : LastResult is { Reason.Length: > 0 } last ? last.Reason : "unknown error";
 
     public PlaceSeen ToProto() => new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = SinceMs, Last = LastResult };
 

@@ -32,8 +32,7 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
             return locations.TotalOutageAgentCount > 0 && !reporting.Any(v => v.Status == PlaceSays.Good)
                 ? new(
                     AvailabilityUnknown,
-                    $"the seed's own line is cut: none of {locations.TotalOutageAgentCount} agents on other machines answers, and nothing can be reached "
-                        + "from here")
+                    $"the seed appears to be isolated: all {locations.TotalOutageAgentCount} remote agents are unreachable and the local probe failed")
                 : CreateDownResult(service, failing, nowMs);
         }
 
@@ -47,8 +46,8 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
             AvailabilityUp => new(AvailabilityUp, FormatUpReason(service.Check, failing, reporting)),
             AvailabilityDown or AvailabilityExpectedOff when failing.Count > 0 => CreateDownResult(service, failing, nowMs),
             AvailabilityDown or AvailabilityExpectedOff => new(service.History.State, service.Reason),
-            AvailabilityUnknown => new(AvailabilityUnknown, "the first looks are under way"),
-            _ => new(AvailabilityJoining, "the first looks are under way"),
+            AvailabilityUnknown => new(AvailabilityUnknown, "waiting for first result"),
+            _ => new(AvailabilityJoining, "waiting for first result"),
         };
     }
 
@@ -73,8 +72,8 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
 
         return service.HostNode switch
         {
-            { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance => new(AvailabilityExpectedOff, $"maintenance of {nodeInMaintenance.Name}; {reason}"),
-            { IsUnavailable: true } unavailableNode => new(AvailabilityDown, $"its machine {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
+            { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance => new(AvailabilityExpectedOff, $"node {nodeInMaintenance.Name} is in maintenance; {reason}"),
+            { IsUnavailable: true } unavailableNode => new(AvailabilityDown, $"node {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
             _ => new(AvailabilityDown, reason),
         };
     }
@@ -85,13 +84,13 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
         if (failing.Count == 0)
         {
-            return healthyCount == 0 ? "" : $"fine from {FormatLocationCount(healthyCount)}{(FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "")}";
+            return healthyCount == 0 ? "" : $"OK from {FormatLocationCount(healthyCount)}{(FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "")}";
         }
 
         var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"
-            : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "not reachable"
-            : "not well";
-        var healthySuffix = healthyCount == 0 ? "" : $"; fine from {healthyCount} other{(healthyCount == 1 ? "" : "s")}";
+            : failing.TrueForAll(v => v.LastResult is { Status: 0 }) ? "unreachable"
+            : "failing";
+        var healthySuffix = healthyCount == 0 ? "" : $"; OK from {healthyCount} other{(healthyCount == 1 ? "" : "s")}";
         return $"{summary} from {FormatLocationNames(failing)}: {failing[0].GetFailureReason(check)}{healthySuffix}";
     }
 
@@ -108,5 +107,5 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         return states.Count > MaxListedItems ? $"{names} and {states.Count - MaxListedItems} more" : names;
     }
 
-    private static string FormatLocationCount(int count) => count == 1 ? "1 place" : $"{count} places";
+    private static string FormatLocationCount(int count) => count == 1 ? "1 location" : $"{count} locations";
 }

@@ -42,12 +42,12 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         _startTimestamp = clock.GetTimestamp();
         Receive<Tick>(_ => OnTick());
         Receive<SeedHello>(HandleHello);
-        Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "the link is broken"));
+        Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "connection lost"));
         Receive<SeedsGone>(removed =>
         {
             _removedSeeds = removed.Names;
             _seeds.Update(seeds => seeds.Merge([], _removedSeeds));
-            RemovePeers(p => _removedSeeds.Contains(p.Name), "it was taken out of the cluster");
+            RemovePeers(p => _removedSeeds.Contains(p.Name), "removed from the cluster");
             PublishSeedList();
         });
         Receive<ToPeers>(message =>
@@ -103,7 +103,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
             Context.ActorSelection(SeedActorPaths.GetPath(Context.System, address, SeedPaths.Peers)).Tell(hello, Self);
         }
 
-        RemovePeers(p => _clock.GetElapsedTime(p.LastSeenTimestamp) > PeerTimeout, "it is silent");
+        RemovePeers(p => _clock.GetElapsedTime(p.LastSeenTimestamp) > PeerTimeout, "heartbeat timed out");
         ElectLeader();
         CompareChecks();
         foreach (var (name, _) in _modeMismatchLastSeen.Where(p => _clock.GetElapsedTime(p.Value) > LeaderTimeout).ToList())
@@ -206,7 +206,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         };
         if (isNew)
         {
-            _log.Info("Seed {Seed} at {Address} is there", hello.Name, hello.Address);
+            _log.Info("Connected to seed {Seed} at {Address}", hello.Name, hello.Address);
             ElectLeader();
             NotifySubscribers(new PeerAppeared(hello.Name));
 
@@ -229,8 +229,8 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         }
 
         var (shared, standby) = hello.SharesDatabase ? (hello.Name, _self.Name) : (_self.Name, hello.Name);
-        var text = $"seed {shared} uses a shared database and seed {standby} keeps its own, so both would notify: give them the same "
-            + $"{SeedStorage.StoreKey}, or remove one with Seed cert revoke";
+        var text = $"seed {shared} uses a shared database but seed {standby} does not, which would cause duplicate notifications; configure the same "
+            + $"{SeedStorage.StoreKey} on both, or remove one with Seed cert revoke";
         _log.Warning("{Text}", text);
         _dependencies.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
         Sender.Tell(CreateHello(), Self);
@@ -245,7 +245,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         foreach (var peer in _activePeers.Values.Where(predicate).ToList())
         {
             _activePeers.Remove(peer.Name);
-            _log.Warning("Seed {Seed} is gone: {Why}", peer.Name, reason);
+            _log.Warning("Lost seed {Seed}: {Reason}", peer.Name, reason);
             NotifySubscribers(new PeerLost(peer.Name));
         }
     }

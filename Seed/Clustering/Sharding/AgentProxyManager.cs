@@ -118,7 +118,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
             // after a crash.
             if (_agents.Values.FirstOrDefault(a => a.Name == localNodeName) is { } localAgent)
             {
-                ForwardEvent(localAgent.Address, new AgentNews { Unlinked = "its seed ends", Left = true });
+                ForwardEvent(localAgent.Address, new AgentNews { Unlinked = "seed shut down", Left = true });
             }
 
             Timers.CancelAll();

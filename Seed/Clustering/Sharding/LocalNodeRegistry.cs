@@ -14,7 +14,7 @@ internal sealed class LocalNodeRegistry : ReceiveActor
     public const string Name = "local-nodes";
     public const string Path = "/user/" + Name;
 
-    private static readonly QueryRefused NodeMovedResponse = new() { Text = "the node has moved to another seed" };
+    private static readonly QueryRefused NodeMovedResponse = new() { Text = "node moved to another seed" };
 
     private readonly Dictionary<string, IActorRef> _nodes = new(StringComparer.Ordinal);
 

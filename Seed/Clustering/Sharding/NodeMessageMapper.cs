@@ -15,7 +15,7 @@ internal static class NodeMessageMapper
         WorkloadsWanted request => new NodeOrder { Workloads = request },
         JobReported jobReport => new NodeOrder { Job = jobReport },
         ActionAsked action => new NodeOrder { Action = action },
-        var other => throw new ArgumentException($"no order has a {other.GetType().Name}", nameof(agentRequest)),
+        var other => throw new ArgumentException($"unsupported request type {other.GetType().Name}", nameof(agentRequest)),
     };
 
     public static AgentRequest FromProto(string nodeId, NodeOrder order) => order.OrderCase switch

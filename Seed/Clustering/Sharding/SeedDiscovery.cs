@@ -52,8 +52,8 @@ internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredS
                 if (ProgramShutdown.Get(system).Reason is null && (liveSeeds is null || liveSeeds.IsDrained))
                 {
                     system.Log.Warning(liveSeeds is null
-                        ? "The other seeds have removed this one: they could not reach it, or its certificate is revoked"
-                        : "An operator asked this seed to hand over to the others");
+                        ? "This seed was removed from the cluster because it was unreachable or its certificate was revoked"
+                        : "Draining this seed at the request of an operator");
                     _ = CoordinatedShutdown.Get(system).Run(liveSeeds is null
                         ? CoordinatedShutdown.ClusterDowningReason.Instance
                         : SeedDrained.Instance);
@@ -72,7 +72,7 @@ internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredS
             {
                 if (!dependencies.Health.IsDatabaseDown)
                 {
-                    system.Log.Warning("The table of seeds can't be read, will try again: {Why}", DatabaseErrors.Describe(e));
+                    system.Log.Warning("Failed to read the seed table; retrying: {Error}", DatabaseErrors.Describe(e));
                 }
 
                 dependencies.Health.IsDatabaseDown = true;
@@ -102,7 +102,7 @@ internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredS
         {
             _retention = retention;
             system.Log.Info("{Text}", firstSeed is null
-                ? "The first seed has not stored its retention: no history is deleted by default until it is upgraded and started"
+                ? "The first seed has not stored its retention settings; by default, no history is deleted until that seed is upgraded and started"
                 : $"Retention for all seeds: keep-raw {Format(retention.Raw)}, keep-minutes {Format(retention.Minutes)}, "
                     + $"keep-hours {Format(retention.Hours)}");
         }
@@ -119,8 +119,8 @@ internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredS
         _duplicateNamePollCount = duplicate is null ? 0 : _duplicateNamePollCount + 1;
         if (_duplicateNamePollCount == DuplicateNamePollThreshold)
         {
-            var text = $"the seed at {duplicate!.Address} is also named {self.Name}: if its data folder is a copy, stop it and add it with "
-                + "Seed join and an empty folder";
+            var text = $"duplicate seed name {self.Name} at {duplicate!.Address}; if its data directory is a copy, stop that seed and "
+                + "run Seed join with an empty directory";
             system.Log.Warning("{Text}", text);
             dependencies.Warnings.Tell(new WarningRaised("seed name", text), ActorRefs.NoSender);
         }
@@ -141,7 +141,7 @@ internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredS
             .ToDictionary(m => StoredSeed.FromMember("", m.UniqueAddress), m => m.Address);
         foreach (var seed in _connectivityMonitor.FindDisconnectedSeeds(members.Keys, liveSeeds, time.GetElapsedTime(0)))
         {
-            system.Log.Warning("The seed at {Address} does not reach the database, so the others take over its nodes", seed.Address);
+            system.Log.Warning("Seed {Address} cannot reach the database; reassigning its nodes to the other seeds", seed.Address);
             _cluster.Leave(members[seed]);
         }
     }

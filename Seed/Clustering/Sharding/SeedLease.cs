@@ -35,7 +35,7 @@ internal sealed class SeedLease : Lease
         {
             // The database is unavailable, so fall back to the keep-majority strategy.
             var state = Cluster.Get(_system).State;
-            _system.Log.Warning("The database does not answer which seeds go on, so the majority does: {Why}", e.Message);
+            _system.Log.Warning("Failed to acquire the split brain lease from the database; keeping the majority: {Error}", e.Message);
             return (state.Members.Count - state.Unreachable.Count) * 2 > state.Members.Count;
         }
     });
@@ -53,7 +53,7 @@ internal sealed class SeedLease : Lease
         catch (DbException e)
         {
             // Safe to ignore, because the lease expires when this seed stops and this seed can reacquire it.
-            _system.Log.Debug("The lease is kept: {Why}", e.Message);
+            _system.Log.Debug("Failed to release the lease: {Error}", e.Message);
         }
 
         return true;

@@ -72,8 +72,8 @@ internal sealed class SeedTable(HistoryDatabase database)
         if (revokedQuery.ExecuteScalar() is not null)
         {
             throw new UserError(
-                $"the certificate of seed {seed.Name} was revoked; to use this machine as a seed again, run Seed join with a new token and "
-                    + "an empty data folder")
+                $"the certificate of seed {seed.Name} has been revoked; to use this host as a seed again, run Seed join with a new token and "
+                    + "an empty data directory")
             {
                 ExitCode = ExitCodes.Usage,
             };
@@ -137,8 +137,8 @@ internal sealed class SeedTable(HistoryDatabase database)
             seed);
         var others = namesCommand.ExecuteScalar() as string;
         var isRunning = ExecuteNonQuery(connection, $"UPDATE seed_member SET drained = TRUE WHERE name = @name AND {IsAliveCondition} AND NOT removed", seed) > 0;
-        return !isRunning ? throw new UserError($"no seed {name} runs with this database; there are: {others ?? "none"}")
-            : others is null ? throw new UserError($"{name} is the only seed that runs: start another one first")
+        return !isRunning ? throw new UserError($"seed {name} is not running with this database; running seeds: {others ?? "none"}")
+            : others is null ? throw new UserError($"cannot drain {name}: it is the only running seed; start another seed first")
             : true;
     });
 

@@ -42,7 +42,7 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
                 + "excluded.compacted_to WHERE history_node.compacted_to = @c",
             change.NodeId, change.CompactedTo, change.CompactedFrom) == 0)
         {
-            throw new InvalidDataException($"another seed has archived blocks of {change.NodeId} meanwhile");
+            throw new InvalidDataException($"node {change.NodeId} was compacted concurrently by another seed");
         }
 
         foreach (var (tier, start, samples, row) in change.Rows)

@@ -81,7 +81,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
                 DeleteNodeArchive(retry.NodeId);
             }
         });
-        Receive<SizeQueryFailed>(failure => _log.Debug("The size of the history is not known now: {Why}", failure.Reason));
+        Receive<SizeQueryFailed>(failure => _log.Debug("Failed to determine the history size: {Error}", failure.Reason));
         Receive<HistorySizeReport>(report => _fleet.Tell(report, Self));
     }
 
@@ -137,7 +137,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             }
             catch (DbException e)
             {
-                log.Debug("Free space is given back later: {Why}", e.Message);
+                log.Debug("Failed to reclaim free space; will retry later: {Error}", e.Message);
             }
         });
     }
@@ -213,14 +213,14 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             var error = DatabaseErrors.Describe(exception);
             if (error != _lastError)
             {
-                _log.Error("History of {Node} is not compacted, it stays as it came and is tried again: {Why}", result.NodeId, error);
+                _log.Error("Failed to compact history for node {Node}; will retry: {Error}", result.NodeId, error);
             }
 
             _lastError = error;
-            _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history is not compacted: {error}"), Self);
+            _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history compaction failed: {error}"), Self);
             if (exception is not (DbException or InvalidDataException))
             {
-                _log.Error(exception, "Compaction failed: {Why}", exception.Message);
+                _log.Error(exception, "Compaction failed: {Error}", exception.Message);
             }
 
             _lastCompactedMs[result.NodeId] = NowMs;
@@ -284,7 +284,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             }
             catch (Exception e) when (e is DbException or InvalidDataException)
             {
-                log.Error("The archive of {Node} could not be deleted, it is tried again: {Why}", nodeId, DatabaseErrors.Describe(e));
+                log.Error("Failed to delete the archive for node {Node}; will retry: {Error}", nodeId, DatabaseErrors.Describe(e));
                 scheduler.ScheduleTellOnce(DeleteRetryDelay, self, new RetryDelete(nodeId), ActorRefs.NoSender);
             }
         });

@@ -75,8 +75,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
             if (hour.Key < rawCutoffMs && IsRolledUpOnly(hour.Key))
             {
                 logWarning(
-                    $"{hour.Sum(run => run.Count)} samples of {job.NodeId} are of an hour of which only minutes are kept, "
-                        + $"{DateTimeOffset.FromUnixTimeMilliseconds(hour.Key):yyyy-MM-dd HH}h: they are left out");
+                    $"dropping {hour.Sum(run => run.Count)} late samples from node {job.NodeId} because raw data has expired for "
+                        + $"{DateTimeOffset.FromUnixTimeMilliseconds(hour.Key):yyyy-MM-dd HH}:00 UTC");
                 continue;
             }
 
@@ -150,13 +150,13 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
             try
             {
                 var schema = job.Schemas.GetValueOrDefault(stored.SchemaHash) ?? session.FindSchema(stored.SchemaHash)
-                    ?? throw new InvalidDataException($"its schema {stored.SchemaHash:x16} is not there");
+                    ?? throw new InvalidDataException($"schema {stored.SchemaHash:x16} not found");
                 blocks.Add(SampleRun.Decode(stored, schema, null, withProcesses: true, ref reader));
                 valueCount += (long)blocks[^1].Count * schema.Count;
             }
             catch (InvalidDataException e)
             {
-                logWarning($"block {stored.Sequence} of {job.NodeId} can't be read and is left out: {e.Message}");
+                logWarning($"skipping unreadable block {stored.Sequence} from node {job.NodeId}: {e.Message}");
             }
         }
 
@@ -234,7 +234,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         }
         catch (InvalidDataException e)
         {
-            logWarning($"rollups of {job.NodeId} can't be read, they start over: {e.Message}");
+            logWarning($"discarding unreadable rollups for node {job.NodeId}: {e.Message}");
             _rollups[key] = RollupMerge.Replace(null, hourMs, buckets, FindSchema);
         }
     }
@@ -254,7 +254,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         }
         catch (InvalidDataException e)
         {
-            logWarning($"the hour {hourMs} of {job.NodeId} can't be read, it starts over: {e.Message}");
+            logWarning($"discarding unreadable archived hour {hourMs} for node {job.NodeId}: {e.Message}");
             isComplete = false;
             return [];
         }
@@ -282,7 +282,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         }
         catch (InvalidDataException e)
         {
-            logWarning($"the hour before {hourMs} of {job.NodeId} can't be read: the first rates of this one are unknown: {e.Message}");
+            logWarning($"cannot read the hour before {hourMs} for node {job.NodeId}; initial rates will be missing: {e.Message}");
         }
 
         return lastSamples;

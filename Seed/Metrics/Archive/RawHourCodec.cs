@@ -39,11 +39,11 @@ internal static class RawHourCodec
         foreach (var run in detailRow.Runs)
         {
             var schema = findSchema(run.SchemaHash)
-                ?? throw new InvalidDataException($"an archived hour names schema {run.SchemaHash:x16}, which is not there");
+                ?? throw new InvalidDataException($"archived hour references unknown schema {run.SchemaHash:x16}");
             runs.Add(Decode(run, summaryRow, schema, null, withProcesses: true));
             if (runs[^1].Count != run.Samples)
             {
-                throw new InvalidDataException($"a run of an archived hour has {runs[^1].Count} samples, not {run.Samples}");
+                throw new InvalidDataException($"archived run has {runs[^1].Count} samples; expected {run.Samples}");
             }
         }
 
@@ -63,7 +63,7 @@ internal static class RawHourCodec
         if (otherRow?.Runs.FirstOrDefault(r => IsSameRun(r, run)) is { } matchingRun
             && !DecodeColumns(matchingRun, schema, columns, withProcesses: false, values).Times.AsSpan().SequenceEqual(samples.Times))
         {
-            throw new InvalidDataException("the two rows of an archived hour are of different samples");
+            throw new InvalidDataException("archive rows for the same hour have mismatched timestamps");
         }
 
         for (var c = 0; c < values.Length; c++)
@@ -106,7 +106,7 @@ internal static class RawHourCodec
     {
         if (run.Chunks.Count == 0 || run.Columns.Any(c => c < 0 || c >= schema.Count))
         {
-            throw new InvalidDataException("a run of an archived hour has no samples, or columns that its schema lacks");
+            throw new InvalidDataException("archived run is empty or has a column index out of range");
         }
 
         int[] selectedColumns =
@@ -114,7 +114,7 @@ internal static class RawHourCodec
         var chunks = run.Chunks.Select(c => SampleBlock.Open(c.Block.Memory)).ToList();
         if (chunks.Find(c => c.Columns != run.Columns.Count) is { } invalidChunk)
         {
-            throw new InvalidDataException($"a chunk of an archived hour has {invalidChunk.Columns} columns, not {run.Columns.Count}");
+            throw new InvalidDataException($"archived chunk has {invalidChunk.Columns} columns; expected {run.Columns.Count}");
         }
 
         var samples = SampleColumns.Gather(

@@ -91,7 +91,7 @@ internal sealed class RollupRunReader
         if (_block.Columns != Layout.Count * RollupCodec.ColumnsPerSeries
             || Layout.Sums.Any(s => s.Length == 0 || s.Any(c => c < 0 || c >= schema.Count)) || _formatVersion is < 0 or > RollupCodec.FormatVersion)
         {
-            throw new InvalidDataException($"a run of rollups of form {_formatVersion} has {_block.Columns} columns for {Layout.Count} series");
+            throw new InvalidDataException($"invalid rollup run: format version {_formatVersion}, {_block.Columns} columns, {Layout.Count} series");
         }
     }
 
@@ -142,7 +142,7 @@ internal sealed class RollupRunReader
             var last = columns[4][i];
             if (count is < 0 or > int.MaxValue)
             {
-                throw new InvalidDataException($"a rollup counts {count} samples");
+                throw new InvalidDataException($"invalid rollup sample count {count}");
             }
 
             ref var bucket = ref buckets[i];

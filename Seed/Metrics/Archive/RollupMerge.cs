@@ -19,7 +19,7 @@ internal static class RollupMerge
             .Select(run => new RollupRunReader(
                 run,
                 findSchema(run.SchemaHash)
-                    ?? throw new InvalidDataException($"rollups name schema {run.SchemaHash:x16}, which is not there")))
+                    ?? throw new InvalidDataException($"rollup references unknown schema {run.SchemaHash:x16}")))
             .ToList();
         var merged = new RollupRow();
         if (existingRuns.Count + buckets.Count < MaxRunsPerRow && existingRuns.TrueForAll(k => k.Times[^1] < hourMs))

@@ -22,7 +22,7 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
         reader = SampleBlock.Open(stored.Block, reader);
         return reader.Columns == schema.Count
             ? new SampleRun(stored.Incarnation, stored.SealedBySeed, schema, reader.ReadColumns(columns, withProcesses), columns)
-            : throw new InvalidDataException($"a block of {reader.Columns} columns names a schema of {schema.Count}");
+            : throw new InvalidDataException($"block has {reader.Columns} columns, but its schema has {schema.Count}");
     }
 
     /// <summary>Returns the raw values of a decoded column.</summary>

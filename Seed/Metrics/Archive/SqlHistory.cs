@@ -76,7 +76,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> logWar
         }
         catch (InvalidDataException e)
         {
-            logWarning($"event {sequenceNr} of {persistenceId} is damaged and left out: {e.Message}");
+            logWarning($"skipping corrupt event {sequenceNr} in {persistenceId}: {e.Message}");
             return null;
         }
     }
@@ -202,7 +202,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> logWar
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
             {
                 owner.LogWarning(
-                    $"the columns {hash:x16} are damaged: what has them can't be read until the next hour is archived, which mends them: "
+                    $"schema {hash:x16} is corrupt; data that uses it is unreadable until the next compaction rewrites the schema: "
                         + $"{e.Message}");
                 return null;
             }

@@ -23,23 +23,23 @@ internal readonly record struct HistoryRange(long FromMs, long ToMs, long StepMs
     {
         if (query.FromMs >= query.ToMs)
         {
-            throw QueryRefusedException.Create(QueryRefusal.BadRange, "the range ends before it starts");
+            throw QueryRefusedException.Create(QueryRefusal.BadRange, "the end of the time range must be after its start");
         }
 
         if (query.StepMs < 0)
         {
-            throw QueryRefusedException.Create(QueryRefusal.BadRange, "the step must be at least a second");
+            throw QueryRefusedException.Create(QueryRefusal.BadRange, "step must be at least 1s");
         }
 
         if (query.FromMs > Math.Max(nowMs, newestMs))
         {
-            throw QueryRefusedException.Create(QueryRefusal.BadRange, "the range starts in the future");
+            throw QueryRefusedException.Create(QueryRefusal.BadRange, "the time range must not start in the future");
         }
 
         if (query.Selectors.Count is 0 or > MaxSeries)
         {
             throw QueryRefusedException.Create(
-                QueryRefusal.TooLarge, $"a query names 1 to {MaxSeries} metrics, not {query.Selectors.Count}");
+                QueryRefusal.TooLarge, $"a query must select between 1 and {MaxSeries} metrics, got {query.Selectors.Count}");
         }
 
         // There is no data outside the first and last samples. Clamping also bounds excessively large ranges.
@@ -55,7 +55,7 @@ internal readonly record struct HistoryRange(long FromMs, long ToMs, long StepMs
             var minStepSeconds = (long)Math.Ceiling((alignedToMs - alignedFromMs) * (double)query.Selectors.Count / maxPoints / 1000);
             throw QueryRefusedException.Create(
                 QueryRefusal.TooLarge,
-                $"that would be {points:0} points, {maxPoints} are allowed: ask for a step of at least {minStepSeconds}s, or a shorter range");
+                $"query would return {points:0} points, exceeding the limit of {maxPoints}; use a step of at least {minStepSeconds}s or a shorter range");
         }
 
         return new HistoryRange(alignedFromMs, alignedToMs, step);

@@ -83,7 +83,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         }
         catch (Exception e) when (e is DbException or InvalidProtocolBufferException or InvalidDataException)
         {
-            throw new QueryRefusedException(new QueryRefused { Text = $"the history of {context.Name} can't be read: {e.Message}" });
+            throw new QueryRefusedException(new QueryRefused { Text = $"cannot read history for {context.Name}: {e.Message}" });
         }
         finally
         {

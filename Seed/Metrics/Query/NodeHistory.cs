@@ -104,7 +104,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         }
         catch (Exception e) when (e is DbException or InvalidProtocolBufferException or InvalidDataException)
         {
-            throw new QueryRefusedException(new QueryRefused { Text = $"the history of the fleet can't be read: {e.Message}" });
+            throw new QueryRefusedException(new QueryRefused { Text = $"cannot read fleet history: {e.Message}" });
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
             var other =>
                 throw new QueryRefusedException(new QueryRefused
                 {
-                    Text = $"the history of {request.NodeId} can't be read: {other.GetType().Name}",
+                    Text = $"cannot read history for {request.NodeId}: unexpected response {other.GetType().Name}",
                 }),
         };
 }

@@ -67,7 +67,7 @@ internal sealed class SampleReader(
             }
             catch (InvalidDataException e)
             {
-                logWarning($"block {stored.Sequence} of {context.PersistenceId} can't be read and is left out: {e.Message}");
+                logWarning($"skipping unreadable block {stored.Sequence} in {context.PersistenceId}: {e.Message}");
             }
         }
 
@@ -111,7 +111,7 @@ internal sealed class SampleReader(
         catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
         {
             var formattedHour = DateTimeOffset.FromUnixTimeMilliseconds(hour).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
-            logWarning($"the archived hour {formattedHour} of {context.NodeId} can't be read and is left out: {e.Message}");
+            logWarning($"skipping unreadable archived hour {formattedHour} for node {context.NodeId}: {e.Message}");
         }
 
         return runs;

@@ -105,21 +105,21 @@ internal static class SelectorResolver
         var sameName = descriptors.Where(d => d.Name == selector.Metric).Distinct().ToList();
         if (sameName.Count > 0)
         {
-            var refusal = CreateError(QueryRefusal.UnknownMetric, $"no {selector.Metric} with {FormatAttributes(selector)} on this node", sameName);
+            var refusal = CreateError(QueryRefusal.UnknownMetric, $"no {selector.Metric} series with {FormatAttributes(selector)} found on this node", sameName);
             throw new QueryRefusedException(refusal);
         }
 
         var suggestions = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.Rates.IsRate(column)))
             .Select(d => d.Name).Distinct().Where(n => IsSimilar(n, selector.Metric)).Order(StringComparer.Ordinal).Take(5).ToList();
-        var hint = suggestions.Count > 0 ? $"; it has {string.Join(", ", suggestions)}" : "";
-        throw QueryRefusedException.Create(QueryRefusal.UnknownMetric, $"this node has no metric '{Sanitize(selector.Metric)}'{hint}");
+        var hint = suggestions.Count > 0 ? $"; similar metrics: {string.Join(", ", suggestions)}" : "";
+        throw QueryRefusedException.Create(QueryRefusal.UnknownMetric, $"metric '{Sanitize(selector.Metric)}' not found on this node{hint}");
     }
 
     private static QueryRefusedException CreateAmbiguityException(MetricSchema schema, MetricSelector selector, List<int> matches)
     {
         var text = matches.Count == 1
-            ? $"{selector.Metric} needs its attribute: choose it with --attr"
-            : $"{selector.Metric} has {matches.Count} sets of attributes that fit, and their sum means nothing: choose one with --attr";
+            ? $"{selector.Metric} requires an attribute; specify it with --attr"
+            : $"{selector.Metric} matches {matches.Count} series that cannot be summed; select one with --attr";
         return new QueryRefusedException(CreateError(QueryRefusal.Ambiguous, text, matches.Select(i => schema.Descriptors[i])));
     }
 

@@ -35,8 +35,8 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
             {
                 logWarning(
-                    $"rollups of {context.NodeId} from {DateTimeOffset.FromUnixTimeMilliseconds(row.StartMs):yyyy-MM-dd HH}h can't be read "
-                        + $"and are left out: {e.Message}");
+                    $"skipping unreadable rollups for node {context.NodeId} at {DateTimeOffset.FromUnixTimeMilliseconds(row.StartMs):yyyy-MM-dd HH}:00 UTC: "
+                        + $"{e.Message}");
             }
         }
 
@@ -104,7 +104,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         var schema = context.Schemas.TryGetValue(run.SchemaHash, out var cachedSchema) ? cachedSchema : session.FindSchema(run.SchemaHash);
         if (schema is null)
         {
-            throw new InvalidDataException($"they name schema {run.SchemaHash:x16}, which is not there");
+            throw new InvalidDataException($"schema {run.SchemaHash:x16} not found");
         }
 
         RollupRunReader? reader = null;

@@ -19,7 +19,7 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
     // Attempts are serialized per receiver, but two receivers may write to the same file.
     private static readonly SemaphoreSlim WriteLock = new(1);
 
-    public string Destination => $"feed in {File}";
+    public string Destination => $"Atom feed {File}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new AtomChannel(
         fields.OptionalPath("file") ?? throw fields.InvalidValueError("file", "an absolute path"),
@@ -39,7 +39,7 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
                 : new ExistingFeed($"{FeedIdPrefix}{Name}:{RandomNumberGenerator.GetHexString(32, lowercase: true)}", []);
             if (existing is null)
             {
-                return DeliveryResult.Retry($"{File} holds no feed of this monitor: move it away, or name another file");
+                return DeliveryResult.Retry($"{File} is not a ClusterMonitor feed; move the file or configure a different path");
             }
 
             FileModes.WriteAtomically(File, Render(notification, existing), WorldReadable);

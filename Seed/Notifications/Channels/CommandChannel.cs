@@ -28,7 +28,7 @@ internal sealed record CommandChannel(
         var command = fields.List("command");
         if (!Path.IsPathFullyQualified(command[0]))
         {
-            throw fields.InvalidValueError("command", "a list that starts with the absolute path of a program: [\"/usr/local/bin/page\", \"--loud\"]");
+            throw fields.InvalidValueError("command", "a list that starts with an absolute executable path, such as [\"/usr/local/bin/notify\", \"--verbose\"]");
         }
 
         return new CommandChannel(command, [.. fields.GetPairs("environment")], dependencies);
@@ -45,7 +45,7 @@ internal sealed record CommandChannel(
             await WriteInputAsync(process, NotificationJson.Serialize(notification), cancellationToken).ConfigureAwait(false);
             await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
             var output = await DrainOutputAsync(outputTask, cancellationToken).ConfigureAwait(false);
-            var reason = $"{Command[0]} ended with {process.ExitCode}: {GetLastLine(output)}";
+            var reason = $"{Command[0]} exited with code {process.ExitCode}: {GetLastLine(output)}";
             return process.ExitCode switch
             {
                 0 => DeliveryResult.Delivered(),
@@ -145,5 +145,5 @@ internal sealed record CommandChannel(
         outputs
             .Reverse()
             .SelectMany(o => o.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).TakeLast(1))
-            .FirstOrDefault() ?? "without output";
+            .FirstOrDefault() ?? "no output";
 }

@@ -42,7 +42,7 @@ internal sealed partial record EmailChannel(
     /// <summary>Restricts the server addresses that may be contacted, or null for no restriction.</summary>
     public EgressPolicy? EgressPolicy { get; init; }
 
-    public string Destination => $"mail to {string.Join(", ", To.All)} by {Server}";
+    public string Destination => $"email to {string.Join(", ", To.All)} via {Server}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
@@ -56,11 +56,11 @@ internal sealed partial record EmailChannel(
         var password = user is null ? fields.OptionalSecret("password") : fields.Secret("password");
         if (user is null && password is not null)
         {
-            throw fields.InvalidValueError("user", "set, as there is a password");
+            throw fields.InvalidValueError("user", "set when a password is configured");
         }
 
         return user is not null && tls == MailTls.None
-            ? throw fields.InvalidValueError("tls", "starttls or implicit: a password does not go over an open line")
+            ? throw fields.InvalidValueError("tls", "starttls or implicit to avoid sending the password unencrypted")
             : new EmailChannel(
                 fields.GetEndpoint("server", tls == MailTls.Implicit ? 465 : 587),
                 tls,
@@ -99,7 +99,7 @@ internal sealed partial record EmailChannel(
     }
 
     private static string? ValidateAddress(string address) =>
-        EmailAddressRegex().IsMatch(address) && address.Length <= 254 ? null : "must be a plain mail address, such as ops@example.org";
+        EmailAddressRegex().IsMatch(address) && address.Length <= 254 ? null : "must be a plain email address, such as ops@example.org";
 
     /// <summary>Matches plain ASCII addresses only. Comments and quoted strings are rejected to prevent SMTP command injection.</summary>
     [GeneratedRegex(

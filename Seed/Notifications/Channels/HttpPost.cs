@@ -73,7 +73,7 @@ internal static class HttpPost
             var successBody = service.AllowsHtmlResponse ? "" : await TryReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
             return successBody.StartsWith('<')
                 ? DeliveryResult.Retry(
-                    $"a web page came instead of {service.Name}'s answer: a proxy or a login page is in between, or url is wrong")
+                    $"unexpected HTML response from {service.Name}; check the url setting, and whether a proxy or login page is intercepting requests")
                 : DeliveryResult.Delivered() with
                 {
                     MessageId = HttpService.GetJsonValue(successBody, service.MessageIdPath) is { Length: <= MaxMessageIdLength } id ? id : "",
@@ -85,7 +85,7 @@ internal static class HttpPost
         var delivery = (int)response.StatusCode is >= 300 and < 400
             ? DeliveryResult.Retry(FormatRedirectError(response, request.RequestUri))
             : ClassifyError(response.StatusCode, GetRetryAfter(response.Headers, dependencies.Clock) ?? GetRetryAfter(responseBody), responseBody, service);
-        return delivery with { Reason = redactor.Scrub(delivery.Reason), RestrictedReason = $"the server answered {(int)response.StatusCode}" };
+        return delivery with { Reason = redactor.Scrub(delivery.Reason), RestrictedReason = $"server returned HTTP {(int)response.StatusCode}" };
     }
 
     /// <summary>
@@ -119,7 +119,7 @@ internal static class HttpPost
     public static DeliveryResult ClassifyError(HttpStatusCode status, TimeSpan? retryAfter, string responseBody, HttpService? service = null)
     {
         service ??= HttpService.Generic;
-        var reason = $"the server answered {(int)status}: {HttpService.GetJsonValue(responseBody, service.ErrorMessagePath) ?? responseBody}";
+        var reason = $"server returned HTTP {(int)status}: {HttpService.GetJsonValue(responseBody, service.ErrorMessagePath) ?? responseBody}";
 
         if (status == HttpStatusCode.NotFound && service.BacksOffOnNotFound)
         {
@@ -154,8 +154,8 @@ internal static class HttpPost
         var target = response.Headers.Location is { } location
             ? $" to {new Uri(requestUri, location).GetLeftPart(UriPartial.Path)}"
             : "";
-        return $"the server answered {(int)response.StatusCode}, a redirect{target}; redirects are not followed: "
-            + "write the new address into url";
+        return $"server returned HTTP {(int)response.StatusCode} (redirect{target}); redirects are not followed, "
+            + "so set url to the new address";
     }
 
     /// <summary>

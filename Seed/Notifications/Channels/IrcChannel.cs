@@ -33,12 +33,12 @@ internal sealed partial record IrcChannel(
         var trust = TlsTrust.Read(fields);
         var nick = fields.GetOptionalString("nick") is null
             ? "monitor"
-            : fields.Text("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a nickname: a letter and up to 15 letters, digits, - or _");
+            : fields.Text("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a letter followed by up to 15 letters, digits, - or _");
         var user = fields.GetOptionalString("sasl-user");
         var saslPassword = user is null ? fields.OptionalSecret("sasl-password") : fields.Secret("sasl-password");
         if (saslPassword is not null && !useTls)
         {
-            throw fields.InvalidValueError("tls", "on: a password does not go over an open line");
+            throw fields.InvalidValueError("tls", "on to avoid sending the password unencrypted");
         }
 
         return new IrcChannel(

@@ -55,7 +55,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
                 case "001":
                 case "421" when credentials is not null:
                 case "CAP" when message.Parameters.Contains("NAK"):
-                    throw new IrcException("the server offers no login by SASL; nickserv-password is for such networks");
+                    throw new IrcException("server does not support SASL; use nickserv-password instead");
                 case "CAP" when message.Parameters.Contains("ACK"):
                     await connection.WriteLineAsync("AUTHENTICATE PLAIN", cancellationToken).ConfigureAwait(false);
                     break;
@@ -67,7 +67,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
                     await connection.WriteLineAsync("CAP END", cancellationToken).ConfigureAwait(false);
                     break;
                 case "902" or "904" or "905" or "906" or "908":
-                    throw new IrcException($"the server refused the login: {message.Text}");
+                    throw new IrcException($"SASL authentication failed: {message.Text}");
                 case "433" or "436" or "437" when attempts < MaxNickAttempts:
                     await connection.WriteLineAsync($"NICK {nick}{new string('_', attempts++)}", cancellationToken).ConfigureAwait(false);
                     break;
@@ -169,7 +169,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
         }
     }
 
-    private static IrcException CreateRegistrationError(string reason) => new($"the server refused the registration: {reason}");
+    private static IrcException CreateRegistrationError(string reason) => new($"server rejected the registration: {reason}");
 
     private async Task<IrcLine> ReceiveRegistrationReplyAsync(string lastError, CancellationToken cancellationToken)
     {
@@ -196,7 +196,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
 
             if (IsError(message.Command) && !IsForOtherChannel(message, target))
             {
-                throw new IrcException($"the server answered: {message.Command} {string.Join(' ', message.Parameters.Skip(1))}");
+                throw new IrcException($"server returned an error: {message.Command} {string.Join(' ', message.Parameters.Skip(1))}");
             }
         }
     }
@@ -229,6 +229,6 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
 
     /// <summary>Secrets are sent as a single command parameter, so spaces and control characters are not allowed.</summary>
     private static string ValidateSecret(string secret) => secret.Any(c => char.IsControl(c) || c == ' ')
-        ? throw new SecretException("a password for IRC can't hold spaces or control characters")
+        ? throw new SecretException("IRC passwords must not contain spaces or control characters")
         : secret;
 }

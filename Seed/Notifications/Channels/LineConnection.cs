@@ -62,7 +62,7 @@ internal sealed class LineConnection : IDisposable
 
             if (result.IsCompleted || result.Buffer.Length > MaxLineBytes)
             {
-                throw new IOException(result.IsCompleted ? $"{_server} hung up" : $"{_server} sends lines without end");
+                throw new IOException(result.IsCompleted ? $"connection closed by {_server}" : $"line from {_server} exceeds the maximum length");
             }
 
             _reader.AdvanceTo(result.Buffer.Start, result.Buffer.End);
@@ -74,7 +74,7 @@ internal sealed class LineConnection : IDisposable
     {
         if (line.AsSpan().ContainsAny('\r', '\n', '\0'))
         {
-            throw new ArgumentException("a line of a protocol holds a line end", nameof(line));
+            throw new ArgumentException("line must not contain CR, LF or NUL characters", nameof(line));
         }
 
         await _stream.WriteAsync(Encoding.UTF8.GetBytes(line + "\r\n"), cancellationToken).ConfigureAwait(false);

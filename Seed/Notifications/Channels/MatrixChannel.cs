@@ -26,7 +26,7 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new MatrixChannel(
         fields.Address("url"),
         fields.Secret("token"),
-        fields.Text("room", r => r.StartsWith('!') ? null : "must be the id of a room, such as !abc:example.org; its settings show it"),
+        fields.Text("room", r => r.StartsWith('!') ? null : "must be a room ID from the room settings, such as !abc:example.org"),
         TlsTrust.Read(fields),
         dependencies);
 

@@ -37,7 +37,7 @@ internal sealed partial record NtfyChannel(
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new NtfyChannel(
         fields.Address("url", "https://ntfy.sh"),
-        fields.Text("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be up to 64 letters, digits, - or _"),
+        fields.Text("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _"),
         fields.OptionalSecret("token"),
         TlsTrust.Read(fields),
         dependencies);

@@ -21,7 +21,7 @@ internal sealed record OpsgenieChannel(WebAddress Server, Secret Key, TlsTrust T
     private static readonly HttpService Service = new("Opsgenie", (status, _) =>
         status is HttpStatusCode.UnprocessableEntity or HttpStatusCode.RequestEntityTooLarge);
 
-    public string Destination => $"Opsgenie by {Server.DisplayText}";
+    public string Destination => $"Opsgenie at {Server.DisplayText}";
 
     public bool TracksIncidents => true;
 

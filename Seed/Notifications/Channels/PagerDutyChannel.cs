@@ -18,7 +18,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest && !responseBody.Contains("routing", StringComparison.OrdinalIgnoreCase)));
 
-    public string Destination => $"PagerDuty by {Server.DisplayText}";
+    public string Destination => $"PagerDuty at {Server.DisplayText}";
 
     public bool TracksIncidents => true;
 

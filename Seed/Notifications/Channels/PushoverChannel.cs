@@ -21,7 +21,7 @@ internal sealed record PushoverChannel(
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest && HttpService.GetJsonValue(responseBody, "message") is not null));
 
-    public string Destination => $"Pushover by {Server.DisplayText}";
+    public string Destination => $"Pushover at {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PushoverChannel(
         fields.Address("url", "https://api.pushover.net"),

@@ -44,7 +44,7 @@ internal sealed partial class SmtpSession : SmtpClient
     public async Task<DeliveryResult> DeliverAsync(
         EmailChannel channel, string? password, MimeMessage mail, IEnumerable<string> recipients, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var failureDescription = "does not want to talk";
+        var failureDescription = "refused the session";
         try
         {
             var socket = await OpenSocketAsync(channel.Server, channel.EgressPolicy, cancellationToken).ConfigureAwait(false);
@@ -67,21 +67,21 @@ internal sealed partial class SmtpSession : SmtpClient
         {
             var reason = $"{(int)e.StatusCode} {e.Message}";
             // A rejected sender is a configuration error, so retry.
-            return e.ErrorCode == SmtpErrorCode.SenderNotAccepted ? DeliveryResult.Retry($"the server refused the sender {channel.From}: {reason}")
-                : failureDescription == "refused the message" && IsPermanentFailure(e.StatusCode, e.Message) ? DeliveryResult.Rejected($"the server {failureDescription}: {reason}")
-                : DeliveryResult.Retry($"the server {failureDescription}: {reason}");
+            return e.ErrorCode == SmtpErrorCode.SenderNotAccepted ? DeliveryResult.Retry($"server rejected sender {channel.From}: {reason}")
+                : failureDescription == "refused the message" && IsPermanentFailure(e.StatusCode, e.Message) ? DeliveryResult.Rejected($"server {failureDescription}: {reason}")
+                : DeliveryResult.Retry($"server {failureDescription}: {reason}");
         }
         catch (ProtocolException e)
         {
-            return DeliveryResult.Retry(_connected ? e.Message : $"this is no mail server: {e.Message}");
+            return DeliveryResult.Retry(_connected ? e.Message : $"invalid SMTP response: {e.Message}");
         }
         catch (AuthenticationException e)
         {
-            return DeliveryResult.Retry($"the server refused the login: {e.Message}");
+            return DeliveryResult.Retry($"authentication failed: {e.Message}");
         }
         catch (ServiceNotAuthenticatedException e)
         {
-            return DeliveryResult.Retry($"the server wants a login first: {e.Message}");
+            return DeliveryResult.Retry($"server requires authentication: {e.Message}");
         }
         catch (SslHandshakeException) when (_certificateError is not null && channel is { Tls: MailTls.StartTls, User: null })
         {
@@ -92,14 +92,14 @@ internal sealed partial class SmtpSession : SmtpClient
         catch (SslHandshakeException e)
         {
             return DeliveryResult.Retry(_certificateError
-                ?? $"no TLS with the server ({e.InnerException?.Message ?? e.Message}); "
-                    + "port 465 wants tls = implicit, the others tls = starttls");
+                ?? $"TLS handshake failed ({e.InnerException?.Message ?? e.Message}); "
+                    + "use tls = implicit for port 465 and tls = starttls for other ports");
         }
         catch (NotSupportedException) when (channel.Tls == MailTls.StartTls && !IsSecure)
         {
             // Never fall back to plaintext, because a man-in-the-middle could have stripped the STARTTLS capability.
             return DeliveryResult.Retry(
-                "the server offers no STARTTLS; for a local relay without encryption, set tls = none (Seed notify add: --tls none)");
+                "server does not support STARTTLS; for a local relay without encryption, set tls = none (Seed notify add: --tls none)");
         }
 
         return GetDeliveryResult();
@@ -160,11 +160,11 @@ internal sealed partial class SmtpSession : SmtpClient
             .Where(s => s.Length > 0)
             .Distinct()
             .ToList();
-        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "the server shows no certificate"
+        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "server did not present a certificate"
             : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-                ? "the certificate of the server is for another name; write the name that it is for in server"
-            : $"the certificate of the server is not trusted ({string.Join("; ", reason)}); for a server of your own, tls-ca names its "
-                + "authority";
+                ? "server certificate does not match the host name; set server to a name in the certificate"
+            : $"server certificate is not trusted ({string.Join("; ", reason)}); for a private CA, set tls-ca to the "
+                + "CA certificate file";
     }
 
     private static MailboxAddress ToMailbox(string address) => new("", address);
@@ -187,7 +187,7 @@ internal sealed partial class SmtpSession : SmtpClient
         redactor.Register(ToBase64($"\0{user}\0{password}"));
         return AuthenticationMechanisms.Contains("PLAIN") ? new SaslMechanismPlain(user, password)
             : AuthenticationMechanisms.Contains("LOGIN") ? new SaslMechanismLogin(user, password)
-            : throw new AuthenticationException("it offers none that is known here (PLAIN, LOGIN)");
+            : throw new AuthenticationException("server supports neither PLAIN nor LOGIN authentication");
     }
 
     private static string ToBase64(string text) => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(text));
@@ -216,9 +216,9 @@ internal sealed partial class SmtpSession : SmtpClient
 
         var reason = string.Join("; ", _rejected.Select(r => $"{r.Recipient}: {(int)r.Reply.StatusCode} {r.Reply.Response}"));
         return _rejected.Any(r => !IsPermanentFailure(r.Reply.StatusCode, r.Reply.Response))
-            ? DeliveryResult.Retry($"the server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "put off" : "refused")} {reason}")
-            : _accepted.Count > 0 ? DeliveryResult.Delivered($"but not to {reason}")
-            : DeliveryResult.Rejected($"the server refused {reason}");
+            ? DeliveryResult.Retry($"server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} {reason}")
+            : _accepted.Count > 0 ? DeliveryResult.Delivered($"except to {reason}")
+            : DeliveryResult.Rejected($"server rejected {reason}");
     }
 
     [GeneratedRegex(@"(?<![.\d])5\.(\d{1,3})\.(\d{1,3})(?![.\d])")]

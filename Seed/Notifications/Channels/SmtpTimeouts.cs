@@ -35,8 +35,8 @@ internal sealed class SmtpTimeouts : IProtocolLogger
     public CancellationToken Token => _timeoutCts.Token;
 
     public string TimeoutMessage =>
-        $"no answer within {_currentTimeout.TotalSeconds:0.#} s"
-            + (_isSendingData ? ", though the server was given the whole mail: it may arrive twice" : "");
+        $"timed out after {_currentTimeout.TotalSeconds:0.#} s"
+            + (_isSendingData ? "; the message data was already sent, so the email may be delivered twice" : "");
 
     public void LogConnect(Uri uri) => ResetTimeout();
 
@@ -55,7 +55,7 @@ internal sealed class SmtpTimeouts : IProtocolLogger
         _responseBytes += count;
         if (_responseBytes > MaxResponseBytes)
         {
-            throw new IOException("this is no mail server: it talks without end");
+            throw new IOException("SMTP response exceeds the maximum size; check the host and port");
         }
 
         ResetTimeout();

@@ -21,7 +21,7 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
         ErrorMessagePath = "error.message",
     };
 
-    public string Destination => $"Teams by {Address.DisplayText}";
+    public string Destination => $"Teams via {Address.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
         new TeamsChannel(fields.Address("url"), TlsTrust.Read(fields), dependencies);

@@ -30,12 +30,12 @@ internal sealed partial record TelegramChannel(
         ErrorMessagePath = "description",
     };
 
-    public string Destination => $"Telegram chat {Chat} by {Server.DisplayText}";
+    public string Destination => $"Telegram chat {Chat} via {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new TelegramChannel(
         fields.Address("url", DefaultApiUrl),
         fields.Secret("token"),
-        fields.Text("chat", c => ChatIdRegex().IsMatch(c) ? null : "must be the number of a chat, such as -1001234567890, or a channel's @name"),
+        fields.Text("chat", c => ChatIdRegex().IsMatch(c) ? null : "must be a numeric chat ID such as -1001234567890, or a channel @username"),
         fields.GetInt32("topic", 0, 0, int.MaxValue),
         TlsTrust.Read(fields),
         dependencies);

@@ -31,11 +31,11 @@ internal sealed partial record TwilioChannel(
         ErrorMessagePath = "message",
     };
 
-    public string Destination => $"SMS to {string.Join(", ", To.All)} by {Address.DisplayText}";
+    public string Destination => $"SMS to {string.Join(", ", To.All)} via {Address.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var account = fields.Text("account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID: AC and 32 hexadecimal digits");
+        var account = fields.Text("account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID (AC followed by 32 hexadecimal digits)");
         return new TwilioChannel(
             fields.Address("url", "https://api.twilio.com"),
             account,
@@ -45,9 +45,9 @@ internal sealed partial record TwilioChannel(
                 "from",
                 f => SenderRegex().IsMatch(f)
                     ? null
-                    : "must be a number such as +4930123456, a sender's name of up to 11 letters, or a messaging service SID"),
+                    : "must be a phone number such as +4930123456, an alphanumeric sender ID of up to 11 characters, or a messaging service SID"),
             new Recipients(fields.Texts(
-                "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a number in international form, such as +4930123456")),
+                "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a phone number in international format, such as +4930123456")),
             fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),
             TlsTrust.Read(fields),
             dependencies);

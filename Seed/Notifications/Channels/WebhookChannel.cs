@@ -60,7 +60,7 @@ internal sealed record WebhookChannel(
         using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
         if (Authorization is not null && !request.Headers.TryAddWithoutValidation("Authorization", redactor.Resolve(Authorization)))
         {
-            return DeliveryResult.Retry($"{Authorization.Reference} holds no value of an Authorization header, such as: Bearer …");
+            return DeliveryResult.Retry($"{Authorization.Reference} does not contain a valid Authorization header value, such as \"Bearer TOKEN\"");
         }
 
         return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);

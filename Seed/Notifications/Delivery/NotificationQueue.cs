@@ -42,7 +42,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         else if (_pendingKeys.Add(notification.Key) && GetOrCreateQueue(notification.Receiver).Add(notification, now) is { } oldest)
         {
             Complete(new NotificationEnded(
-                oldest.Key, oldest.Receiver, false, $"more than {ReceiverQueue.MaxPendingNotifications} messages wait for {oldest.Receiver}"));
+                oldest.Key, oldest.Receiver, false, $"queue for receiver {oldest.Receiver} is full (max {ReceiverQueue.MaxPendingNotifications} notifications)"));
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
             {
                 foreach (var notification in queue.Clear())
                 {
-                    Complete(new NotificationEnded(notification.Key, name, false, $"there is no receiver {name}"));
+                    Complete(new NotificationEnded(notification.Key, name, false, $"receiver {name} not found"));
                 }
             }
             else if (queue.StartNextAttempt(now) is { } notification)

@@ -41,7 +41,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         {
             if (_queue.Stop() is > 0 and var droppedCount)
             {
-                _log.Info("Left to the seed that speaks to people now: {Count} messages", droppedCount);
+                _log.Info("Handed over {Count} pending notification(s) to the new leader", droppedCount);
             }
         });
         Receive<AttemptEnded>(HandleAttemptEnded);
@@ -65,7 +65,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
     {
         if (_queue.CompleteAttempt(ended.Receiver, ended.Delivery, Now, Clock.GetUtcNow(), _dependencies.Random.NextDouble()))
         {
-            _log.Info("{Receiver} could not be reached, will be tried again: {Why}", ended.Receiver, ended.Delivery.Reason);
+            _log.Info("Failed to notify {Receiver}; will retry: {Error}", ended.Receiver, ended.Delivery.Reason);
         }
 
         ProcessQueue();
@@ -102,11 +102,11 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
     {
         if (deliveryEvent is NotificationEnded { Delivered: false } failed)
         {
-            _log.Error("Message {Key} to {Receiver} was not delivered: {Why}", failed.Key, failed.Receiver, failed.Detail);
+            _log.Error("Failed to deliver notification {Key} to {Receiver}: {Error}", failed.Key, failed.Receiver, failed.Detail);
         }
         else if (deliveryEvent is NotificationEnded { Detail.Length: > 0 } delivered)
         {
-            _log.Warning("Message {Key} to {Receiver} was delivered, {Remark}", delivered.Key, delivered.Receiver, delivered.Detail);
+            _log.Warning("Delivered notification {Key} to {Receiver} with a warning: {Warning}", delivered.Key, delivered.Receiver, delivered.Detail);
         }
     }
 

@@ -82,7 +82,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
         {
             // The failure is specific to this notification, so the next one is attempted without a delay.
             _notifications.RemoveAt(index);
-            var reason = isExpired ? $"given up: {delivery.Reason}" : delivery.Reason;
+            var reason = isExpired ? $"retry timeout exceeded: {delivery.Reason}" : delivery.Reason;
             return new AttemptResult(pending.Notification, false, reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: true));
         }
 

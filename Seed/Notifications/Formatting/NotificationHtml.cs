@@ -34,7 +34,7 @@ internal static class NotificationHtml
 
         if (notification.Link.Length > 0)
         {
-            html.Append("<p><a href=\"").Append(Encode(notification.Link)).Append("\">See it in the browser</a></p>\n");
+            html.Append("<p><a href=\"").Append(Encode(notification.Link)).Append("\">View in browser</a></p>\n");
         }
 
         return html.Append("</body></html>\n").ToString();

@@ -36,7 +36,7 @@ internal static class NotificationText
         NotificationKind.Firing => FormatSeverity(notification.Severity),
         NotificationKind.Resolved => "RESOLVED",
         NotificationKind.Reminder => $"STILL {FormatSeverity(notification.Severity)}",
-        NotificationKind.Escalation => $"UNANSWERED, {FormatSeverity(notification.Severity)}",
+        NotificationKind.Escalation => $"UNACKNOWLEDGED {FormatSeverity(notification.Severity)}",
         NotificationKind.Report => "REPORT",
         _ => "TEST",
     };
@@ -96,7 +96,7 @@ internal static class NotificationText
     {
         var labels = FormatPairs(alert.Labels);
         var since = FormatTime(Common.TimestampFormat.ToDateTimeOffset(alert.SinceMs));
-        return $"{FormatState(alert)}{(alert.State == AlertState.Resolved ? ", began" : " since")} {since}, "
+        return $"{State(alert)}{(alert.State == AlertState.Resolved ? ", started" : " since")} {since}, "
             + $"rule {TextSanitizer.ToSingleLine(alert.Rule, MaxNameLength)}, alert {TextSanitizer.ToSingleLine(alert.Id, MaxNameLength)}"
             + (labels.Length == 0 ? "" : $", {labels}");
     }
@@ -120,13 +120,13 @@ internal static class NotificationText
     }
 
     public static string? FormatAcknowledgeHint(Notification notification) =>
-        FormatAcknowledgeCommand(notification) is { } command ? $"To take it on: {command}" : null;
+        FormatAcknowledgeCommand(notification) is { } command ? $"Acknowledge: {command}" : null;
 
-    public static string? FormatLinkLine(Notification notification) => notification.Link.Length == 0 ? null : $"To see it: {notification.Link}";
+    public static string? FormatLinkLine(Notification notification) => notification.Link.Length == 0 ? null : $"Details: {notification.Link}";
 
     /// <summary>Returns the label for a button or link that opens the alerts in the web UI.</summary>
     public static string GetLinkLabel(Notification notification) =>
-        FormatAcknowledgeCommand(notification) is null ? "See it in the browser" : "See or acknowledge it";
+        FormatAcknowledgeCommand(notification) is null ? "View in browser" : "View or acknowledge";
 
     public static string FormatNodeName(AlertInfo alert) => alert.NodeId == AlertKey.SeedNode ? "" : TextSanitizer.ToSingleLine(alert.Node, MaxNameLength);
 

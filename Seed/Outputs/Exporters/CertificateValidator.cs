@@ -13,17 +13,17 @@ internal static class CertificateValidator
     {
         if (certificate is null || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
         {
-            return "it has no certificate";
+            return "the server did not present a certificate";
         }
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            return $"its certificate is for another name: {certificate.Subject}";
+            return $"server certificate does not match the host name: {certificate.Subject}";
         }
 
         if (policy is null)
         {
-            return errors == SslPolicyErrors.None ? "" : $"{FormatChainErrors(presentedChain)}; tls-ca can name the file of its authority";
+            return errors == SslPolicyErrors.None ? "" : $"{FormatChainErrors(presentedChain)}; set tls-ca to the CA certificate file";
         }
 
         using var chain = new X509Chain { ChainPolicy = policy.Clone() };
@@ -34,6 +34,6 @@ internal static class CertificateValidator
     private static string FormatChainErrors(X509Chain? chain)
     {
         var reasons = (chain?.ChainStatus ?? []).Select(s => s.StatusInformation.Trim()).Distinct();
-        return $"its certificate is not trusted: {string.Join(", ", reasons)}";
+        return $"server certificate is not trusted: {string.Join(", ", reasons)}";
     }
 }

@@ -37,14 +37,14 @@ internal sealed record OtlpOutput(
         var headers = fields.GetDictionary("headers");
         if (headers.Keys.FirstOrDefault(name => !IsValidHeaderName(name)) is { } invalidName)
         {
-            throw fields.CreateError("headers", $"has \"{invalidName}\", which can't name a header of HTTP");
+            throw fields.CreateError("headers", $"contains an invalid HTTP header name: \"{invalidName}\"");
         }
 
         return new OtlpOutput(
             fields.Address("url"),
             headers,
             TlsTrust.Read(fields),
-            SampleIntervalSetting.Read(fields) ?? throw fields.InvalidValueError("samples", "an interval such as 10s: nothing else is sent there"),
+            SampleIntervalSetting.Read(fields) ?? throw fields.InvalidValueError("samples", "an interval such as 10s (OTLP outputs only send samples)"),
             dependencies);
     }
 
@@ -106,7 +106,7 @@ internal sealed record OtlpOutput(
         {
             if (HttpPost.GetRetryAfter(response.Headers, run.Time) is { } retryAfter)
             {
-                run.ReportError($"{Description}: {errorMessage}; it asks for a pause of {retryAfter.TotalSeconds:0} s");
+                run.ReportError($"{Description}: {errorMessage}; server requested a retry after {retryAfter.TotalSeconds:0}s");
                 await Task.Delay(retryAfter < s_maxRetryAfter ? retryAfter : s_maxRetryAfter, run.Time, cancellationToken).ConfigureAwait(false);
             }
 
@@ -153,7 +153,7 @@ internal sealed record OtlpOutput(
 
             if (!request.Headers.TryAddWithoutValidation(name, text))
             {
-                throw new OutputException($"headers.{name} can't be sent");
+                throw new OutputException($"headers.{name} is not a valid request header");
             }
         }
 
@@ -163,7 +163,7 @@ internal sealed record OtlpOutput(
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new OutputException($"no answer within {s_requestTimeout.TotalSeconds} s", e);
+            throw new OutputException($"request timed out after {s_requestTimeout.TotalSeconds}s", e);
         }
     }
 
@@ -184,7 +184,7 @@ internal sealed record OtlpOutput(
     {
         var partialSuccess = ParseOrDefault(ExportMetricsServiceResponse.Parser, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
             ?.PartialSuccess;
-        return partialSuccess is { RejectedDataPoints: > 0 } ? $"{Description}: it refused {partialSuccess.RejectedDataPoints} values: {partialSuccess.ErrorMessage}" : "";
+        return partialSuccess is { RejectedDataPoints: > 0 } ? $"{Description}: server rejected {partialSuccess.RejectedDataPoints} data point(s): {partialSuccess.ErrorMessage}" : "";
     }
 
     private static async Task<string> FormatErrorAsync(HttpResponseMessage response, CancellationToken cancellationToken)
@@ -192,9 +192,9 @@ internal sealed record OtlpOutput(
         var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
         var detail = ParseOrDefault(Otlp.Status.Parser, body)?.Message is { Length: > 0 } message ? message : Encoding.UTF8.GetString(body);
         return response.Headers.Location is { } location
-            ? $"the server answered {(int)response.StatusCode}, a redirect to {location.OriginalString.Split('?')[0]}: "
-                + "write the new address into url"
-            : $"the server answered {(int)response.StatusCode}: {(detail.Length > 0 ? detail : response.ReasonPhrase)}";
+            ? $"server returned HTTP {(int)response.StatusCode} with a redirect to {location.OriginalString.Split('?')[0]}; "
+                + "set url to the new address"
+            : $"server returned HTTP {(int)response.StatusCode}: {(detail.Length > 0 ? detail : response.ReasonPhrase)}";
     }
 
     /// <summary>Returns null if the body is not the expected message, for example if it is an error page from a proxy.</summary>

@@ -50,7 +50,7 @@ internal sealed record RabbitMqOutput(
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
 
         // A broker that is low on memory or disk space accepts connections but blocks publishers.
-        session.OnBlocked = reason => run.ReportError($"{Description}: it takes nothing: {reason}");
+        session.OnBlocked = reason => run.ReportError($"{Description}: publishing is blocked by the broker: {reason}");
         await SendTestAsync(session, cancellationToken).ConfigureAwait(false);
         run.ReportSuccess();
         Task[] loops = [session.WaitForShutdownAsync(linkedSource.Token), SendEventsAsync(run, session, linkedSource.Token), SendSamplesAsync(run, session, linkedSource.Token)];
@@ -92,7 +92,7 @@ internal sealed record RabbitMqOutput(
             }
             catch (OutputException e)
             {
-                run.SetDegraded($"{Description}: questions are not answered: {e.Message}");
+                run.SetDegraded($"{Description}: cannot serve RPC requests: {e.Message}");
             }
 
             await Task.Delay(s_queueRetryDelay, run.Time, cancellationToken).ConfigureAwait(false);

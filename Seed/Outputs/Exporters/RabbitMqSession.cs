@@ -93,12 +93,12 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            var hint = output.Tls is null ? "does it want TLS at this port? Then tls = on" : "does it speak AMQP at this port?";
-            throw new OutputException($"no answer within {s_connectTimeout.TotalSeconds} s: {hint}", e);
+            var hint = output.Tls is null ? "if this port requires TLS, set tls = on" : "check that this port serves AMQP";
+            throw new OutputException($"connection timed out after {s_connectTimeout.TotalSeconds}s; {hint}", e);
         }
         catch (Exception e) when (e.GetBaseException() is AuthenticationException tls)
         {
-            throw new OutputException($"no TLS at this port, which is usually 5671; tls = off is for one without ({tls.Message})", e);
+            throw new OutputException($"TLS handshake failed ({tls.Message}); use the TLS port (usually 5671) or set tls = off", e);
         }
         catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
@@ -147,7 +147,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         catch (TimeoutException e)
         {
             throw new OutputException(
-                _blockedReason is { } reason ? $"it takes nothing: {reason}" : $"it did not confirm a message within {s_confirmTimeout.TotalSeconds} s", e);
+                _blockedReason is { } reason ? $"publishing is blocked by the broker: {reason}" : $"timed out after {s_confirmTimeout.TotalSeconds}s waiting for a publisher confirmation", e);
         }
         catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
@@ -177,7 +177,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         }
         catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
-            throw new OutputException($"the queue {RequestQueueName}: {reason}", e);
+            throw new OutputException($"failed to declare queue {RequestQueueName}: {reason}", e);
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         }
         catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
-            throw new OutputException($"the queue {RequestQueueName}: {reason}", e);
+            throw new OutputException($"failed to consume from queue {RequestQueueName}: {reason}", e);
         }
     }
 
@@ -266,10 +266,10 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     /// <summary>Returns a user-facing message for a client library exception, or null if the exception is not recognized.</summary>
     private static string? GetErrorMessage(Exception e) => e switch
     {
-        AuthenticationFailureException => $"it refuses the user or the password ({e.Message})",
-        PossibleAuthenticationFailureException => "it ended the connection at the login: is the user allowed to use this vhost?",
+        AuthenticationFailureException => $"authentication failed ({e.Message})",
+        PossibleAuthenticationFailureException => "the broker closed the connection during login; check that the user has access to the vhost",
         OperationInterruptedException { ShutdownReason.ReplyText: { Length: > 0 } text } => text,
-        PublishException => "it refused a message",
+        PublishException => "the broker rejected a message",
         BrokerUnreachableException { InnerException: AggregateException { InnerExceptions: [var first, ..] } } =>
             GetErrorMessage(first) ?? Receiver.GetErrorMessage(first),
         BrokerUnreachableException { InnerException: { } inner } => GetErrorMessage(inner) ?? Receiver.GetErrorMessage(inner),

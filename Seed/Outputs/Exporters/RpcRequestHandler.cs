@@ -18,7 +18,7 @@ internal static class RpcRequestHandler
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            return Serialize(new ErrorDto("a question is {\"node\": \"web-1\"} for a node, or {} for the list of all"));
+            return Serialize(new ErrorDto("invalid request; expected {\"node\": \"web-1\"} to query a node or {} to list all nodes"));
         }
 
         IMessage query = node is null ? new FleetPull() : new NodeQuery { Node = node };
@@ -29,12 +29,12 @@ internal static class RpcRequestHandler
                 NodeDetail detail => Serialize(new NodeDetailDto(detail)),
                 FleetFrame fleet => Serialize(new FleetDto(FleetState.From(fleet))),
                 QueryRefused error => Serialize(new ErrorDto(error.Text)),
-                var other => throw new InvalidOperationException($"{query.GetType().Name} was answered by {other.GetType().Name}"),
+                var other => throw new InvalidOperationException($"Unexpected response {other.GetType().Name} to {query.GetType().Name}."),
             };
         }
         catch (AskTimeoutException)
         {
-            return Serialize(new ErrorDto("the seed is busy; ask again"));
+            return Serialize(new ErrorDto("the request timed out because the seed is busy; try again later"));
         }
     }
 

@@ -21,22 +21,22 @@ internal static class BackupFile
     {
         if (database is null && !File.Exists(folder.SeedCertificate.CaCertificate))
         {
-            throw new UserError($"no seed has run on {folder.Path}: give --data the folder of a seed");
+            throw new UserError($"no seed data found in {folder.Path}; set --data to the seed's data directory");
         }
 
         if (database is not null && !File.Exists(database))
         {
-            throw new UserError($"there is no database {database}: give --data the folder of a seed");
+            throw new UserError($"database {database} not found; set --data to the seed's data directory");
         }
 
         if (File.Exists(file) || Directory.Exists(file))
         {
-            throw new UserError($"{file} exists: name a file that does not");
+            throw new UserError($"{file} already exists; choose a different file name");
         }
 
         if (Path.GetDirectoryName(file) is { } parentDirectory && !Directory.Exists(parentDirectory))
         {
-            throw new UserError($"there is no folder {parentDirectory}: make it, or name a file in another one");
+            throw new UserError($"directory {parentDirectory} not found; create it or choose a different path");
         }
 
         // Reading requires SQLite's shared-memory file, which does not exist while the seed is stopped. Release the disk reserve so that
@@ -55,11 +55,11 @@ internal static class BackupFile
         }
         catch (SqliteException e) when (e.SqliteExtendedErrorCode == SQLitePCL.raw.SQLITE_IOERR_SHMSIZE)
         {
-            throw new UserError($"can't read {database} because its disk is full: free 1 MiB on that disk and run the backup again", e);
+            throw new UserError($"cannot read {database} because the disk is full; free at least 1 MiB and retry the backup", e);
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't back up {database ?? folder.Path} to {file}: {e.Message}; make room, or name another file", e);
+            throw new UserError($"failed to back up {database ?? folder.Path} to {file}: {e.Message}; free disk space or choose a different path", e);
         }
         finally
         {
@@ -147,13 +147,13 @@ internal static class BackupFile
                     File.Move(target + suffix, preservedPath + suffix);
                 }
 
-                messages.Add($"The database that was there is {preservedPath}");
+                messages.Add($"Moved the previous database to {preservedPath}");
             }
 
             if (restoresHistory)
             {
                 File.Move(tempPath, target);
-                return [.. messages, $"Restored {target}; start the seed"];
+                return [.. messages, $"Restored {target}. You can now start the seed"];
             }
 
             return
@@ -161,13 +161,13 @@ internal static class BackupFile
                 .. messages,
                 $"Restored the keys and settings in {folder.Path}",
                 hasHistory
-                    ? "The backup's history was not restored, because this seed uses PostgreSQL. Use pg_restore for that database"
-                    : "The history is in PostgreSQL and not in this backup. Start the seed with a config that names that database",
+                    ? "The history was not restored because this seed uses PostgreSQL. Use pg_restore to restore the database"
+                    : "This backup does not include the history, which is stored in PostgreSQL. Configure the seed to use that database before starting it",
             ];
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't restore {target} from {file}: {e.Message}; the old database is unchanged or beside it", e);
+            throw new UserError($"failed to restore {target} from {file}: {e.Message}; the previous database is unchanged or was renamed in the same directory", e);
         }
         finally
         {
@@ -204,7 +204,7 @@ internal static class BackupFile
     {
         if (!File.Exists(file))
         {
-            throw new UserError($"there is no file {file}: name one that Seed backup wrote");
+            throw new UserError($"file {file} not found; specify a file created by \"Seed backup\"");
         }
 
         try
@@ -214,19 +214,19 @@ internal static class BackupFile
             var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
             if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
             {
-                throw new UserError($"{file} is no backup of a seed: name one that Seed backup wrote");
+                throw new UserError($"{file} is not a valid backup; specify a file created by \"Seed backup\"");
             }
 
             if (QueryScalar(connection, "PRAGMA quick_check(1)") is var checkResult and not "ok")
             {
-                throw new UserError($"{file} is damaged ({checkResult}): restore another backup");
+                throw new UserError($"{file} is corrupt ({checkResult}); restore a different backup");
             }
 
             // SQLite reads the missing part of a truncated page as zeros, so compare the file size explicitly.
             if (QueryScalar(connection, "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size") is { } size
                 && FileStamp.FromPath(file).Length < long.Parse(size, CultureInfo.InvariantCulture))
             {
-                throw new UserError($"{file} is damaged (it is truncated): copy it again, or restore another backup");
+                throw new UserError($"{file} is truncated; copy it again or restore a different backup");
             }
 
             HistoryDatabase.CreateSqlite(connection.ConnectionString).GetSchemaVersion(connection);
@@ -234,7 +234,7 @@ internal static class BackupFile
         }
         catch (Exception e) when (e is SqliteException or InvalidDataException)
         {
-            throw new UserError($"{file} can't be restored: {e.Message}", e);
+            throw new UserError($"cannot restore {file}: {e.Message}", e);
         }
     }
 
@@ -275,7 +275,7 @@ internal static class BackupFile
             // Verify the checksum so that a corrupt key cannot replace a valid one. Backups from earlier versions have no checksums.
             if (reader.FieldCount > 3 && reader.GetValue(3) is byte[] checksum && !checksum.SequenceEqual(SHA256.HashData(entry.Data)))
             {
-                throw new UserError($"{file} is damaged (wrong checksum of {entry.Path}): restore another backup");
+                throw new UserError($"{file} is corrupt (checksum mismatch for {entry.Path}); restore a different backup");
             }
 
             files.Add(entry);

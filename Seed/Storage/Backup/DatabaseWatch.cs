@@ -21,10 +21,10 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
         _folder = folder;
         _fleet = fleet;
         Receive<Poll>(_ => OnPoll(pollInterval));
-        Receive<BackupSucceeded>(saved => ReportDatabaseLoss($"what it held is saved in {saved.File}. Stop the seed, {FormatRestoreHint(folder, saved.File)}"));
+        Receive<BackupSucceeded>(saved => ReportDatabaseLoss($"a backup was saved to {saved.File}. Stop the seed, {FormatRestoreHint(folder, saved.File)}"));
         Receive<BackupFailed>(failed =>
         {
-            ReportDatabaseLoss($"{failed.Error}. Make room or give write permission there; until then all that the seed knows is lost when it stops");
+            ReportDatabaseLoss($"{failed.Error}. Free disk space or grant write permission; otherwise all data will be lost when the seed stops");
             SchedulePoll(pollInterval);
         });
     }
@@ -47,7 +47,7 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
         }
 
         // Run in the background because backing up a large database can take minutes.
-        ReportDatabaseLoss("it is being saved");
+        ReportDatabaseLoss("saving a backup");
         var recovery = _recovery;
         Task.Run(() => new BackupSucceeded(recovery.SaveBackup())).PipeTo(Self, Self, failure: e => new BackupFailed(e.Message));
     }
@@ -61,7 +61,7 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
         catch (UnauthorizedAccessException e) when (!_hasLoggedUnreadableFiles)
         {
             _hasLoggedUnreadableFiles = true;
-            _log.Warning("If somebody deleted the folder {Folder}, its keys could not be saved: {Why}", _folder.Path, e.Message);
+            _log.Warning("Failed to read {Folder}; its keys cannot be recovered if the directory is deleted: {Error}", _folder.Path, e.Message);
         }
         catch (UnauthorizedAccessException)
         {
@@ -73,9 +73,9 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
 
     private void ReportDatabaseLoss(string detail)
     {
-        _log.Error("The database {File} was deleted or moved while the seed runs: {Remedy}", _recovery.File, detail);
+        _log.Error("Database {File} was deleted or moved while the seed was running: {Detail}", _recovery.File, detail);
         _fleet.Tell(
-            new WarningRaised(WarningSource, $"the database {_recovery.File} was deleted or moved while the seed runs: {detail}"), Self);
+            new WarningRaised(WarningSource, $"database {_recovery.File} was deleted or moved while the seed was running: {detail}"), Self);
     }
 
     private readonly record struct Poll;

@@ -62,7 +62,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"can't save it to {file}: {e.Message}", e);
+            throw new UserError($"failed to save a backup to {file}: {e.Message}", e);
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
             // The first column is 1 if another connection blocked the checkpoint. See
             // https://www.sqlite.org/pragma.html#pragma_wal_checkpoint.
             _ = BackupFile.QueryScalar(_connection, "PRAGMA busy_timeout = 5000");
-            return BackupFile.QueryScalar(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0" ? null : "another program is using the database";
+            return BackupFile.QueryScalar(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0" ? null : "the database is in use by another process";
         }
         catch (SqliteException e)
         {

@@ -55,7 +55,7 @@ internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyLi
             }
             else if (FileStamp.FromPath(path).Length is var length && length > Math.Min(MaxUserFileBytes, remainingBytes))
             {
-                skipped.Add($"{path}: {(length > MaxUserFileBytes ? "larger than 1 MiB" : "the files there have more than 16 MiB")}");
+                skipped.Add($"{path}: {(length > MaxUserFileBytes ? "larger than 1 MiB" : "total size of user files exceeds 16 MiB")}");
                 oversizedCount += length > MaxUserFileBytes ? 1 : 0;
             }
             else
@@ -99,7 +99,7 @@ internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyLi
 
             if (depth == MaxDepth)
             {
-                skipped.Add($"{child}: more than {MaxDepth} folders deep");
+                skipped.Add($"{child}: exceeds the maximum directory depth of {MaxDepth}");
                 continue;
             }
 

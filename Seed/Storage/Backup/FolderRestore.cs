@@ -51,7 +51,7 @@ internal sealed partial class FolderRestore
             }
             else if (DiffersFromBackup(path))
             {
-                _messages.Add($"Kept {path}, which differs from the backup's");
+                _messages.Add($"Kept existing file {path}, which differs from the backup");
             }
         }
 
@@ -71,7 +71,7 @@ internal sealed partial class FolderRestore
         var path = Path.GetFullPath(Path.Combine(_folder.Path, file.Path));
         return FolderFiles.IsInside(_folder.Path, path)
             ? path
-            : throw new IOException($"the backup has a file that is not the data folder's: {file.Path}");
+            : throw new IOException($"backup entry {file.Path} is outside the data directory");
     }
 
     private bool DiffersFromBackup(string path) => !FolderFiles.ReadBytes(path).AsSpan().SequenceEqual(_files[path].Data);
@@ -123,7 +123,7 @@ internal sealed partial class FolderRestore
 
         _messages.Add(IsOtherInstallation
             ? $"{_folder.Path} had a different CA than the backup. Moved its keys and settings to {_preRestoreDirectory}"
-            : $"Moved CA files that differ from the backup's to {_preRestoreDirectory}");
+            : $"Moved CA files that differ from the backup to {_preRestoreDirectory}");
     }
 
     /// <summary>Rewrites secret references that point into the original data directory to use the restored files.</summary>

@@ -118,7 +118,7 @@ internal sealed class HistoryCheck(SqliteConnection connection)
                     {
                         AddMessage(
                             _notes,
-                            $"blocks {last + 1} to {offered.Sequence - 1} of {id} were given up by the agent, or are stored out of order");
+                            $"blocks {last + 1} to {offered.Sequence - 1} of {id} were dropped by the agent or stored out of order");
                     }
 
                     _lastBlockSequences[key] = offered.Sequence;
@@ -130,13 +130,13 @@ internal sealed class HistoryCheck(SqliteConnection connection)
                 {
                     AddMessage(
                         _problems,
-                        $"ledger of {changed.NodeId}: at {changed.TimeMs} it goes on from {changed.From.Word()}, but was "
+                        $"availability history of {changed.NodeId}: transition at {changed.TimeMs} starts from {changed.From.Word()}, but the previous state was "
                             + $"{previous.To.Word()}");
                 }
 
                 if (previous is not null && changed.TimeMs < previous.TimeMs)
                 {
-                    AddMessage(_problems, $"ledger of {changed.NodeId}: {changed.TimeMs} comes after {previous.TimeMs}");
+                    AddMessage(_problems, $"availability history of {changed.NodeId}: out-of-order timestamp {changed.TimeMs} after {previous.TimeMs}");
                 }
 
                 _lastStateChanges[changed.NodeId] = changed;
@@ -182,7 +182,7 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             new RollupRunReader(
                 run,
                 _schemas.GetValueOrDefault(run.SchemaHash)
-                    ?? throw new InvalidDataException($"its schema {run.SchemaHash:x16} is missing"))
+                    ?? throw new InvalidDataException($"schema {run.SchemaHash:x16} not found"))
                 .ReadAll();
         }
 
@@ -199,8 +199,8 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             if (samples != run.Samples || !_schemas.ContainsKey(run.SchemaHash))
             {
                 throw new InvalidDataException(samples != run.Samples
-                    ? $"it has {samples} samples, not {run.Samples}"
-                    : $"its schema {run.SchemaHash:x16} is missing");
+                    ? $"expected {run.Samples} samples, found {samples}"
+                    : $"schema {run.SchemaHash:x16} not found");
             }
         }
 

@@ -53,7 +53,7 @@ internal sealed class HistoryMove(HistoryDatabase sourceDatabase, HistoryDatabas
         using var transaction = target.BeginTransaction();
         if (!targetDatabase.IsEmpty())
         {
-            throw new UserError("the PostgreSQL database has a history already, nothing was changed: name an empty one");
+            throw new UserError("the target PostgreSQL database already contains history; specify an empty database (no changes were made)");
         }
 
         var totalRows = Tables.Sum(t => HistoryDatabase.QueryInt64(source, $"SELECT COUNT(*) FROM {t.Table}"));
@@ -97,9 +97,9 @@ internal sealed class HistoryMove(HistoryDatabase sourceDatabase, HistoryDatabas
         // Read the name from the certificate, because the seed may have been named with a command-line option.
         using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
         var otherSeeds = seeds.Where(s => s.Name != CertificateNames.GetName(certificate)).Select(s => $"{s.Name} at {s.Addresses[^1]}");
-        return $"These seeds still keep their own history: {string.Join(", ", otherSeeds)}. Set the same {SeedStorage.StoreKey} on each and "
-            + "restart it, or remove it with Seed cert revoke NAME. Until then it stops with exit code 2, or, if it runs an older "
-            + "release, sends every notification a second time";
+        return $"The following seeds still use a local database: {string.Join(", ", otherSeeds)}. Set the same {SeedStorage.StoreKey} on each seed and "
+            + "restart it, or remove it with \"Seed cert revoke NAME\". Until then, these seeds exit with code 2 or, if they run an older "
+            + "release, send duplicate notifications";
     }
 
     private static void WriteValue(NpgsqlBinaryImporter importer, DbDataReader row, int ordinal, NpgsqlDbType type)

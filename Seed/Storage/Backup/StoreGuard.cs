@@ -17,8 +17,8 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
     /// Creates the error for an unusable database. The message includes the source of the address setting, which may be a generated file.
     /// </summary>
     public static UserError CreateDatabaseError(MonitorSettings settings, Exception innerException) => new(
-        $"can't use the PostgreSQL database of {SeedStorage.StoreKey}: {DatabaseErrors.Describe(innerException)} "
-            + $"(the address is set in {settings.GetOrigin(SeedStorage.StoreKey)})",
+        $"cannot use the PostgreSQL database set in {SeedStorage.StoreKey}: {DatabaseErrors.Describe(innerException)} "
+            + $"(configured in {settings.GetOrigin(SeedStorage.StoreKey)})",
         innerException);
 
     /// <summary>
@@ -98,7 +98,7 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         if (markerPath is not null)
         {
             throw new UserError(
-                $"the history of {folder.Path} was moved to a PostgreSQL database, but {SeedStorage.StoreKey} is not set: set it "
+                $"the history in {folder.Path} was migrated to PostgreSQL, but {SeedStorage.StoreKey} is not set; set it "
                     + $"(is --config missing?), or remove {markerPath} to start without that history")
             {
                 ExitCode = ExitCodes.Usage,
@@ -115,9 +115,9 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));
 
     private UserError CreateClusterMismatchError() => new(
-        $"the PostgreSQL database belongs to another monitor: its seeds have a different CA than {folder.Path}. To add this seed to that "
-            + "monitor, use Seed join with an empty data folder; "
-            + $"for a separate monitor, set {SeedStorage.StoreKey} to an empty database")
+        $"the PostgreSQL database belongs to another cluster (its CA differs from the CA in {folder.Path}). To add this seed to that "
+            + "cluster, run \"Seed join\" with an empty data directory; "
+            + $"to create a separate cluster, set {SeedStorage.StoreKey} to an empty database")
     {
         ExitCode = ExitCodes.Usage,
     };

@@ -80,13 +80,13 @@ internal sealed class EventWriter<TState> : ReceivePersistentActor
             }
             else
             {
-                _log.Warning("Could not save the state of {Book}, will try again: {Why}", PersistenceId, DatabaseErrors.Describe(f.Cause));
+                _log.Warning("Failed to save a snapshot for {PersistenceId}; will retry: {Error}", PersistenceId, DatabaseErrors.Describe(f.Cause));
             }
         });
         Command<DeleteMessagesFailure>(f => _log.Warning(
-            "Could not delete old events of {Book}: {Why}", PersistenceId, DatabaseErrors.Describe(f.Cause)));
+            "Failed to delete old events for {PersistenceId}: {Error}", PersistenceId, DatabaseErrors.Describe(f.Cause)));
         Command<DeleteSnapshotsFailure>(f => _log.Warning(
-            "Could not delete old snapshots of {Book}: {Why}", PersistenceId, DatabaseErrors.Describe(f.Cause)));
+            "Failed to delete old snapshots for {PersistenceId}: {Error}", PersistenceId, DatabaseErrors.Describe(f.Cause)));
         Command<DeleteMessagesSuccess>(_ => { });
         Command<DeleteSnapshotsSuccess>(_ => { });
     }

@@ -113,7 +113,7 @@ internal abstract class WriteBehindActor<TState>(
         if (_pendingEvents.HasOverflowed)
         {
             Context.GetLogger().Warning(
-                "The journal of {Book} was unavailable for too long: the current state is written, without the steps in between",
+                "The journal for {PersistenceId} was unavailable for too long; writing a snapshot and discarding intermediate events",
                 persistenceId);
             _pendingEvents.ClearOverflow();
             _isRequiredSnapshotPending = true;
@@ -142,7 +142,7 @@ internal abstract class WriteBehindActor<TState>(
         else if (_writer is { } stalledWriter)
         {
             // Stop the writer so that its replacement starts with a full snapshot.
-            ReportJournalStatus($"{options.MaxPendingEvents} events wait to be written");
+            ReportJournalStatus($"write backlog exceeded {options.MaxPendingEvents} events");
             Context.Stop(stalledWriter);
         }
     }
@@ -196,7 +196,7 @@ internal abstract class WriteBehindActor<TState>(
                 _pendingEvents.MarkOverflowed();
             }
 
-            ReportJournalStatus(JournalError ?? "its writer ended");
+            ReportJournalStatus(JournalError ?? "the journal writer stopped unexpectedly");
             Timers.StartSingleTimer(Retry.Instance, Retry.Instance, options.GetRetryDelay(++_failures));
         });
         Receive<Retry>(_ => StartWriter());

@@ -27,7 +27,7 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or ArgumentException)
         {
             throw new UserError(
-                $"{path} is damaged: {e.Message}; move it away, and the page shows what the seed's ledgers have of the last 90 days");
+                $"{path} is corrupt: {e.Message}; remove the file to build the 90-day status page history from the seed's availability data only");
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed class LegacyNotifications : ReceivePersistentActor
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        _log.Error("Messages that release 0.1.0 had not delivered can't be read, the next start retries: {Why}", reason.Message);
+        _log.Error("Failed to read undelivered notifications from version 0.1.0; will retry on the next start: {Error}", reason.Message);
         Context.Parent.Tell(new LegacyNotificationsLoaded([], new HashSet<string>()), Self);
     }
 
@@ -71,7 +71,7 @@ internal sealed class LegacyNotifications : ReceivePersistentActor
     {
         if (error is not null)
         {
-            _log.Warning("The journal of release 0.1.0's messages can't be deleted, the next start retries: {Why}", error.Message);
+            _log.Warning("Failed to delete the notification journal from version 0.1.0; will retry on the next start: {Error}", error.Message);
         }
 
         Context.Parent.Tell(new LegacyNotificationsDeleted(), Self);

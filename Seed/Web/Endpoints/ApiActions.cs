@@ -9,25 +9,25 @@ internal static class ApiActions
     {
         routes.Get(
             "/nodes/{name}/actions",
-            "What the owner of a machine allows operators to do on it, with a ticket for one action",
+            "List the actions allowed on a node and get a single-use ticket",
             async request => new ActionsDto(await QueryAsOperatorAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
                 .ConfigureAwait(false)));
         routes.Post<RunActionRequest, OutputDto>(
-            "/nodes/{name}/actions", "Begins an action, or reads a log; the ticket is from the list, and good for 30 s", StartActionAsync);
+            "/nodes/{name}/actions", "Start an action or read a log. Requires a ticket from the action list, which is valid for 30 seconds", StartActionAsync);
         routes.Get(
             "/nodes/{name}/actions/{id}",
-            "What it has printed since, and how it ended; waits for news for 2 s",
+            "Get new output and the result of an action. Waits up to 2 seconds for output",
             async request => new OutputDto(await QueryAsOperatorAsync<ActionOutput>(
                 request, new ActionNext { Node = request.Name, Id = ParseUInt64OrZero(request.Id), After = (long)ParseUInt64OrZero(request.GetQueryValue("after")) })
                 .ConfigureAwait(false)),
-            ("after", "next of the answer before"));
+            ("after", "The next value from the previous response"));
     }
 
     private static async Task<OutputDto> StartActionAsync(ApiRequest request, RunActionRequest body)
     {
         if (ParseUInt64OrZero(body.Ticket) is var ticket && (ticket == 0 || body.Verb is null))
         {
-            throw new UserError("set ticket and verb, as GET of the same address lists them");
+            throw new UserError("ticket and verb are required; get them with a GET request to the same URL");
         }
 
         return new OutputDto(await QueryAsOperatorAsync<ActionOutput>(request, new DoAction

@@ -26,7 +26,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
     public static long ParseDurationMs(string? text) => HoconUnits.TryDuration(text ?? "", out var duration) && duration >= TimeSpan.Zero
         ? (long)duration.TotalMilliseconds
-        : throw new UserError("for must be a time such as 30m or 2h");
+        : throw new UserError("\"for\" must be a duration such as 30m or 2h");
 
     /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
     public string GetQueryValue(string name) => context.Request.Query[name].ToString();
@@ -50,7 +50,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
     /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
     public Task<T> AskAsync<T>(object query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
-        ? throw new BadHttpRequestException("this seed is drained or stopping; use another seed", StatusCodes.Status503ServiceUnavailable)
+        ? throw new BadHttpRequestException("this seed is draining or shutting down; use another seed", StatusCodes.Status503ServiceUnavailable)
         : router.AskAsync<T>(query, RequestAborted, timeout);
 
     /// <summary>Deserializes the body as JSON regardless of the Content-Type header.</summary>
@@ -63,7 +63,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
         }
         catch (JsonException e)
         {
-            throw new UserError("the body must be a JSON object, such as {\"for\": \"2h\", \"why\": \"moving the rack\"}", e);
+            throw new UserError("the request body must be a JSON object, such as {\"for\": \"2h\", \"why\": \"rack move\"}", e);
         }
     }
 
@@ -80,9 +80,9 @@ internal static class SeedApiExtensions
     /// <returns>The error message for the viewer.</returns>
     public static string DenyViewer(this IActorRef router, WebUser viewer)
     {
-        var refused = new RefusedPeer { Name = viewer.Name, Who = "viewer of the pages", Reason = "only operators may change anything" };
+        var refused = new RefusedPeer { Name = viewer.Name, Who = "web UI viewer", Reason = "operator role required" };
         router.Tell(refused, ActorRefs.NoSender);
-        return "Only operators may do that: Seed web invite NAME --role operator.";
+        return "This request requires the operator role. To grant it, run Seed web invite NAME --role operator.";
     }
 
     /// <exception cref="BadHttpRequestException">The seed rejected the query.</exception>
@@ -98,6 +98,6 @@ internal static class SeedApiExtensions
                     QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
                     _ => StatusCodes.Status400BadRequest,
                 }),
-            var other => throw new InvalidOperationException($"{query.GetType().Name} was answered by {other.GetType().Name}"),
+            var other => throw new InvalidOperationException($"unexpected response {other.GetType().Name} to {query.GetType().Name}"),
         };
 }

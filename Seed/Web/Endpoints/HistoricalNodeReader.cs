@@ -11,7 +11,7 @@ internal static class HistoricalNodeReader
         var detail = await router.AskAsync<NodeDetail>(new NodeQuery { Node = name }, cancellationToken).ConfigureAwait(false);
         var snapshot = await router.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }, cancellationToken).ConfigureAwait(false);
         var node = snapshot.Nodes.FirstOrDefault(n => n.NodeId == detail.Node.NodeId)
-            ?? throw new BadHttpRequestException("this node was not known then", StatusCodes.Status404NotFound);
+            ?? throw new BadHttpRequestException("node not found at the requested time", StatusCodes.Status404NotFound);
         var metrics = HistoryRequests.SelectMetrics(detail.Metrics);
         var responses = new List<object>();
         foreach (var batch in metrics.Chunk(HistoryRequests.MaxSeriesPerQuery))

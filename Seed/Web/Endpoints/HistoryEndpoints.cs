@@ -29,7 +29,7 @@ internal sealed class HistoryEndpoints
         var metrics = request.GetMetricSelectors(MaxMetrics).ToList();
         if (metrics.Count == 0 || (request.GetQueryValue("step") is { Length: > 0 } text && !HoconUnits.TryDuration(text, out step)))
         {
-            throw new UsageError("give metric=NAME; step is a time such as 10s");
+            throw new UsageError("metric is required, and step must be a duration such as 10s");
         }
 
         var query = new HistoryQuery { Node = request.Name, FromMs = from, ToMs = to, StepMs = (long)step.TotalMilliseconds };
@@ -47,7 +47,7 @@ internal sealed class HistoryEndpoints
         if (TopAggregations.Find(request.GetQueryValue("by") is { Length: > 0 } aggregationName ? aggregationName : "mean") is not { } aggregation
             || (request.GetQueryValue("count") is { Length: > 0 } text && !(int.TryParse(text, out count) && count is >= 1 and <= 1_000)))
         {
-            throw new UsageError("by is one of mean, max, min and last; count is from 1 to 1000");
+            throw new UsageError("\"by\" must be mean, max, min or last, and \"count\" must be between 1 and 1000");
         }
 
         var (from, to) = request.GetTimeRange("1h");
@@ -110,8 +110,8 @@ internal sealed class HistoryEndpoints
             {
                 Word = new AlertWord { Who = maintenance.Who, TimeMs = maintenance.FromMs, Why = maintenance.Why },
                 What = maintenance.ToMs == 0
-                    ? $"ended the maintenance of {node}"
-                    : $"announced maintenance of {node} for {Durations.Say(maintenance.ToMs - maintenance.FromMs)}",
+                    ? $"ended maintenance on {node}"
+                    : $"started maintenance on {node} for {Durations.Say(maintenance.ToMs - maintenance.FromMs)}",
             };
         return alerts.Deeds.Concat(maintenanceEntries).OrderBy(d => d.Word.TimeMs).Select(d => new AuditEntryDto(d));
     }

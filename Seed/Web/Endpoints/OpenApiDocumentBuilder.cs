@@ -36,7 +36,7 @@ internal static class OpenApiDocumentBuilder
                     {
                         ["type"] = "http",
                         ["scheme"] = "bearer",
-                        ["description"] = "The secret that `Seed web token NAME` prints.",
+                        ["description"] = "An API token created with `Seed web token NAME`.",
                     },
                 },
             },
@@ -47,7 +47,7 @@ internal static class OpenApiDocumentBuilder
 
     private static JsonObject Build(ApiRoute route, (JsonNode? Body, JsonNode? Answer) example)
     {
-        var error = JsonNode.Parse("""{"error": "no node is called \"web-9\": `Tui status` lists them"}""");
+        var error = JsonNode.Parse("""{"error": "node \"web-9\" not found; run `Tui status` to list nodes"}""");
         var operation = new JsonObject
         {
             ["summary"] = route.Summary,
@@ -58,14 +58,14 @@ internal static class OpenApiDocumentBuilder
             ]),
             ["responses"] = new JsonObject
             {
-                ["200"] = CreateContent("The answer.", route.ResponseType, example.Answer),
-                ["4XX"] = CreateContent("The request is refused.", typeof(ErrorDto), error),
-                ["5XX"] = CreateContent("The seed failed, or is busy.", typeof(ErrorDto), error?.DeepClone()),
+                ["200"] = CreateContent("Successful response.", route.ResponseType, example.Answer),
+                ["4XX"] = CreateContent("The request was rejected.", typeof(ErrorDto), error),
+                ["5XX"] = CreateContent("The seed failed or is unavailable.", typeof(ErrorDto), error?.DeepClone()),
             },
         };
         if (route.RequestBodyType is { } body)
         {
-            operation["requestBody"] = CreateContent("An object.", body, example.Body);
+            operation["requestBody"] = CreateContent("The request body.", body, example.Body);
         }
 
         return operation;
@@ -76,7 +76,7 @@ internal static class OpenApiDocumentBuilder
         ["name"] = name,
         ["in"] = location,
         ["required"] = location == "path",
-        ["description"] = description ?? "Its name or id",
+        ["description"] = description ?? "The resource name or ID",
         ["schema"] = new JsonObject { ["type"] = "string" },
     };
 

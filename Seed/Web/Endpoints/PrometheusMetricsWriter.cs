@@ -19,7 +19,7 @@ internal sealed class PrometheusMetricsWriter
     {
         var metrics = new PrometheusMetricsWriter();
         metrics.WriteSeedMetrics(fleet.Seed);
-        metrics.WriteMetadata("clustermonitor_token_expiry_time_seconds", "seconds", "When the token of this request expires, in Unix time.");
+        metrics.WriteMetadata("clustermonitor_token_expiry_time_seconds", "seconds", "Expiration time of the token used for this request since unix epoch in seconds.");
         metrics.WriteSample("clustermonitor_token_expiry_time_seconds", user.Until.ToUnixTimeSeconds(), ("name", user.Name));
         var rows = fleet.Rows.OrderBy(r => r.Name, StringComparer.Ordinal).ToList();
         metrics.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
@@ -31,12 +31,12 @@ internal sealed class PrometheusMetricsWriter
 
     private void WriteSeedMetrics(SeedInfo seed)
     {
-        WriteGauge("clustermonitor_seed_start_time_seconds", "seconds", "When the seed was started, in Unix time.", seed.StartedMs / 1000.0);
-        WriteGauge("clustermonitor_seed_agents", "", "Agents that are connected.", seed.AgentsConnected);
-        WriteGauge("clustermonitor_seed_dashboards", "", "Dashboards that are connected.", seed.DashboardsConnected);
+        WriteGauge("clustermonitor_seed_start_time_seconds", "seconds", "Start time of the seed since unix epoch in seconds.", seed.StartedMs / 1000.0);
+        WriteGauge("clustermonitor_seed_agents", "", "Number of connected agents.", seed.AgentsConnected);
+        WriteGauge("clustermonitor_seed_dashboards", "", "Number of connected dashboards.", seed.DashboardsConnected);
         if (seed.HistoryBytes > 0)
         {
-            WriteGauge("clustermonitor_seed_history_bytes", "bytes", "Size of the database.", seed.HistoryBytes);
+            WriteGauge("clustermonitor_seed_history_bytes", "bytes", "Size of the database in bytes.", seed.HistoryBytes);
         }
 
         void WriteGauge(string name, string unit, string help, double value)
@@ -55,14 +55,14 @@ internal sealed class PrometheusMetricsWriter
     {
         var upMetric = $"clustermonitor_{labelName}_up";
         var stateMetric = $"clustermonitor_{labelName}_state";
-        WriteMetadata(upMetric, "", $"1 while the {labelName} is up or suspect, else 0.");
+        WriteMetadata(upMetric, "", $"Whether the {labelName} is up or suspect (1) or in any other state (0).");
         foreach (var target in targets)
         {
             var isUp = target.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
             WriteSample(upMetric, isUp ? 1 : 0, (labelName, target.Name));
         }
 
-        WriteMetadata(stateMetric, "", $"1 for the state of the {labelName}, 0 for all others.");
+        WriteMetadata(stateMetric, "", $"State of the {labelName}: 1 for the current state, 0 for all others.");
         foreach (var target in targets)
         {
             foreach (var candidate in States)
@@ -79,7 +79,7 @@ internal sealed class PrometheusMetricsWriter
         {
             var unit = metric.First().Unit switch { "1" => "ratio", "By/s" => "bytes_per_second", _ => "" };
             var name = metric.Key.Replace('.', '_') + (unit.Length > 0 ? "_" : "") + unit;
-            WriteMetadata(name, unit, $"{string.Join(", ", metric.Select(c => c.Title))}; the newest of each node.");
+            WriteMetadata(name, unit, $"Latest value per node: {string.Join(", ", metric.Select(c => c.Title))}.");
             foreach (var column in metric)
             {
                 (string, string)[] attributes = column.Unit == "By/s" && column.Attribute is { } a ? [(a.Key, a.Value)] : [];

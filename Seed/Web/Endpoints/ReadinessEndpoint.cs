@@ -27,11 +27,11 @@ internal sealed class ReadinessEndpoint(ICanTell router)
         try
         {
             var journal = await router.Ask<JournalWritable>(new ReadyQuery(), s_timeout, cancellationToken).ConfigureAwait(false);
-            return journal.IsWritable ? null : "The seed can't write its journal; its log has the reason.";
+            return journal.IsWritable ? null : "The seed cannot write to its journal. See the seed log for details.";
         }
         catch (AskTimeoutException)
         {
-            return "The seed takes no agents: it is starting, stopping or overloaded.";
+            return "The seed is not accepting agents because it is starting, stopping or overloaded.";
         }
     }
 }

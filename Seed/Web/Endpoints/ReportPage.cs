@@ -64,7 +64,7 @@ internal sealed class ReportPage(IActorRef router, TimeProvider time)
         var csvLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n), $"{n} as CSV"));
         var decimalCommaLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n) + "&amp;decimal=comma", n));
         return "<style>@media print{nav{display:none}}nav a{margin-right:14px;color:#2463a8}</style><nav style=\"margin:0 0 14px\">"
-            + RenderLink("./", "all nodes") + RenderLink($"report?period={period.Previous.Id}&amp;zone={zone}", $"← {period.Previous.Id}")
+            + RenderLink("./", "All nodes") + RenderLink($"report?period={period.Previous.Id}&amp;zone={zone}", $"← {period.Previous.Id}")
             + (hasNext ? RenderLink($"report?period={next.Id}&amp;zone={zone}", $"{next.Id} →") : "")
             + string.Concat(csvLinks) + "<br>CSV with decimal commas: " + string.Concat(decimalCommaLinks) + "</nav>";
 

@@ -12,71 +12,71 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
     public void Map(WebApplication app, string basePath)
     {
         var routes = new ApiRoutes(app, router, time);
-        var at = ("at", "A moment of the past instead of now: a time, or how long ago");
-        var since = ("since", "Start of the time range: a time, or how long ago");
-        var until = ("until", "Its end");
-        var metric = ("metric", "Its name; attributes are in braces: system.network.io{direction=receive}");
+        var at = ("at", "Point in time to query, as an absolute time or a duration before now. Defaults to now");
+        var since = ("since", "Start of the time range, as an absolute time or a duration before now");
+        var until = ("until", "End of the time range");
+        var metric = ("metric", "Metric name with optional attributes, for example system.network.io{direction=receive}");
         var history = new HistoryEndpoints();
-        routes.Get("/nodes", "All nodes", history.GetFleetAsync, at);
+        routes.Get("/nodes", "List nodes", history.GetFleetAsync, at);
         routes.Get(
-            "/nodes/{name}", "A node: its state, outages and busiest processes, and the newest value of every metric", history.GetNodeAsync, at);
+            "/nodes/{name}", "Get the state, outages, top processes and latest metric values of a node", history.GetNodeAsync, at);
         routes.Get(
             "/nodes/{name}/history",
-            "A series for each metric, with points of time, min, mean and max",
+            "Get a time series with min, mean and max values for each metric",
             history.GetHistoryAsync,
             metric,
             since,
             until,
-            ("step", "A point each 10s, 1m, …"));
+            ("step", "Interval between points, for example 10s or 1m"));
         routes.Get(
             "/top",
-            "The nodes that had the most of a metric",
+            "List the top nodes by a metric",
             history.GetTopNodesAsync,
             metric,
             since,
             until,
-            ("by", "mean, max, min or last"),
-            ("lowest", "true: those that had the least"),
-            ("count", "How many, from 1 to 1000"));
+            ("by", "Aggregation: mean, max, min or last"),
+            ("lowest", "Set to true to return the nodes with the lowest values"),
+            ("count", "Number of nodes to return, from 1 to 1000"));
         routes.Get(
             "/events",
-            "Changes of state with time and reason: the newest 1,000 of nodes and 1,000 of services, oldest first; the header Link names "
-                + "the ones before",
+            "List state changes in chronological order. Returns the latest 1,000 node events and 1,000 check events; the Link header "
+                + "points to older events",
             history.GetEventsAsync,
             since,
             until,
-            ("node", "Only events of this node or service"));
+            ("node", "Filter by node or check"));
         routes.Get(
-            "/deeds", "What operators and rules did, oldest first", history.GetAuditLogAsync, since, until, ("node", "Only on this node"));
-        routes.Get("/alerts", "Alerts of now and of the last hour, and silences", async request =>
+            "/deeds", "List the audit log of operator and rule actions in chronological order", history.GetAuditLogAsync, since, until, ("node", "Filter by node"));
+        routes.Get("/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
             new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
-        routes.Get("/checks", "Services that are checked: state, reason, and what each place sees", async request =>
+        routes.Get("/checks", "List checks with their state, reason and results per location", async request =>
             new ChecksDto(await request.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false)));
-        MapWorkloads("/containers", "Containers of all nodes as they are now, the busiest first", WorkloadKind.WorkloadContainers);
-        MapWorkloads("/units", "Services of systemd on all nodes as they are now, the busiest first", WorkloadKind.WorkloadUnits);
-        MapWorkloads("/jobs", "The last run of each job, those in trouble first", WorkloadKind.WorkloadJobs);
+        MapWorkloads("/containers", "List the current containers on all nodes, busiest first", WorkloadKind.WorkloadContainers);
+        MapWorkloads("/units", "List the current systemd units on all nodes, busiest first", WorkloadKind.WorkloadUnits);
+        MapWorkloads("/jobs", "List the last run of each job, failing jobs first", WorkloadKind.WorkloadJobs);
         MapCommand<JobRequest>(
             "/jobs/{name}",
-            "Reports a run of a job: its start, or its end with exit_code and duration",
+            "Report the start of a job run, or its completion with exit_code and duration",
             (name, body, _) => new ReportJob
             {
                 Node = body.Node ?? "",
                 Job = name,
                 Started = body.Started ?? false,
-                ExitCode = body.ExitCode ?? (body.Started is true ? 0 : throw new UserError("set exit_code, or \"started\": true")),
+                ExitCode = body.ExitCode ?? (body.Started is true ? 0 : throw new UserError("either exit_code or \"started\": true is required")),
                 DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs(body.Duration),
                 Output = body.Output ?? "",
             });
-        routes.Get("/me", "Name and role of the token or session, and when it expires", request => Task.FromResult(
+        routes.Get("/me", "Get the name, role and expiration time of the current token or session", request => Task.FromResult(
             new CurrentUserDto(request.User.Name, request.User.Role, request.User.Until, PublicPage: statusPage is not null)));
         MapCommand<DurationRequest>(
             "/nodes/{name}/maintenance",
-            "Says that a node may be away for a time; 0s ends that",
+            "Start maintenance on a node. A duration of 0s ends maintenance",
             (name, body, userName) => new SetMaintenance { Node = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
-        routes.Get("/maintenance", "Maintenance that comes back, with the next time of each", async request =>
+        routes.Get("/maintenance", "List recurring maintenance schedules and their next windows", async request =>
             (await request.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false)).Plans
                 .Select(p => new MaintenanceDto(p)));
-        MapCommand<MaintenanceRequest>("/maintenance", "Adds a maintenance that comes back", (_, body, userName) =>
+        MapCommand<MaintenanceRequest>("/maintenance", "Add a recurring maintenance schedule", (_, body, userName) =>
         {
             var draft = new MaintenanceDraft(
                 body.Nodes ?? "*", body.Every ?? "day", body.At ?? "", body.For ?? "", body.Zone ?? time.LocalTimeZone.Id, body.Why ?? "")
@@ -86,27 +86,27 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             return draft.ToCommand(body.Name ?? "", userName, out var error) ?? throw new UserError(error!);
         });
         MapCommand<EmptyRequest>(
-            "/maintenance/{name}/end", "Ends one that comes back", (name, _, userName) => new KeepMaintenance { Name = name, Who = userName });
+            "/maintenance/{name}/end", "Remove a recurring maintenance schedule", (name, _, userName) => new KeepMaintenance { Name = name, Who = userName });
         MapCommand<ReasonRequest>(
             "/alerts/{name}/acknowledge",
-            "Says that somebody is on an alert",
+            "Acknowledge an alert",
             (name, body, userName) => new AckAlert { Id = name, Why = body.Why ?? "", Who = userName });
         MapCommand<ReasonRequest>(
             "/alerts/{name}/unacknowledge",
-            "Takes an acknowledgement back",
+            "Unacknowledge an alert",
             (name, body, userName) => new AckAlert { Id = name, Undo = true, Why = body.Why ?? "", Who = userName });
         MapCommand<DurationRequest>(
             "/alerts/{name}/silence",
-            "Tells nobody more of an alert for a time",
+            "Silence an alert for a duration",
             (name, body, userName) => new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
-        MapCommand<EmptyRequest>("/silences/{name}/end", "Ends a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
+        MapCommand<EmptyRequest>("/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
         ApiActions.Map(routes);
         var incidents = new ApiIncidents(statusPage, time);
-        routes.Get("/incidents", "Public incidents, the newest first", incidents.ListAsync);
+        routes.Get("/incidents", "List status page incidents, newest first", incidents.ListAsync);
         routes.Post<IncidentRequest, IncidentDto>(
-            "/incidents", "Opens an incident; with from and for it is a maintenance", incidents.OpenAsync);
-        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/update", "Tells more of an incident", incidents.UpdateAsync);
-        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/end", "Ends an incident", incidents.EndAsync);
+            "/incidents", "Create an incident. Set \"from\" and \"for\" to schedule maintenance", incidents.OpenAsync);
+        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/update", "Add an update to an incident", incidents.UpdateAsync);
+        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/end", "Resolve an incident", incidents.EndAsync);
         routes.MapOpenApi(basePath);
         app.MapGet("/metrics", HandleMetricsAsync);
 
@@ -115,7 +115,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             summary,
             async request => new WorkloadsDto(await request.AskAsync<WorkloadList>(
                 new WorkloadsQuery { Node = request.GetQueryValue("node"), Kind = kind }).ConfigureAwait(false)),
-            ("node", "Only those of this node"));
+            ("node", "Filter by node"));
 
         // The router trusts the user name, as it does for the embedded dashboard. The middleware has already checked the role.
         void MapCommand<TBody>(string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>

@@ -18,7 +18,7 @@ internal sealed class AlertDeltas
     {
         if (response is not AlertsFrame changes)
         {
-            _error = response is QueryRefused refused ? refused.Text : "the seed does not send its alerts at the moment";
+            _error = response is QueryRefused refused ? refused.Text : "alerts are temporarily unavailable from the seed";
             State = new AlertListState();
             return;
         }

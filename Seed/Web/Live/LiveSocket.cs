@@ -53,7 +53,7 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
         if (context.Request.Query["version"].ToString() is { Length: > 0 } version && version != ProgramContext.Version)
         {
             await socket.CloseOutputAsync(
-                WebSocketCloseStatus.PolicyViolation, "reload: this page is of another version than the seed", context.RequestAborted)
+                WebSocketCloseStatus.PolicyViolation, "version mismatch; reload the page", context.RequestAborted)
                     .ConfigureAwait(false);
             return;
         }
@@ -80,7 +80,7 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
         var receiveTask = socket.ReceiveAsync(new ArraySegment<byte>(buffer), context.RequestAborted);
         if (await Task.WhenAny(receiveTask, evicted).ConfigureAwait(false) == evicted)
         {
-            await socket.CloseOutputAsync(TryAgainLater, "another page needs the place", context.RequestAborted).ConfigureAwait(false);
+            await socket.CloseOutputAsync(TryAgainLater, "too many connections", context.RequestAborted).ConfigureAwait(false);
             return null;
         }
 
@@ -92,7 +92,7 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
 
         var (closeStatus, closeReason) = result.MessageType == WebSocketMessageType.Close ? (WebSocketCloseStatus.NormalClosure, null)
             : result.EndOfMessage ? (WebSocketCloseStatus.PolicyViolation, "signed out")
-            : (WebSocketCloseStatus.MessageTooBig, $"a question has at most {MaxRequestBytes} bytes");
+            : (WebSocketCloseStatus.MessageTooBig, $"request exceeds {MaxRequestBytes} bytes");
         await socket.CloseOutputAsync(closeStatus, closeReason, context.RequestAborted).ConfigureAwait(false);
         return null;
     }
@@ -142,7 +142,7 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
                 case "alerts":
                     return feed.GetAlertsMessage(ParseInt64OrZero(argument));
                 default:
-                    return CompressedResponse.CreateLiveMessage(new ErrorDto($"there is no question \"{command}\""));
+                    return CompressedResponse.CreateLiveMessage(new ErrorDto($"unknown command \"{command}\""));
             }
         }
         catch (BadHttpRequestException e)

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 internal sealed class ApiIncidents(StatusPageService? statusPage, TimeProvider time)
 {
     private StatusPageService EnabledPage => statusPage ?? throw new BadHttpRequestException(
-        "there is no public page: monitor.seed.web.public.enabled switches it on", StatusCodes.Status404NotFound);
+        "the status page is disabled; set monitor.seed.web.status-page.enabled to enable it", StatusCodes.Status404NotFound);
 
     /// <summary>Returns all incidents, newest first.</summary>
     public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request) =>
@@ -24,7 +24,7 @@ internal sealed class ApiIncidents(StatusPageService? statusPage, TimeProvider t
         var start = now;
         if (body.From is { Length: > 0 } from && !TimeParser.TryParse(from, time, out start))
         {
-            throw new UserError($"from must be {TimeParser.Hint}");
+            throw new UserError($"\"from\" must be {TimeParser.Hint}");
         }
 
         var incident = new Incident(

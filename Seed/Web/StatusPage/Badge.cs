@@ -37,7 +37,7 @@ internal static class Badge
             .Select(s => state.GetAvailability(state.GetHistory(s), days))
             .Where(double.IsFinite)
             .ToList();
-        var text = availabilities.Count == 0 ? "not watched" : $"{PublicStateNames.FormatPercent(availabilities.Average())} in {days} days";
+        var text = availabilities.Count == 0 ? "no data" : $"{PublicStateNames.FormatPercent(availabilities.Average())} over {days} days";
         return RenderSvg(component?.Name ?? state.Settings.Title, text, "#2a5bc8");
     }
 

@@ -70,14 +70,14 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     public static StatusIncidents Empty { get; } = new(0, []);
 
     public static JsonFileStore<StatusIncidents> OpenStore(DataFolder folder) =>
-        new(Path.Combine(folder.SeedDirectory, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "move it away, and inform the public again");
+        new(Path.Combine(folder.SeedDirectory, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "remove the file and post the incidents again");
 
     /// <summary>Adds an incident and assigns its ID.</summary>
     public (StatusIncidents Book, Incident Opened) Open(Incident incident, DateTimeOffset now)
     {
         if (incident.Until <= incident.From)
         {
-            throw new UserError("a maintenance must last some time: --for 2h");
+            throw new UserError("maintenance duration must be positive, for example --for 2h");
         }
 
         var opened = incident with
@@ -131,7 +131,7 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     private (StatusIncidents Book, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
     {
         var incident = Incidents.FirstOrDefault(i => i.Id == id && i.GetPhase(now) != IncidentPhase.Resolved)
-            ?? throw new UserError($"no incident {id} is open; see Seed web incident list");
+            ?? throw new UserError($"incident {id} not found or already resolved; see Seed web incident list");
         var changed = modify(incident);
         return (this with { Incidents = Incidents.Replace(incident, changed) }, changed);
     }
@@ -143,8 +143,8 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     private static string Normalize(string text, string name, int maxLength)
     {
         var normalized = text.Replace('\t', ' ');
-        return normalized.Trim().Length == 0 || normalized.Length > maxLength ? throw new UserError($"the {name} must have 1 to {maxLength} letters")
-            : normalized.Any(c => char.IsControl(c) && c != '\n') ? throw new UserError($"the {name} has a control character: leave it out")
+        return normalized.Trim().Length == 0 || normalized.Length > maxLength ? throw new UserError($"the {name} must be 1 to {maxLength} characters long")
+            : normalized.Any(c => char.IsControl(c) && c != '\n') ? throw new UserError($"the {name} must not contain control characters")
             : normalized;
     }
 }

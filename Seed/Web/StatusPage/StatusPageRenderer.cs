@@ -30,15 +30,15 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
                   <h1>{RenderIcon(worstState)}{state.GetHeadline(RenderName).Text}</h1>
                   <p class="quiet">As of {RenderTime(state.Now)} {zone}, {state.Now:dddd d MMMM}.</p>
                 </header>
-            {RenderEach(state.GetIncidents(IncidentPhase.Open), RenderOpenIncident)}
+            {RenderEach(state.GetIncidents(IncidentPhase.RenderOpenIncident), RenderOpenIncident)}
             {RenderEach(state.Settings.Groups, RenderGroup)}
-            {RenderIncidentList("announced", [.. state.GetIncidents(IncidentPhase.Scheduled).Reverse()])}
-            {RenderIncidentList("earlier", [.. state.GetIncidents(IncidentPhase.Resolved)])}
+            {RenderIncidentList("Upcoming", [.. state.GetIncidents(IncidentPhase.Scheduled).Reverse()])}
+            {RenderIncidentList("Past incidents", [.. state.GetIncidents(IncidentPhase.Resolved)])}
               </main>
               <footer class="bar">
                 <p class="keys"><a href="status.atom">Atom feed</a> <a href="status.json">JSON</a></p>
                 <fieldset class="choice end">
-                  <legend class="unseen">Colours</legend>
+                  <legend class="unseen">Theme</legend>
                   <label><input type="radio" name="theme" id="auto" checked>auto</label>
                   <label><input type="radio" name="theme" id="dark">dark</label>
                   <label><input type="radio" name="theme" id="light">light</label>
@@ -78,7 +78,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
         var (availability, (label, _, cssClass)) = (state.GetAvailability(history), StatusPageSnapshot.GetDisplayInfo(current));
         var days = state.Days.Select(d => SummarizeDay(history, d.Day, d.FromMs, d.ToMs)).ToList();
         var disruptions = string.Join("; ", days.Where(d => d.IsTrouble).Select(d => $"{d.Date} {d.Text}"));
-        var summary = disruptions.Length > 0 ? disruptions : days.TrueForAll(d => d.Look == "unknown") ? "not watched" : "no outage in 90 days";
+        var summary = disruptions.Length > 0 ? disruptions : days.TrueForAll(d => d.Look == "unknown") ? "no data" : "no outages in the last 90 days";
         return $"""
                   <div class="span service">
                     <div class="line">
@@ -100,7 +100,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
         var startMs = Math.Max(from, history.SinceMs);
         if (to - startMs <= history.Spells.Where(s => s.State == ServiceState.Unknown).Sum(s => s.GetOverlapMs(startMs, to)))
         {
-            return (date, "unknown", "not watched", false);
+            return (date, "unknown", "no data", false);
         }
 
         // Ignore gaps of up to half a day so that a seed restart does not mark the whole day as unknown.
@@ -110,7 +110,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
             .MaxBy(s => s.Key);
         if (worstState is null)
         {
-            return (date, "", "no outage", false);
+            return (date, "", "no outages", false);
         }
 
         var (label, _, cssClass) = StatusPageSnapshot.GetDisplayInfo(worstState.Key);
@@ -132,7 +132,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
     {
         var duration = incident.EndTime is { } end
             ? $" <span class=\"quiet\">{(incident.Until is null ? "" : "maintenance, ")}"
-                + $"{(end < incident.From ? "called off" : FormatDuration(end - incident.From))}</span>"
+                + $"{(end < incident.From ? "canceled" : FormatDuration(end - incident.From))}</span>"
             : "";
         var text = RenderAffectedComponents(incident) + RenderEach(incident.Updates, u => $"<p>{Encode(u.Text)}</p>");
         return $"<li>{RenderTime(incident.From)} <div><p><b>{Encode(incident.Title)}</b>{duration}</p>{text}</div></li>";

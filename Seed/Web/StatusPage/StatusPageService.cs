@@ -102,7 +102,7 @@ internal sealed class StatusPageService : IAsyncDisposable
         var name = request.Query["service"].ToString();
         var days = 0;
         var component = name.Length == 0 ? null : Settings.Components.FirstOrDefault(s => s.Name == name)
-            ?? throw new BadHttpRequestException($"the status page has no service \"{name}\"", StatusCodes.Status404NotFound);
+            ?? throw new BadHttpRequestException($"status page component \"{name}\" not found", StatusCodes.Status404NotFound);
         if (request.Query["availability"].ToString() is { Length: > 0 } range && !s_badgeRangeDays.TryGetValue(range, out days))
         {
             throw new BadHttpRequestException($"availability must be one of {string.Join(", ", s_badgeRangeDays.Keys)}");
@@ -136,7 +136,7 @@ internal sealed class StatusPageService : IAsyncDisposable
                 // Keep serving the last rendered page, with its original timestamp, until a refresh succeeds.
                 if (e.Message != lastError)
                 {
-                    _logWarning($"the public page is not up to date: {e.Message}");
+                    _logWarning($"failed to refresh the status page: {e.Message}");
                 }
 
                 lastError = e.Message;
@@ -161,7 +161,7 @@ internal sealed class StatusPageService : IAsyncDisposable
                 document.EnsureFeedId(RandomNumberGenerator.GetHexString(32, lowercase: true)).WithPageInfo(new(Settings.ComponentNames, _time.LocalTimeZone.Id)),
                 true));
             _lastRefreshMs = now;
-            _warnings = [.. histories.Unmatched.OrderBy(u => u.Key).Select(u => $"status page service {Settings.ComponentNames[u.Key]}: {u.Value}")];
+            _warnings = [.. histories.Unmatched.OrderBy(u => u.Key).Select(u => $"status page component {Settings.ComponentNames[u.Key]}: {u.Value}")];
             PublishWarnings();
         }
 
@@ -198,7 +198,7 @@ internal sealed class StatusPageService : IAsyncDisposable
             var response = await AskAsync<object>(new AlertsQuery { Id = incident.Alert, ToMs = NowMs }).ConfigureAwait(false);
             if (response is AlertsAnswer { Alerts: [{ State: AlertState.Resolved }] })
             {
-                Incidents.Update(document => document.Resolve(incident.Id, new IncidentUpdate(now, "It is over.", "")));
+                Incidents.Update(document => document.Resolve(incident.Id, new IncidentUpdate(now, "This incident has been resolved.", "")));
             }
         }
     }

@@ -13,7 +13,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
     public static ImmutableArray<string> ValidateComponentNames(IEnumerable<string> components, ImmutableArray<string> configuredNames) =>
         [.. components.Select(name => configuredNames.Contains(name)
             ? name
-            : throw new UserError($"the page has no service \"{name}\"; it has {string.Join(", ", configuredNames)}"))];
+            : throw new UserError($"unknown status page component \"{name}\"; available: {string.Join(", ", configuredNames)}"))];
 
     /// <summary>Reads the settings, or returns null if the status page is disabled.</summary>
     public static StatusPageSettings? From(MonitorSettings settings)
@@ -26,13 +26,13 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         var groups = settings.GetObject(GroupsKey).Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(g.Key, g.Value))).ToList();
         var page = new StatusPageSettings(settings.GetString("monitor.seed.web.public.title"), groups);
         return page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate
-            ? throw new UserError($"{GroupsKey} has two services {duplicate.Key}; each needs a name of its own") { ExitCode = ExitCodes.Usage }
+            ? throw new UserError($"duplicate component {duplicate.Key} in {GroupsKey}; component names must be unique") { ExitCode = ExitCodes.Usage }
             : page;
     }
 
     private static List<StatusComponent> ParseComponents(string group, HoconValue value) => value is HoconObject components
         ? [.. components.Fields.Select(s => ParseComponent(s.Key, s.Value))]
-        : throw CreateConfigError(value, group, "a group { \"Web shop\" = \"role=web\" }");
+        : throw CreateConfigError(value, group, "a group such as { \"Web shop\" = \"role=web\" }");
 
     private static StatusComponent ParseComponent(string name, HoconValue value)
     {
@@ -46,7 +46,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
             throw CreateConfigError(
                 value,
                 name,
-                "a filter of its nodes, as \"role=web\", or { nodes = \"role=web\", needs = 2 }, or { node = web-1 }, or { check = shop }");
+                "a node filter such as \"role=web\", { nodes = \"role=web\", min-up = 2 }, { node = web-1 } or { check = shop }");
         }
 
         var minUp = 1;
@@ -60,12 +60,12 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
                 Check = check is null ? "" : text,
                 Needs = minUp,
             })
-            : throw CreateConfigError(minUpValue, name + ".needs", "how many of its nodes must be up, 1 or more");
+            : throw CreateConfigError(minUpValue, name + ".min-up", "the minimum number of nodes that must be up (at least 1)");
     }
 
     private static UserError CreateConfigError(HoconValue value, string name, string expected) =>
         new(
-            $"{value.Origin}: {GroupsKey} has \"{name}\", which is {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)}; it must be "
+            $"{value.Origin}: invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for \"{name}\" in {GroupsKey}; expected "
                 + $"{expected}")
         {
             ExitCode = ExitCodes.Usage,

@@ -51,17 +51,17 @@ internal sealed record StatusPageSnapshot(
         {
             var openIncidentCount = GetIncidents(IncidentPhase.Open).Count(i => i.Until is null);
             return openIncidentCount == 0
-                ? (worstState, "Everything works")
-                : (ServiceState.Limited, openIncidentCount == 1 ? "There is an incident" : $"There are {openIncidentCount} incidents");
+                ? (worstState, "All systems operational")
+                : (ServiceState.Limited, openIncidentCount == 1 ? "1 active incident" : $"{openIncidentCount} active incidents");
         }
 
         var names = components.Where(s => s.State == worstState).Select(s => s.Name).ToList();
-        var subject = names.Count > 3 ? $"{names.Count} services" : JoinNames(names);
+        var subject = names.Count > 3 ? $"{names.Count} components" : JoinNames(names);
         var text = components.Count == 0
-            ? "No service is listed here yet"
+            ? "No components configured"
             : $"{subject} {(names.Count == 1 ? "is" : "are")} {GetDisplayInfo(worstState).Word}";
         var otherComponents = components.Where(s => s.State != worstState).ToList();
-        return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works) ? $"{text}. All else works" : text);
+        return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works) ? $"{text}. All other systems operational" : text);
     }
 
     /// <summary>Returns a short summary such as <c>2 of 7 down</c>.</summary>
@@ -79,11 +79,11 @@ internal sealed record StatusPageSnapshot(
     /// </summary>
     public static (string Word, string Sign, string Look) GetDisplayInfo(ServiceState state) => state switch
     {
-        ServiceState.Works => ("working", "●", "up"),
-        ServiceState.Limited => ("limited", "◐", "suspect"),
+        ServiceState.Works => ("operational", "●", "up"),
+        ServiceState.Limited => ("degraded", "◐", "suspect"),
         ServiceState.Down => ("down", "▼", "down"),
-        ServiceState.Maintenance => ("in maintenance", "◇", "expected-off"),
-        _ => ("not watched", "?", "unknown"),
+        ServiceState.Maintenance => ("under maintenance", "◇", "expected-off"),
+        _ => ("not monitored", "?", "unknown"),
     };
 
     private static List<(DateOnly Day, long FromMs, long ToMs)> BuildDayRanges(DateTimeOffset now, TimeZoneInfo zone)

@@ -13,7 +13,7 @@ internal sealed class ActionForm : Form
         _target = target;
         _isLoading = true;
         Actions = [CancelAction];
-        Message = new FormMessage($"asking {target.Node.Name} for what its owner allows");
+        Message = new FormMessage($"loading allowed actions from {target.Node.Name}");
     }
 
     /// <param name="actions">The actions allowed for the target.</param>
@@ -27,7 +27,7 @@ internal sealed class ActionForm : Form
             ShortcutKeys = i == 0 ? "yY" : "",
         })];
         var state = target.Process is null && actions[0].State.Length > 0 ? $": {actions[0].State}" : "";
-        Message = new FormMessage($"{target.Name} on {target.Node.Name}{state}\n{actions[0].Verb} it? y or n");
+        Message = new FormMessage($"{target.Name} on {target.Node.Name}{state}\nConfirm {actions[0].Verb}? (y/n)");
     }
 
     private ActionForm(ActionTarget target, string error)
@@ -37,7 +37,7 @@ internal sealed class ActionForm : Form
         Message = new FormMessage(error, false);
     }
 
-    public override string Title => "act on a machine";
+    public override string Title => "run action";
 
     public override IReadOnlyList<FormField> Fields => [];
 
@@ -64,10 +64,10 @@ internal sealed class ActionForm : Form
         return allowed.Count > 0 ? new ActionForm(_target, allowed) : new ActionForm(_target, response switch
         {
             ActionsAllowed { Problem.Length: > 0 } denied => denied.Problem,
-            ActionsAllowed => $"{_target.Node.Name} allows other actions, but none on {_target.Name}. "
-                + ":actions lists them, and monitor.agent.deeds in its agent.conf allows more.",
+            ActionsAllowed => $"{_target.Node.Name} does not allow any action on {_target.Name}. "
+                + "Use :actions to list the allowed actions, or edit monitor.agent.actions in the node's agent.conf.",
             QueryRefused refused => refused.Text,
-            _ => "the seed does not answer",
+            _ => "no response from the seed",
         });
     }
 

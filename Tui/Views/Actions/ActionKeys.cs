@@ -5,7 +5,7 @@ internal static class ActionKeys
 {
     /// <param name="getTarget">Returns the selected target, or null if nothing is selected.</param>
     public static PageKey CreateActionKey(Func<AppState, ActionTarget?> getTarget, int position) =>
-        new('x', "act", position, state => Open(state, getTarget(state), ShowConfirmation)) { RequiresOperator = true };
+        new('x', "action", position, state => Open(state, getTarget(state), ShowConfirmation)) { RequiresOperator = true };
 
     public static PageKey CreateLogKey(Func<AppState, ActionTarget?> getTarget, int position) =>
         new('l', "log", position, state => Open(state, getTarget(state), ShowLog)) { RequiresOperator = true };

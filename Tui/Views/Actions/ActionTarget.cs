@@ -10,7 +10,7 @@ internal sealed record ActionTarget(FleetRow Node, string Target)
     /// <summary>The target process, or null if the target is not a process.</summary>
     public ProcessLine? Process { get; init; }
 
-    public string Name => Process is { } process ? $"process {process.Pid} ({process.Name}) of {process.User}" : Target;
+    public string Name => Process is { } process ? $"process {process.Pid} ({process.Name}, user {process.User})" : Target;
 
     /// <summary>Returns the unit or container that an alert refers to, or null if the alert's node is unknown to the seed.</summary>
     public static ActionTarget? From(AlertInfo alert, AppState state)

@@ -23,7 +23,7 @@ internal sealed class ActionsView : IView
     {
         Keys = new KeyMap
         {
-            { "", PageKey.ForRowSelection(_ => _rows), new PageKey(Key.Enter, "do it", 1, RunSelected) { RequiresOperator = true } },
+            { "", PageKey.ForRowSelection(_ => _rows), new PageKey(Key.Enter, "run", 1, RunSelected) { RequiresOperator = true } },
             { "", new('/', "filter", 2, BeginFilter), new(Key.Esc, "back", 3, GoBack) },
             { "", PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5) },
         };
@@ -31,7 +31,7 @@ internal sealed class ActionsView : IView
         {
             { new("ACTION", 8, 10, 12, 0), (cell, action, _) => cell.DrawText(action.Verb, cell.NameStyle) },
             {
-                new("ON", 16, 32, 60, 0),
+                new("TARGET", 16, 32, 60, 0),
                 (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.Target : action.State, cell.DefaultStyle)
             },
             { new("STATE", 8, 24, 80, 1), (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.State : "", cell.MutedStyle) },
@@ -101,10 +101,10 @@ internal sealed class ActionsView : IView
             return;
         }
 
-        var text = state.Node.Id is null ? "no node is open: choose one in the nodes view (1)"
-            : !IsReady(state) ? $"asking {nodeName} {theme.Ellipsis}"
+        var text = state.Node.Id is null ? "no node selected; select one in the nodes view (1)"
+            : !IsReady(state) ? $"loading actions from {nodeName} {theme.Ellipsis}"
             : _error.Length > 0 ? _error
-            : "no action matches the filter";
+            : "no actions match the filter";
         Panel.DrawMessage(screen, inner, text, theme);
     }
 
@@ -120,7 +120,7 @@ internal sealed class ActionsView : IView
         {
             ActionsAllowed allowed => (allowed, allowed.Problem),
             QueryRefused refused => (null, refused.Text),
-            _ => (null, "the seed did not answer"),
+            _ => (null, "no response from the seed"),
         };
         UpdateRows();
     }
@@ -185,5 +185,5 @@ internal sealed class ActionsView : IView
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "part of an action, a unit or a state") { OnTextChanged = SetFilter }, _filter);
+        state.ShowPrompt(new Prompt("filter", "search by action, unit or state") { OnTextChanged = SetFilter }, _filter);
 }

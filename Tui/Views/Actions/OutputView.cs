@@ -17,7 +17,7 @@ internal sealed class OutputView : IView
 
     public OutputView() => Keys = new KeyMap
     {
-        { "", new(Key.Esc, "back", 1, GoBack), new('/', "filter a log", 3, BeginFilter) },
+        { "", new(Key.Esc, "back", 1, GoBack), new('/', "filter log", 3, BeginFilter) },
         { "", PageKey.ForScrolling(Scroll, () => _height, 2), PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5) },
     };
 
@@ -63,7 +63,7 @@ internal sealed class OutputView : IView
     {
         if (_session is not { } session || _target is not { } target)
         {
-            Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, Name), "nothing was begun here: x acts on what is selected", theme);
+            Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, Name), "no output; press x to run an action on the selected item", theme);
             return;
         }
 
@@ -92,10 +92,10 @@ internal sealed class OutputView : IView
 
     private static string GetStatusLabel(ActionSession session) => session switch
     {
-        { Result: not null } or { Error.Length: > 0 } => "ended",
-        { HasStarted: false } => "asking",
+        { Result: not null } or { Error.Length: > 0 } => "finished",
+        { HasStarted: false } => "starting",
         { Command.Verb: LogCommand } => "live",
-        _ => "goes on",
+        _ => "running",
     };
 
     /// <summary>Returns the lines that describe the result of the action and the state of the related alert.</summary>
@@ -112,12 +112,12 @@ internal sealed class OutputView : IView
         }
 
         var succeeded = end.ExitCode == 0;
-        yield return (succeeded ? $"done: {end.Text}" : $"failed with exit code {end.ExitCode}: {end.Text}", succeeded ? theme.Good : theme.Bad);
+        yield return (succeeded ? $"succeeded: {end.Text}" : $"failed with exit code {end.ExitCode}: {end.Text}", succeeded ? theme.Good : theme.Bad);
         if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == session.Command.Alert) is { } alert)
         {
             yield return alert.State == AlertState.Resolved
-                ? ($"{alert.Id} is over: {alert.Text}", theme.Good)
-                : ($"{alert.Id} still fires: {alert.Text}", theme.Warn);
+                ? ($"{alert.Id} is resolved: {alert.Text}", theme.Good)
+                : ($"{alert.Id} is still firing: {alert.Text}", theme.Warn);
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class OutputView : IView
     {
         if (_session?.Command is { Verb: LogCommand } action)
         {
-            var prompt = new Prompt("filter", "only lines with these words") { OnSubmit = text => ApplyFilter(state, action, text) };
+            var prompt = new Prompt("filter", "show only lines that contain this text") { OnSubmit = text => ApplyFilter(state, action, text) };
             state.ShowPrompt(prompt, action.Filter);
         }
     }

@@ -34,10 +34,10 @@ internal static class AlertDetail
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var text =
-            $"{alert.Severity.Word()}, {alert.State.Word()}{(alert.Id.Length > 0 ? " " + alert.Id : "")}: so since "
+            $"{alert.Severity.Word()}, {alert.State.Word()}{(alert.Id.Length > 0 ? " " + alert.Id : "")}: started "
                 + $"{state.Clock.FormatLongTime(alert.SinceMs, buffer)}";
         text += alert.FiredMs > 0 ? $", fired {state.Clock.FormatLongTime(alert.FiredMs, buffer)}" : "";
-        text += alert.ResolvedMs > 0 ? $", over {state.Clock.FormatLongTime(alert.ResolvedMs, buffer)} ({alert.Ended})" : "";
+        text += alert.ResolvedMs > 0 ? $", resolved {state.Clock.FormatLongTime(alert.ResolvedMs, buffer)} ({alert.Ended})" : "";
         return text + (alert.Flapping ? ", flapping" : "");
     }
 
@@ -62,7 +62,7 @@ internal static class AlertDetail
             parts.Add(suppression);
         }
 
-        parts.Add(alert.Told.Count > 0 ? $"sent to {string.Join(", ", alert.Told)}" : "sent to nobody");
+        parts.Add(alert.Told.Count > 0 ? $"notified {string.Join(", ", alert.Told)}" : "no notifications sent");
         return string.Join("; ", parts);
     }
 

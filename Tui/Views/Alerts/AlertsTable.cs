@@ -14,7 +14,7 @@ internal sealed class AlertsTable
         { new("SINCE", 8, 8, 15, 2), (cell, alert, state) => cell.DrawText(FormatStartTime(cell, AlertList.GetStartMs(alert), state.Clock), cell.MutedStyle) },
         { new("NODE", 8, 14, 26, 0), (cell, alert, _) => cell.DrawText(alert.Node, cell.NameStyle) },
         {
-            new("WHAT", 20, 70, 400, 1),
+            new("SUMMARY", 20, 70, 400, 1),
             (cell, alert, _) => cell.DrawText(GetSummary(alert), alert.State == AlertState.Firing ? cell.DefaultStyle : cell.MutedStyle)
         },
         { new("RULE", 10, 16, 22, 5), (cell, alert, _) => cell.DrawText(alert.Rule, cell.MutedStyle) },
@@ -49,10 +49,10 @@ internal sealed class AlertsTable
 
     private static string GetNoteTitle(AlertCategory category) => category switch
     {
-        AlertCategory.Firing => "TOLD",
+        AlertCategory.Firing => "NOTIFIED",
         AlertCategory.Acknowledged => "BY",
-        AlertCategory.Silenced => "BECAUSE OF",
-        _ => "ENDED",
+        AlertCategory.Silenced => "REASON",
+        _ => "RESOLVED",
     };
 
     private static string FormatNote(AlertInfo alert, AlertCategory category, AppState state)

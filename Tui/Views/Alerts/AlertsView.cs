@@ -34,7 +34,7 @@ internal sealed class AlertsView : IView
         Keys = new KeyMap
         {
             {
-                "add a receiver of alerts, with a test message",
+                "add and test an alert receiver",
                 new PageKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
             },
             {
@@ -42,22 +42,22 @@ internal sealed class AlertsView : IView
                 new PageKey("←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
             {
-                "acknowledge, or take that back",
+                "acknowledge or unacknowledge",
                 new PageKey('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false)) { RequiresOperator = true }
             },
             {
-                "silence for a time and why; end a silence",
+                "add or remove a silence",
                 new('m', "silence", 3, BeginSilence) { RequiresOperator = true },
                 new('u', "unsilence", 12, Unsilence) { RequiresOperator = true }
             },
             {
-                "its node; its node at that moment",
+                "open the node, live or at the alert time",
                 new(Key.Enter, "node", 5, state => OpenNode(state, atAlertTime: false)),
-                new('t', "node then", 9, state => OpenNode(state, atAlertTime: true))
+                new('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
             },
             { "sort, filter", new('s', "sort", 11, _ => _list.CycleSortOrder()), new('/', "filter", 10, BeginFilter) },
-            { "", new PageKey('A', "all of the message", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
-            { "act on its machine; the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
+            { "", new PageKey('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
+            { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
             { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKey.ForRowSelection(_ => _list) },
             { "", new PageKey(Key.Esc, "", 0, _ => _list.Filter = "") },
         };
@@ -69,7 +69,7 @@ internal sealed class AlertsView : IView
     {
         var alertState = state.Alerts;
         var nowMs = state.Clock.SeedNowMs;
-        yield return new SeedRequest("alerts that were", new AlertsQuery { FromMs = nowMs - HistoryMs, ToMs = nowMs + 60_000 }, response =>
+        yield return new SeedRequest("alert history", new AlertsQuery { FromMs = nowMs - HistoryMs, ToMs = nowMs + 60_000 }, response =>
         {
             if (response is AlertsAnswer pastAlerts)
             {
@@ -93,7 +93,7 @@ internal sealed class AlertsView : IView
 
     public KeyMap Keys { get; }
 
-    public string ArgumentName => "WORDS";
+    public string ArgumentName => "FILTER";
 
     public string? ApplyArgument(AppState state, string argument)
     {
@@ -163,7 +163,7 @@ internal sealed class AlertsView : IView
     {
         if (GetActiveSelection(state, "silence") is { } target)
         {
-            state.ShowPrompt(new Prompt("silence for", "2h and why:  2h moving the rack") { OnSubmit = text => Silence(state, target.Id, text) });
+            state.ShowPrompt(new Prompt("silence for", "duration and reason:  2h moving the rack") { OnSubmit = text => Silence(state, target.Id, text) });
         }
     }
 
@@ -173,7 +173,7 @@ internal sealed class AlertsView : IView
         var parts = text.Split(' ', 2, StringSplitOptions.TrimEntries);
         if (!Hocon.HoconUnits.TryDuration(parts[0], out var duration) || duration <= TimeSpan.Zero)
         {
-            return "for how long? such as 30m, 2h, 1d, and then the reason";
+            return "expected a duration such as 30m, 2h or 1d, followed by a reason";
         }
 
         if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
@@ -186,7 +186,7 @@ internal sealed class AlertsView : IView
     }
 
     private void BeginFilter(AppState state) => state.ShowPrompt(
-        new Prompt("filter", "part of a name, a rule, a text, or rack=a7") { OnTextChanged = text => _list.Filter = text }, _list.Filter);
+        new Prompt("filter", "search by node, rule, text or label (rack=a7)") { OnTextChanged = text => _list.Filter = text }, _list.Filter);
 
     /// <summary>Toggles the acknowledgment of the selected alert or of its entire alert group.</summary>
     private void Acknowledge(AppState state, bool includeGroup)
@@ -209,7 +209,7 @@ internal sealed class AlertsView : IView
         }
         else
         {
-            state.Notice = ("no silence holds for this alert", false);
+            state.Notice = ("the alert is not silenced", false);
         }
     }
 
@@ -218,8 +218,8 @@ internal sealed class AlertsView : IView
         var error = _list.Selected switch
         {
             null => "",
-            { State: AlertState.Resolved } => $"it is over: nothing to {operation}",
-            { Id.Length: 0 } => $"it is pending: nothing to {operation} yet",
+            { State: AlertState.Resolved } => $"cannot {operation} a resolved alert",
+            { Id.Length: 0 } => $"cannot {operation} a pending alert",
             _ => null,
         };
         if (error is null)
@@ -236,7 +236,7 @@ internal sealed class AlertsView : IView
         var target = _list.Selected is { } alert ? ActionTarget.From(alert, state) : null;
         if (target is null && _list.Selected is not null)
         {
-            state.Notice = ("the seed doesn't know the machine of this alert", false);
+            state.Notice = ("the node for this alert was not found", false);
         }
 
         return target;
@@ -264,8 +264,8 @@ internal sealed class AlertsView : IView
         else
         {
             state.Notice = (alert.NodeId == "seed"
-                ? "this is about the seed itself"
-                : "the seed no longer knows this node", false);
+                ? "this alert applies to the seed, not to a node"
+                : "the node no longer exists", false);
             return;
         }
 
@@ -309,11 +309,11 @@ internal sealed class AlertsView : IView
         {
             _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.Done ? theme.Good : theme.Warn),
             { RulesError.Length: > 0 } => ($"rules: {alertState.RulesError}", theme.Warn),
-            { ReceiverErrors.Count: > 0 } => ($"{alertState.ReceiverErrors[0].Receiver} can't be reached: {alertState.ReceiverErrors[0].Error}", theme.Warn),
+            { ReceiverErrors.Count: > 0 } => ($"cannot reach receiver {alertState.ReceiverErrors[0].Receiver}: {alertState.ReceiverErrors[0].Error}", theme.Warn),
 
             // List the silences here, because a silence that matches no current alert has no row in the table.
             { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (
-                $":unsilence ends one of {string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
+                $"silences (remove with :unsilence): {string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
                 theme.Muted),
             _ => ("", 0u),
         };
@@ -322,14 +322,14 @@ internal sealed class AlertsView : IView
 
     private void DrawEmpty(Screen screen, Rect body, AppState state, Theme theme)
     {
-        var text = !state.Alerts.IsLoaded ? $"asking the seed {theme.Ellipsis}"
-            : _list.Filter.Length > 0 ? "no alert matches the filter"
+        var text = !state.Alerts.IsLoaded ? $"loading {theme.Ellipsis}"
+            : _list.Filter.Length > 0 ? "no alerts match the filter"
             : _list.Category switch
             {
-                AlertCategory.Firing => "nothing is wrong",
-                AlertCategory.Acknowledged => "nothing is acknowledged",
-                AlertCategory.Silenced => "nothing is silenced",
-                _ => "nothing has fired in the last 7 days",
+                AlertCategory.Firing => "no active alerts",
+                AlertCategory.Acknowledged => "no acknowledged alerts",
+                AlertCategory.Silenced => "no silenced alerts",
+                _ => "no alerts in the last 7 days",
             };
         Panel.DrawMessage(screen, body, text, theme);
     }

@@ -11,7 +11,7 @@ internal sealed class CheckLatencyChart
 
     // Maps the values of the phase attribute of check.duration to chart titles.
     private static readonly (string Phase, string Title)[] Phases =
-        [("all", "whole look"), ("dns", "name lookup"), ("connect", "connect"), ("tls", "TLS handshake"), ("first_byte", "first byte")];
+        [("all", "response time"), ("dns", "DNS lookup"), ("connect", "connect"), ("tls", "TLS handshake"), ("first_byte", "first byte")];
 
     private readonly Dictionary<(string Service, string Node, string Phase), CompareSeries> _series = [];
     private ServiceInfo _history = new();
@@ -59,7 +59,7 @@ internal sealed class CheckLatencyChart
             screen,
             area,
             theme,
-            new ChartStyle($"{Phases[_phaseIndex].Title}, ms", ChartUnit.Number),
+            new ChartStyle($"{Phases[_phaseIndex].Title} (ms)", ChartUnit.Number),
             lines,
             state.Node.Range.Span,
             state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");

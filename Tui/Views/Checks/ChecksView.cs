@@ -13,7 +13,7 @@ internal sealed class ChecksView : IView
     private readonly LocationsTable _locations = new();
     private readonly PageTable<ServiceInfo> _table = new()
     {
-        { new("SERVICE", 10, 20, 40, 0), (cell, check, _) => cell.DrawText(check.Name, cell.DefaultStyle.Bold) },
+        { new("CHECK", 10, 20, 40, 0), (cell, check, _) => cell.DrawText(check.Name, cell.DefaultStyle.Bold) },
         { new("STATE", 14, 14, 14, 0), (cell, check, _) => cell.DrawState(check.Standing.State) },
         {
             new("SINCE", 6, 8, 12, 3),
@@ -24,16 +24,16 @@ internal sealed class ChecksView : IView
             (cell, check, _) => cell.DrawNumber(Quantity.Availability(check.Standing.Availability24H, cell.Buffer), cell.MutedStyle)
         },
         {
-            new("TOOK", 6, 7, 8, 4, RightAligned: true),
+            new("LATENCY", 6, 7, 8, 4, RightAligned: true),
             (cell, check, _) => cell.DrawNumber(CheckTables.FormatLatency(CheckTables.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
         },
-        { new("PLACES", 6, 6, 6, 5, RightAligned: true), (cell, check, _) => DrawLocationCount(cell, check) },
+        { new("OK/ALL", 6, 6, 6, 5, RightAligned: true), (cell, check, _) => DrawLocationCount(cell, check) },
         { new("REASON", 16, 60, 400, 1), (cell, check, _) => cell.DrawText(check.Standing.Reason, cell.DefaultStyle) },
     };
 
     public ChecksView() => Keys = new KeyMap
     {
-        { "", PageKey.ForRowSelection(_ => _list, 1), new(Key.Enter, "its machine", 2, OpenNode) },
+        { "", PageKey.ForRowSelection(_ => _list, 1), new(Key.Enter, "node", 2, OpenNode) },
         { "", new('s', "phase", 3, _ => _chart.CyclePhase(1)), new('S', "", 0, _ => _chart.CyclePhase(-1)) },
         { "", PageKey.ForZoom(static (state, by) => state.Node.Zoom(by), 4), new('/', "filter", 5, BeginFilter) },
         { "", new(Key.Esc, "back", 6, GoBack), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
@@ -42,13 +42,13 @@ internal sealed class ChecksView : IView
 
     public string Name => "checks";
     public bool IsTab => false;
-    public string ArgumentName => "SERVICE";
+    public string ArgumentName => "CHECK";
     public KeyMap Keys { get; }
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
 
     public string? ApplyArgument(AppState state, string argument) =>
-        _list.Select(argument) ? null : $"no service is called {argument}{DidYouMean.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
+        _list.Select(argument) ? null : $"unknown check {argument}{DidYouMean.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
 
     public bool IsReady(AppState state) => _list.IsLoaded && (_list.Selected is not { } check || _chart.IsReady(check));
 
@@ -82,17 +82,17 @@ internal sealed class ChecksView : IView
             ? area.CutTop(area.Height - Math.Min(area.Height / 2, 4 + Math.Max(1, current.Places.Count)))
             : (area, default);
         (upper, var chart) = lower.Height > 0 ? CheckLatencyChart.Split(upper, _list.Rows.Count) : (upper, default);
-        var title = _list.Filter.Length > 0 ? $"services: {_list.Filter}" : "services";
-        var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "checks.conf is broken" : $"{_list.Rows.Count}");
+        var title = _list.Filter.Length > 0 ? $"checks: {_list.Filter}" : "checks";
+        var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "invalid checks.conf" : $"{_list.Rows.Count}");
         Panel.DrawFooter(screen, upper, _list.ConfigMismatchWarning, theme.Warn, theme);
         if (_list.Selected is not { } selected)
         {
             var text = _list switch
             {
-                { IsLoaded: false } => $"asking the seed {theme.Ellipsis}",
+                { IsLoaded: false } => $"loading {theme.Ellipsis}",
                 { ConfigError.Length: > 0 } => _list.ConfigError,
-                { Filter.Length: > 0 } => "no service matches the filter",
-                _ => "no service is checked: add one with Seed checks add https://shop.example/",
+                { Filter.Length: > 0 } => "no checks match the filter",
+                _ => "no checks configured; add one with Seed checks add https://shop.example/",
             };
             Panel.DrawMessage(screen, inner, text, theme);
             return;
@@ -127,7 +127,7 @@ internal sealed class ChecksView : IView
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "part of a name, an address, a state or a reason") { OnTextChanged = _list.SetFilter }, _list.Filter);
+        state.ShowPrompt(new Prompt("filter", "search by name, address, state or reason") { OnTextChanged = _list.SetFilter }, _list.Filter);
 
     private void OpenNode(AppState state)
     {

@@ -4,14 +4,14 @@ internal sealed class LocationsTable
 {
     private readonly PageTable<PlaceSeen> _table = new()
     {
-        { new("FROM", 8, 16, 26, 0), (cell, location, _) => cell.DrawText(location.Node, cell.DefaultStyle.Bold) },
-        { new("SAYS", 8, 8, 8, 0), (cell, location, _) => cell.DrawText(location.Says.Word(), cell.GetStyle(GetColor(location.Says, cell.Theme))) },
+        { new("LOCATION", 8, 16, 26, 0), (cell, location, _) => cell.DrawText(location.Node, cell.DefaultStyle.Bold) },
+        { new("RESULT", 8, 8, 8, 0), (cell, location, _) => cell.DrawText(location.Says.Word(), cell.GetStyle(GetColor(location.Says, cell.Theme))) },
         { new("DNS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.DnsUs) },
         { new("CONNECT", 7, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.ConnectUs) },
         { new("TLS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.TlsUs) },
-        { new("ANSWER", 6, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.FirstByteUs) },
-        { new("ALL", 6, 7, 8, 1, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.AllUs) },
-        { new("WHAT IT SAW", 12, 60, 400, 2), (cell, location, _) => cell.DrawText(location.Last?.Reason ?? "", cell.MutedStyle) },
+        { new("TTFB", 6, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.FirstByteUs) },
+        { new("TOTAL", 6, 7, 8, 1, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.AllUs) },
+        { new("DETAILS", 12, 60, 400, 2), (cell, location, _) => cell.DrawText(location.Last?.Reason ?? "", cell.MutedStyle) },
     };
 
     public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)

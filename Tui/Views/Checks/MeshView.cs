@@ -61,10 +61,10 @@ internal sealed class MeshView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        var inner = Panel.Draw(screen, area, theme, "who is far from whom", $"{_pairs.Rows.Count}");
+        var inner = Panel.Draw(screen, area, theme, "latency mesh", $"{_pairs.Rows.Count}");
         if (_pairs.Rows.Count == 0)
         {
-            var text = _isLoaded ? "nothing was measured yet: agents start within 10 s" : $"asking the seed {theme.Ellipsis}";
+            var text = _isLoaded ? "no measurements yet; agents start probing within 10s" : $"loading {theme.Ellipsis}";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }

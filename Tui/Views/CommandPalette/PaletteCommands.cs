@@ -13,55 +13,55 @@ internal static class PaletteCommands
 
     private static readonly PaletteCommand[] BuiltInCommands =
     [
-        new("at", "TIME", "look at the past: 20:15, 2026-11-20 08:00, 10m (ago)", GoToTime),
-        new("now", "back to now", static state => state.ReturnToLive()),
-        new("filter", "WORDS", "only the nodes that fit: web  rack=a7  state:down  cpu>80", (state, words) =>
+        new("at", "TIME", "go to a time: 20:15, 2026-11-20 08:00, 10m (ago)", GoToTime),
+        new("now", "return to live data", static state => state.ReturnToLive()),
+        new("filter", "TERMS", "filter nodes: web  rack=a7  state:down  cpu>80", (state, words) =>
         {
             state.FilterNodes(words);
             return null;
         }),
-        new("zoom", "RANGE", "how much time the charts show", Zoom)
+        new("zoom", "RANGE", "set the chart time range", Zoom)
         {
             GetCompletions = (_, completedArgs) => completedArgs.Length == 0 ? ChartRange.All.Select(r => r.Name) : [],
         },
-        new("ack", "ALERT WHY", "take an alert on, or all of a message", (state, text) => Acknowledge(state, text, undo: false))
+        new("ack", "ALERT REASON", "acknowledge an alert or alert group", (state, text) => Acknowledge(state, text, undo: false))
         {
             GetCompletions = GetAlertIds,
         },
-        new("unack", "ALERT", "give an alert back", (state, text) => Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
-        new("silence", "WHAT TIME WHY", "mute alerts of a node, a rule, an alert, or rack=a7", SilencePaletteCommand.Run)
+        new("unack", "ALERT", "unacknowledge an alert", (state, text) => Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
+        new("silence", "TARGET DURATION REASON", "silence by node, rule, alert ID or label (rack=a7)", SilencePaletteCommand.Run)
         {
             GetCompletions = SilencePaletteCommand.GetCompletions,
         },
-        new("unsilence", "SILENCE", "end a silence", EndSilence)
+        new("unsilence", "SILENCE", "remove a silence", EndSilence)
         {
             GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Alerts.Silences.Select(s => s.Id) : [],
         },
         new(
             "maintenance",
-            "NODE TIME WHY",
-            $"it will be away for a time, and that is right; off ends it; or {MaintenanceDraft.Example}",
+            "NODE DURATION REASON",
+            $"start maintenance (off to end); recurring: {MaintenanceDraft.Example}",
             RunMaintenance)
         {
             GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? GetNodeNames(state) : completedArgs.Length == 1 ? SuggestedDurations.Append("off") : [],
         },
-        new("rule", "METRIC", "alert when a metric is above or below a limit", OpenRuleForm)
+        new("rule", "METRIC", "create a threshold alert rule", OpenRuleForm)
         {
             GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [],
         },
-        new("receiver", "add a receiver of alerts, with a test message", static state => state.Form = new ReceiverForm(state)),
-        new("token", "add a machine, or somebody who looks: the line to paste there", static state => state.Form = new TokenForm()),
+        new("receiver", "add and test an alert receiver", static state => state.Form = new ReceiverForm(state)),
+        new("token", "create a join command for a node or viewer", static state => state.Form = new TokenForm()),
         new(
             "theme",
             "NAME",
-            "other colours",
-            (state, name) => state.TrySetTheme(name) ? null : $"there is no theme {name}: {string.Join(", ", state.Themes.Names)}")
+            "change the color theme",
+            (state, name) => state.TrySetTheme(name) ? null : $"unknown theme {name}; expected one of: {string.Join(", ", state.Themes.Names)}")
         {
             GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Themes.Names : [],
         },
         new("redraw", "redraw the screen", static state => state.RedrawRequested = true),
-        new("suspend", "to the shell; fg comes back", static state => state.SuspendRequested = true),
-        new("quit", "leave", static state => Input.Quit(state)),
+        new("suspend", "suspend to the shell; resume with fg", static state => state.SuspendRequested = true),
+        new("quit", "exit the dashboard", static state => Input.Quit(state)),
     ];
 
     /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
@@ -73,7 +73,7 @@ internal static class PaletteCommands
 
     public static IEnumerable<string> DurationChoices => SuggestedDurations;
 
-    private static PaletteCommand CreateViewCommand(IView view) => new(view.Name, view.ArgumentName, "the page", (state, argument) =>
+    private static PaletteCommand CreateViewCommand(IView view) => new(view.Name, view.ArgumentName, "open the view", (state, argument) =>
     {
         var error = argument.Length == 0 && !view.CanShowAll ? null : view.ApplyArgument(state, argument);
         if (error is null)
@@ -89,7 +89,7 @@ internal static class PaletteCommands
     private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>
         from hint in state.View.Keys.Hints
         where hint.Name is [not ':'] && hint.ClickKey is not null
-        select new PaletteCommand(hint.Label.Replace(' ', '-'), $"as the key {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
+        select new PaletteCommand(hint.Label.Replace(' ', '-'), $"same as pressing {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
 
     private static string? OpenRuleForm(AppState state, string text)
     {
@@ -104,7 +104,7 @@ internal static class PaletteCommands
     {
         if (!state.Clock.TryParse(text, out var timeMs))
         {
-            return "that is no time: 20:15, 2026-11-20 08:00, 10m (ago)";
+            return "invalid time; expected a value such as 20:15, 2026-11-20 08:00 or 10m (ago)";
         }
 
         state.SeekTo(timeMs);
@@ -116,7 +116,7 @@ internal static class PaletteCommands
         var rangeIndex = ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == name, (-1, default)).Index;
         if (rangeIndex < 0)
         {
-            return $"a range is one of {string.Join(' ', ChartRange.All.Select(r => r.Name))}";
+            return $"range must be one of: {string.Join(' ', ChartRange.All.Select(r => r.Name))}";
         }
 
         if (state.View is TopView)
@@ -146,7 +146,7 @@ internal static class PaletteCommands
         var (id, reason) = text.Split(' ', 2) is [var first, var rest] ? (first, rest) : (text, "");
         if (id.Length == 0)
         {
-            return "name the alert: a17, or i3 for all of a message";
+            return "expected an alert ID (a17) or alert group ID (i3)";
         }
 
         state.SendCommand(new AckAlert { Id = id, Why = reason, Undo = undo });
@@ -157,7 +157,7 @@ internal static class PaletteCommands
     {
         if (id.Length == 0)
         {
-            return "say which: s3";
+            return "expected a silence ID such as s3";
         }
 
         state.SendCommand(new EndSilence { Id = id });
@@ -169,7 +169,7 @@ internal static class PaletteCommands
         var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
         if (parts is [var nodes, "every", var rest])
         {
-            var error = $"write it as {nodes} {MaintenanceDraft.Example}";
+            var error = $"expected: {nodes} {MaintenanceDraft.Example}";
             if (MaintenanceDraft.Parse(nodes, rest, state.Clock.Zone.Id)?.ToCommand("", "", out error) is { } command)
             {
                 state.SendCommand(command);
@@ -181,13 +181,13 @@ internal static class PaletteCommands
 
         if (parts.Length < 2 || state.LiveFleet.FindByName(parts[0]) is not { } node)
         {
-            return parts.Length < 2 ? "name a node, a time and a reason: web-3 2h new disk" : $"there is no node {parts[0]}";
+            return parts.Length < 2 ? "expected a node, duration and reason, such as web-3 2h new disk" : $"unknown node {parts[0]}";
         }
 
         var duration = TimeSpan.Zero;
         if (parts[1] != "off" && (!Hocon.HoconUnits.TryDuration(parts[1], out duration) || duration <= TimeSpan.Zero))
         {
-            return $"{parts[1]} is no time: 30m, 2h, 1d, or off";
+            return $"invalid duration {parts[1]}; expected a value such as 30m, 2h or 1d, or off";
         }
 
         if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)

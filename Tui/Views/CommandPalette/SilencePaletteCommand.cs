@@ -19,12 +19,12 @@ internal static class SilencePaletteCommand
         var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length < 2)
         {
-            return "name what to silence, a time and a reason: web-3 2h moving the rack";
+            return "expected a target, duration and reason, such as web-3 2h moving the rack";
         }
 
         if (!Hocon.HoconUnits.TryDuration(parts[1], out var duration) || duration <= TimeSpan.Zero)
         {
-            return $"{parts[1]} is no time: 30m, 2h, 1d";
+            return $"invalid duration {parts[1]}; expected a value such as 30m, 2h or 1d";
         }
 
         if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
@@ -35,7 +35,7 @@ internal static class SilencePaletteCommand
         var silence = new SetSilence { ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" };
         if (!TrySetTarget(state, parts[0], silence))
         {
-            return $"no node, rule or alert is called {parts[0]}; a label is written rack=a7";
+            return $"no node, rule or alert matches {parts[0]}; to match a label, use key=value";
         }
 
         state.SendCommand(silence);

@@ -70,7 +70,7 @@ internal sealed class CompareView : IView, IMetricView
         if (nodes.Count == 0)
         {
             var inner = Panel.Draw(screen, area, theme, "compare");
-            Panel.DrawMessage(screen, inner, "no node is marked: Space marks one in the nodes view (1)", theme);
+            Panel.DrawMessage(screen, inner, "no nodes marked; press Space in the nodes view (1) to mark one", theme);
             return;
         }
 

@@ -18,7 +18,7 @@ internal sealed class EventsView : IView
 
     public EventsView() => Keys = new KeyMap
     {
-        { "the node as it was then", new PageKey(Key.Enter, "as it was then", 2, OpenSelected) },
+        { "open the node at the event time", new PageKey(Key.Enter, "go to event", 2, OpenSelected) },
         { "", PageKey.ForRowSelection(_ => _lines, 1), new('/', "filter", 3, BeginFilter), new(Key.Esc, "", 0, _ => _filter = "") },
         { "", PageKeys.NextView.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
     };
@@ -50,7 +50,7 @@ internal sealed class EventsView : IView
 
     public KeyMap Keys { get; }
 
-    public string ArgumentName => "WORDS";
+    public string ArgumentName => "FILTER";
 
     public string? ApplyArgument(AppState state, string argument)
     {
@@ -77,9 +77,9 @@ internal sealed class EventsView : IView
         var inner = Panel.Draw(screen, area, theme, title, _lines.Rows.Count > 0 ? buffer[..length] : "");
         if (_lines.Rows.Count == 0)
         {
-            var text = !state.Events.IsLoaded ? $"asking the seed {theme.Ellipsis}"
-                : state.Events.Lines.Count == 0 ? "nothing has happened in the last 7 days"
-                : "no event matches the filter";
+            var text = !state.Events.IsLoaded ? $"loading {theme.Ellipsis}"
+                : state.Events.Lines.Count == 0 ? "no events in the last 7 days"
+                : "no events match the filter";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
@@ -91,7 +91,7 @@ internal sealed class EventsView : IView
 
     private static PageTable<EventLine> CreateTable(int timeColumnWidth) => new()
     {
-        { new("WHEN", 8, timeColumnWidth, timeColumnWidth, 0), (cell, line, state) => cell.DrawText(cell.FormatTime(line.TimeMs, state.Clock), cell.MutedStyle) },
+        { new("TIME", 8, timeColumnWidth, timeColumnWidth, 0), (cell, line, state) => cell.DrawText(cell.FormatTime(line.TimeMs, state.Clock), cell.MutedStyle) },
         {
             new("AGO", 7, 7, 8, 4),
             (cell, line, state) => cell.DrawText(Durations.WriteAgo(state.Clock.GetAge(line.TimeMs), cell.Buffer), cell.MutedStyle)
@@ -128,7 +128,7 @@ internal sealed class EventsView : IView
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "part of a name, a state or a reason") { OnTextChanged = text => _filter = text }, _filter);
+        state.ShowPrompt(new Prompt("filter", "search by name, state or reason") { OnTextChanged = text => _filter = text }, _filter);
 
     private List<EventLine> GetFilteredEvents(AppState state)
     {

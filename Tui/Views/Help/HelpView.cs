@@ -72,17 +72,17 @@ internal sealed class HelpView : IView
 
     private static List<HelpLine> CreateKeyLines(AppState state, Theme theme) =>
     [
-        .. CreateSection("everywhere", Input.GlobalKeys, theme),
+        .. CreateSection("global", Input.GlobalKeys, theme),
         .. state.Views
             .Where(v => v.Keys.HelpEntries.Count > 0)
             .OrderBy(v => v is NodesView ? 0 : v is AlertsView ? 1 : 2)
             .SelectMany(v => CreateSection(v.Name, v.Keys, theme)),
-        new("the past (nodes, node, top and map)"),
-        new(theme.LeftRight, "a second; in a node's charts a tenth of them"),
-        new("[ ] { }", "10 seconds, a minute; Shift, Ctrl with the arrows"),
-        new("( ) < >", "10 minutes, an hour; Alt, Alt+Shift"),
-        new("t", "type a time: 20:15, 2026-11-20 08:00, 10m (ago)"),
-        new("n  Esc", "back to now"),
+        new("history (nodes, node, top and map)"),
+        new(theme.LeftRight, "step 1 second, or 1/10 of the chart range"),
+        new("[ ] { }", "10 seconds, 1 minute (Shift or Ctrl + arrow)"),
+        new("( ) < >", "10 minutes, 1 hour (Alt or Alt+Shift + arrow)"),
+        new("t", "go to time: 20:15, 2026-11-20 08:00, 10m (ago)"),
+        new("n  Esc", "return to live data"),
     ];
 
     private static IEnumerable<HelpLine> CreateSection(string heading, KeyMap keys, Theme theme) => keys.HelpEntries
@@ -97,16 +97,16 @@ internal sealed class HelpView : IView
         lines.AddRange(
         [
             default,
-            new("filter (all words must hold)"),
-            new("web", "part of the name, address or system"),
-            new("rack=a7", "a label; rack=a* matches any rest"),
-            new("state:down", "a state, or its first letters"),
+            new("filter (all terms must match)"),
+            new("web", "match name, address or OS"),
+            new("rack=a7", "match a label; rack=a* matches a prefix"),
+            new("state:down", "match a state or state prefix"),
             new("cpu>80 mem<20", "also swap, disk (percent) and load"),
-            new("!word", "the opposite"),
+            new("!word", "exclude matches"),
         ]);
         if (webUrl.Length > 0)
         {
-            lines.AddRange([default, new("in a browser"), new("Seed web invite", $"prints a link that opens {webUrl}")]);
+            lines.AddRange([default, new("web UI"), new("Seed web invite", $"print a sign-in link for {webUrl}")]);
         }
 
         return lines;
@@ -114,14 +114,14 @@ internal sealed class HelpView : IView
 
     private static string GetDescription(AvailabilityState state) => state switch
     {
-        AvailabilityJoining => "known, but has not sent a sample yet",
-        AvailabilityUp => "its samples arrive",
-        AvailabilitySuspect => "its link broke, or it is overdue",
-        AvailabilityUnreachable => "the failure detector has given it up",
+        AvailabilityJoining => "connected, waiting for the first sample",
+        AvailabilityUp => "reporting",
+        AvailabilitySuspect => "connection lost or heartbeat overdue",
+        AvailabilityUnreachable => "no heartbeat",
         AvailabilityDown => "unreachable for too long",
-        AvailabilityLeft => "it said goodbye",
-        AvailabilityExpectedOff => "away, as an operator announced",
-        _ => "nobody was watching",
+        AvailabilityLeft => "agent shut down",
+        AvailabilityExpectedOff => "in maintenance",
+        _ => "no data: seed offline",
     };
 
     /// <summary>A key and its description. A line without text is a heading, and the default value is a blank line.</summary>

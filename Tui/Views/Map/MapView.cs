@@ -25,7 +25,7 @@ internal sealed class MapView : IView, IMetricView
 
     public MapView() => Keys = new KeyMap
     {
-        { "the next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
+        { "next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
         { "group by the next label", new PageKey('g', "group", 3, CycleGroupLabel) },
         { "", new(Key.Enter, "open", 1, PageKeys.OpenSelected), PageKeys.Filter.WithPosition(4), PageKeys.NextView.WithPosition(5) },
         { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKeys.NewAlert, PageKeys.Processes, PageKeys.Compare, PageKeys.AddNode },
@@ -63,7 +63,7 @@ internal sealed class MapView : IView, IMetricView
     {
         if (SummaryColumn.Find(argument) is not { } column)
         {
-            return $"the map shows one of {string.Join(' ', GetCompletions(state, []))}";
+            return $"column must be one of: {string.Join(' ', GetCompletions(state, []))}";
         }
 
         _metricIndex = SummaryColumn.All.ToList().IndexOf(column);

@@ -11,7 +11,7 @@ internal static class EvidencePanel
         var height = Math.Min(area.Height, lines.Count + 2);
         var box = new Rect(area.X + ((area.Width - width) / 2), area.Y + ((area.Height - height) / 2), width, height);
         screen.Fill(box, theme.IsMonochrome ? Rgb.Default : theme.Panel);
-        var inner = Panel.Draw(screen, box, theme, $"why {row.Name} is {row.State.Word()}", "e closes", highlighted: true);
+        var inner = Panel.Draw(screen, box, theme, $"state details: {row.Name} is {row.State.Word()}", "e close", highlighted: true);
         for (var i = 0; i < lines.Count && i < inner.Height; i++)
         {
             var (label, text) = lines[i];
@@ -30,7 +30,7 @@ internal static class EvidencePanel
         };
         if (state.Node.Detail is not { } detail)
         {
-            lines.Add(("evidence", state.Node.Error.Length > 0 ? state.Node.Error : "asking the seed"));
+            lines.Add(("evidence", state.Node.Error.Length > 0 ? state.Node.Error : "loading"));
             return lines;
         }
 
@@ -43,7 +43,7 @@ internal static class EvidencePanel
         }
 
         AddEvidence(lines, detail.Evidence ?? new Evidence(), state);
-        lines.Add(("clock", FormatClockSkew(row.Standing.ClockSkewMs)));
+        lines.Add(("clock skew", FormatClockSkew(row.Standing.ClockSkewMs)));
         lines.Add(("incarnation", row.Identity.Incarnation.ToString("x16", CultureInfo.InvariantCulture)));
         AddCounters(lines, detail);
         foreach (var maintenance in detail.Maintenance)
@@ -68,21 +68,21 @@ internal static class EvidencePanel
 
     private static void AddEvidence(List<(string, string)> lines, Evidence evidence, AppState state)
     {
-        lines.Add(("seen by", evidence.Observer.Length > 0 ? evidence.Observer : "-"));
+        lines.Add(("observer", evidence.Observer.Length > 0 ? evidence.Observer : "-"));
         lines.Add(("link", evidence.Link switch
         {
-            LinkState.LinkAlive => "alive",
-            LinkState.LinkBroken => "broken",
-            LinkState.LinkSilent => "connected, but silent",
-            _ => "not known",
+            LinkState.LinkAlive => "connected",
+            LinkState.LinkBroken => "disconnected",
+            LinkState.LinkSilent => "connected, not responding",
+            _ => "unknown",
         }));
         lines.Add(("last heartbeat", FormatTimestampWithAge(evidence.LastHeartbeatMs, state)));
         lines.Add(("last sample", FormatTimestampWithAge(evidence.LastSampleMs, state)));
-        lines.Add(("suspicion phi", evidence.Phi > 0 ? evidence.Phi.ToString("0.00", CultureInfo.InvariantCulture) : "-"));
-        lines.Add(("cluster says", evidence.MemberStatus.Length > 0 ? evidence.MemberStatus : "no member"));
+        lines.Add(("phi", evidence.Phi > 0 ? evidence.Phi.ToString("0.00", CultureInfo.InvariantCulture) : "-"));
+        lines.Add(("member status", evidence.MemberStatus.Length > 0 ? evidence.MemberStatus : "not a member"));
         if (evidence.Detail.Length > 0)
         {
-            lines.Add(("in its words", evidence.Detail));
+            lines.Add(("details", evidence.Detail));
         }
     }
 
@@ -91,24 +91,24 @@ internal static class EvidencePanel
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         if (detail.Counters is { } counters)
         {
-            lines.Add(("agent's ticks", $"{counters.MissedTicks} missed, {counters.LateTicks} late"));
+            lines.Add(("agent ticks", $"{counters.MissedTicks} missed, {counters.LateTicks} late"));
             lines.Add(
-                ("agent's outbox", $"{FormatBlockCount(counters.OutboxBlocks)}, {Quantity.Size(counters.OutboxBytes, buffer)}; "
-                    + $"{counters.ThinnedSamples} thinned, {counters.ShedSamples} lost"));
+                ("agent outbox", $"{FormatBlockCount(counters.OutboxBlocks)}, {Quantity.Size(counters.OutboxBytes, buffer)}; "
+                    + $"{counters.ThinnedSamples} downsampled, {counters.ShedSamples} dropped"));
         }
 
         lines.Add(
-            ("seed has kept", $"{FormatBlockCount(detail.BlocksStored)}, {Quantity.Size(detail.BytesStored, buffer)}; {detail.SeedShedSamples} live "
-                + "samples shed"));
+            ("stored on seed", $"{FormatBlockCount(detail.BlocksStored)}, {Quantity.Size(detail.BytesStored, buffer)}; {detail.SeedShedSamples} live "
+                + "samples dropped"));
     }
 
     private static string FormatBlockCount(long count) => count == 1 ? "1 block" : $"{count} blocks";
 
     private static string FormatClockSkew(long ms) => ms switch
     {
-        0 => "as the seed's",
-        > 0 => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0:0.000} s ahead of the seed's"),
-        _ => string.Create(CultureInfo.InvariantCulture, $"{-ms / 1000.0:0.000} s behind the seed's"),
+        0 => "none",
+        > 0 => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0:0.000} s ahead of the seed"),
+        _ => string.Create(CultureInfo.InvariantCulture, $"{-ms / 1000.0:0.000} s behind the seed"),
     };
 
     private static string FormatTimestamp(long ms, AppState state)

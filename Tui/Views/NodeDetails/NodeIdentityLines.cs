@@ -37,7 +37,7 @@ internal static class NodeIdentityLines
         var right = area.Right - 1;
         var note = state.Node.Error.Length > 0
             ? state.Node.Error
-            : $"{(state.History.IsActive ? "until then" : "last")} {state.Node.Range.Name}";
+            : $"{(state.History.IsActive ? "preceding" : "last")} {state.Node.Range.Name}";
         if (area.Width >= 60)
         {
             right -= DisplayWidth.GetTextWidth(note);
@@ -88,17 +88,17 @@ internal static class NodeIdentityLines
         var identity = row.Identity;
         var skewMs = row.Standing.ClockSkewMs;
         var skew = string.Create(
-            CultureInfo.InvariantCulture, $"its clock is {Math.Abs(skewMs) / 1000.0:0.0} s {(skewMs > 0 ? "ahead" : "behind")}");
+            CultureInfo.InvariantCulture, $"clock is {Math.Abs(skewMs) / 1000.0:0.0} s {(skewMs > 0 ? "ahead" : "behind")}");
         string[] parts =
         [
             string.Join(' ', identity.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}={l.Value}")),
             Math.Abs(skewMs) > 500 ? skew : "",
             Release.Differs(identity.AgentVersion, state.Fleet.Seed.Version)
-                ? $"the seed has release {state.Fleet.Seed.Version}: install the same here"
+                ? $"version mismatch: install {state.Fleet.Seed.Version} to match the seed"
                 : "",
             state.Node.Metrics?.UpdateStatus ?? "",
-            identity.FailedCollectors.Count > 0 ? "not measured: " + string.Join(", ", identity.FailedCollectors) : "",
-            state.Node.Detail is { SeedShedSamples: > 0 } detail ? $"{detail.SeedShedSamples} samples shed by the seed" : "",
+            identity.FailedCollectors.Count > 0 ? "failed collectors: " + string.Join(", ", identity.FailedCollectors) : "",
+            state.Node.Detail is { SeedShedSamples: > 0 } detail ? $"{detail.SeedShedSamples} sample(s) dropped by the seed" : "",
         ];
         return Join(parts, theme);
     }

@@ -58,7 +58,7 @@ internal sealed class NodePanes
                 screen.DrawField(
                     inner.X,
                     inner.Y,
-                    s.Node.Error.Length > 0 ? s.Node.Error : $"asking the seed {t.Ellipsis}",
+                    s.Node.Error.Length > 0 ? s.Node.Error : $"loading {t.Ellipsis}",
                     inner.Width,
                     new Style(t.Muted))));
             return panes;
@@ -67,7 +67,7 @@ internal sealed class NodePanes
         if (state.Node.Processes.Count > 0)
         {
             panes.Add(new Pane(
-                "processes", state.History.IsActive ? "the busiest then" : "top 5 by cpu", state.Node.Processes.Count + 1, _tables.DrawProcesses));
+                "processes", state.History.IsActive ? "top at that time" : "top 5 by cpu", state.Node.Processes.Count + 1, _tables.DrawProcesses));
         }
 
         if (metrics.Cores.Count > 0)
@@ -82,9 +82,9 @@ internal sealed class NodePanes
         AddPane("disks", metrics.Disks.Count, _tables.DrawDisks);
         AddPane("hardware", metrics.Hardware.Count, _tables.DrawHardware);
         AddPane("temperatures", metrics.Temperatures.Count, NodeTables.DrawTemperatures);
-        AddPane("own metrics", metrics.CustomMetrics.Count, _tables.DrawCustomMetrics);
+        AddPane("custom metrics", metrics.CustomMetrics.Count, _tables.DrawCustomMetrics);
         AddPane("outages", detail.Outages.Count, NodeTables.DrawOutages);
-        panes.Add(new Pane("states", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.DrawTransitions));
+        panes.Add(new Pane("state history", "", Math.Clamp(detail.Transitions.Count, 1, 8), NodeTables.DrawTransitions));
         return panes;
 
         void AddPane(string title, int count, DrawContent draw)

@@ -124,7 +124,7 @@ internal sealed class NodeTables
         var transitions = state.Node.Detail!.Transitions;
         if (transitions.Count == 0)
         {
-            screen.DrawText(inner.X, inner.Y, "no change of state is known", new Style(theme.Muted), inner.Width);
+            screen.DrawText(inner.X, inner.Y, "no state changes recorded", new Style(theme.Muted), inner.Width);
             return;
         }
 

@@ -8,20 +8,20 @@ internal sealed class NodeView : IView
     private const int PanesPerPage = 3;
 
     public static readonly PageKey AdjacentNodeKeys =
-        new(", .", "other node", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
+        new(", .", "prev/next", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
 
     private readonly NodeBody _body = new();
     private bool _showEvidence;
 
     public NodeView() => Keys = new KeyMap
     {
-        { "charts of 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", PageKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
-        { "the node before or after", AdjacentNodeKeys.WithPosition(9) },
+        { "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", PageKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
+        { "previous or next node", AdjacentNodeKeys.WithPosition(9) },
         { "scroll the tables", PageKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
-        { "why it has this state: the evidence", new PageKey('e', "why this state", 7, _ => _showEvidence = !_showEvidence) },
-        { "back to the nodes", new PageKey(Key.Esc, "back", 4, GoBack) },
+        { "show the evidence for the current state", new PageKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
+        { "back to the node list", new PageKey(Key.Esc, "back", 4, GoBack) },
         { "", PageKeys.Processes.WithPosition(2), PageKeys.NewAlert.WithPosition(3), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(8) },
-        { "its containers", PageKeys.Containers },
+        { "show containers", PageKeys.Containers },
         { "", new(Key.Backspace, "", 0, GoBack), PageKeys.Compare },
     };
 
@@ -43,7 +43,7 @@ internal sealed class NodeView : IView
     {
         if (state.Fleet.FindByName(name) is not { } node)
         {
-            return $"there is no node {name}{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
+            return $"unknown node {name}{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
         }
 
         state.Nodes.Select(node.Id);
@@ -61,9 +61,9 @@ internal sealed class NodeView : IView
         if (row is null)
         {
             var inner = Panel.Draw(screen, area, theme, "node");
-            var text = state.Node.Id is null ? "no node is open: choose one in the nodes view (1)"
-                : state.History.Fleet is not null ? "this node was not known then; n leads back to now"
-                : "the seed no longer knows this node";
+            var text = state.Node.Id is null ? "no node selected; select one in the nodes view (1)"
+                : state.History.Fleet is not null ? "the node did not exist at this time; press n to return to live data"
+                : "the node no longer exists";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }

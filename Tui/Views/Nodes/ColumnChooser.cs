@@ -46,7 +46,7 @@ internal sealed class ColumnChooser
         var height = Math.Min(area.Height, _entries.Count + 3);
         var box = new Rect(area.X + ((area.Width - width) / 2), area.Y + ((area.Height - height) / 2), width, height);
         screen.Fill(box, theme.IsMonochrome ? Rgb.Default : theme.Panel);
-        var inner = Panel.Draw(screen, box, theme, "columns", "c closes", highlighted: true);
+        var inner = Panel.Draw(screen, box, theme, "columns", "c close", highlighted: true);
         var rows = Math.Max(1, inner.Height - 1);
         var top = Math.Clamp(_selectedIndex - rows + 1, 0, Math.Max(0, _entries.Count - rows));
         for (var i = 0; i < rows && top + i < _entries.Count; i++)
@@ -66,7 +66,7 @@ internal sealed class ColumnChooser
         screen.DrawField(
             inner.X + 1,
             inner.Bottom - 1,
-            $"Space on/off  {theme.LeftRight} order  + any metric  0 as it was",
+            $"Space toggle  {theme.LeftRight} move  + add metric  0 reset",
             inner.Width - 2,
             new Style(theme.Muted));
     }

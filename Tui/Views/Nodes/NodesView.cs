@@ -18,27 +18,27 @@ internal sealed class NodesView : IView
 
     public NodesView() => Keys = new KeyMap
     {
-        { "select a node; Home and End; mouse wheel", PageKey.ForRowSelection(static state => state.Nodes), new("PgUp PgDn", "", 0) },
-        { "open it; or click it twice", new PageKey(Key.Enter, "open", 1, PageKeys.OpenSelected) },
+        { "select a node (also Home, End, mouse wheel)", PageKey.ForRowSelection(static state => state.Nodes), new("PgUp PgDn", "", 0) },
+        { "open the node (or double-click)", new PageKey(Key.Enter, "open", 1, PageKeys.OpenSelected) },
         {
             "sort by the next or previous column, or click a heading",
             new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
             new('S', "", 0, static state => CycleSortColumn(state, -1))
         },
         {
-            "turn the order round", new PageKey('r', "reverse", 14, static state =>
+            "reverse the sort order", new PageKey('r', "reverse", 14, static state =>
             {
                 state.Nodes.Reverse();
                 state.Nodes.Refresh(state.Fleet);
             })
         },
-        { "filter; Esc clears it", PageKeys.Filter.WithPosition(2) },
-        { "columns: which, in which order, any metric", new PageKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
-        { "mark nodes; compare them", new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()), PageKeys.Compare.WithPosition(9) },
-        { "all processes of its machine", PageKeys.Processes.WithPosition(10) },
-        { "the containers of all machines", PageKeys.Containers },
-        { "warn me: a rule of what is shown", PageKeys.NewAlert.WithPosition(4) },
-        { "add a machine: the line to paste there", PageKeys.AddNode.WithPosition(13) },
+        { "filter nodes; Esc to clear", PageKeys.Filter.WithPosition(2) },
+        { "select and reorder columns", new PageKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
+        { "mark nodes; compare marked nodes", new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()), PageKeys.Compare.WithPosition(9) },
+        { "show the node's processes", PageKeys.Processes.WithPosition(10) },
+        { "show containers on all nodes", PageKeys.Containers },
+        { "create an alert rule for the current metric", PageKeys.NewAlert.WithPosition(4) },
+        { "add a node (create a join command)", PageKeys.AddNode.WithPosition(13) },
         { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(7), PageKeys.Command.WithPosition(12) },
         { "", new(Key.Esc, "", 0, PageKeys.ClearFilterOrReturnToLive), PageKey.ForZoom(_preview.Zoom) },
     };
@@ -56,7 +56,7 @@ internal sealed class NodesView : IView
 
     public KeyMap Keys { get; }
     public bool CapturesAllKeys => _columnChooser.IsOpen;
-    public string ArgumentName => "WORDS";
+    public string ArgumentName => "FILTER";
 
     public string? ApplyArgument(AppState state, string argument)
     {
@@ -120,7 +120,7 @@ internal sealed class NodesView : IView
 
         if (list.Rows.Count == 0)
         {
-            EmptyNodeListMessage.DrawMessage(screen, inner, theme, "no node matches the filter", "Esc clears it");
+            EmptyNodeListMessage.DrawMessage(screen, inner, theme, "no nodes match the filter", "press Esc to clear the filter");
         }
 
         _statusLine.Draw(screen, area.Y, area.X + 5 + DisplayWidth.GetTextWidth(title), area.Right - length - 5, state, theme);
@@ -206,7 +206,7 @@ internal sealed class NodesView : IView
         var theme = line.Theme;
         if (row.Vitals.TimeMs == 0)
         {
-            var text = row.State == AvailabilityJoining ? "waiting for its first sample" : "no data";
+            var text = row.State == AvailabilityJoining ? "waiting for first sample" : "no data";
             x = screen.DrawText(x, y, text, line.MutedStyle, end - x);
         }
         else

@@ -114,15 +114,15 @@ internal sealed class ProcessesView : IView
         var note = (isLoaded ? _list : null) switch
         {
             null => "",
-            { BusiestOnly: true, Total: var total } => $"the busiest {total} of that second",
+            { BusiestOnly: true, Total: var total } => $"top {total} at that time",
             { Total: var total } => _rows.Rows.Count == total ? $"{total}" : $"{_rows.Rows.Count} of {total}",
         };
-        var inner = Panel.Draw(screen, area, theme, $"processes of {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}", note);
+        var inner = Panel.Draw(screen, area, theme, $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}", note);
         if (!isLoaded || _list is null || _rows.Rows.Count == 0)
         {
-            var text = state.Node.Id is null ? "no node is open: choose one in the nodes view (1)"
+            var text = state.Node.Id is null ? "no node selected; select one in the nodes view (1)"
                 : isLoaded && (_list is not null || _error.Length > 0) ? EmptyMessage
-                : $"asking {nodeName} {theme.Ellipsis}";
+                : $"loading processes from {nodeName} {theme.Ellipsis}";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
@@ -130,7 +130,7 @@ internal sealed class ProcessesView : IView
         _table.Draw(screen, inner, _rows, state, theme, Array.IndexOf(ColumnSortOrders, _rows.Order));
     }
 
-    private string EmptyMessage => _error.Length > 0 ? _error : "no process matches the filter";
+    private string EmptyMessage => _error.Length > 0 ? _error : "no processes match the filter";
 
     private void HandleResponse((string Node, long? AtMs) key, object response)
     {
@@ -144,7 +144,7 @@ internal sealed class ProcessesView : IView
         {
             ProcessList list => (list, ""),
             QueryRefused refused => (null, refused.Text),
-            _ => (null, "the seed did not answer"),
+            _ => (null, "no response from the seed"),
         };
         _rows.Update(_list);
     }
@@ -175,7 +175,7 @@ internal sealed class ProcessesView : IView
     {
         if (state.History.IsActive)
         {
-            state.Notice = ("this is the past: n goes back to now", false);
+            state.Notice = ("cannot run actions while viewing history; press n to return to live data", false);
             return null;
         }
 
@@ -195,5 +195,5 @@ internal sealed class ProcessesView : IView
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "part of a name, a user, or a number") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
+        state.ShowPrompt(new Prompt("filter", "search by name, user or PID") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
 }

@@ -22,13 +22,13 @@ internal sealed class TopView : IView
     public TopView() => Keys = new KeyMap
     {
         {
-            "the next or previous metric",
+            "next or previous metric",
             new('s', "metric", 2, static state => state.Top.CycleMetric(1)),
             new('S', "", 0, static state => state.Top.CycleMetric(-1))
         },
-        { "of the last 1m to 30d", PageKey.ForZoom(static (state, by) => state.Top.Zoom(by), 3, "range") },
+        { "time range, from 1m to 30d", PageKey.ForZoom(static (state, by) => state.Top.Zoom(by), 3, "range") },
         {
-            "by mean, max, min, last; least first",
+            "rank by mean, max, min or last; reverse",
             new('b', "by", 7, static state => state.Top.CycleAggregation()),
             new('r', "reverse", 8, static state => state.Top.Reverse())
         },
@@ -73,14 +73,14 @@ internal sealed class TopView : IView
     {
         var top = state.Top;
         var title =
-            $"{(top.LowestFirst ? "least" : "most")} {top.Metric.Title}, by {TopAggregations.GetName(top.Aggregation)}, "
+            $"{(top.LowestFirst ? "lowest" : "highest")} {top.Metric.Title}, by {TopAggregations.GetName(top.Aggregation)}, "
                 + $"{(state.History.IsActive ? "" : "last ")}{top.Range.Name}";
         var inner = Panel.Draw(screen, area, theme, title, FormatNote(state));
         if (top.Response is not { } response || response.Entries.Count == 0 || top.Error.Length > 0)
         {
             var text = top.Error.Length > 0 ? top.Error
-                : top.Response is null ? $"asking the seed {theme.Ellipsis}"
-                : "no node measured this in that time";
+                : top.Response is null ? $"loading {theme.Ellipsis}"
+                : "no data for this metric in the selected range";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
@@ -96,9 +96,9 @@ internal sealed class TopView : IView
             return "";
         }
 
-        var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.History.AtMs) ? "" : "asking, ";
-        var noDataSuffix = response.NodesWithout > 0 ? $", {response.NodesWithout} without" : "";
-        return $"{loadingPrefix}{response.Nodes} nodes{noDataSuffix}";
+        var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.History.AtMs) ? "" : "loading, ";
+        var noDataSuffix = response.NodesWithout > 0 ? $", {response.NodesWithout} without data" : "";
+        return $"{loadingPrefix}{response.Nodes} node(s){noDataSuffix}";
     }
 
     private static double GetRankedValue(TopEntry entry, TopBy aggregation) => aggregation switch

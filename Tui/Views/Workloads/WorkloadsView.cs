@@ -31,7 +31,7 @@ internal abstract class WorkloadsView : IView
         _sortOrders = sortOrders;
         Keys = new KeyMap
         {
-            { "", PageKey.ForRowSelection(_ => _rows), new(Key.Enter, "its machine", 1, OpenNode) },
+            { "", PageKey.ForRowSelection(_ => _rows), new(Key.Enter, "node", 1, OpenNode) },
             { "", new('s', "sort", 2, _ => _rows.CycleSortOrder(1)), new('S', "", 0, _ => _rows.CycleSortOrder(-1)), new('r', "", 0, _ => _rows.Reverse()) },
             { "", new PageKey('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 3), ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
@@ -57,7 +57,7 @@ internal abstract class WorkloadsView : IView
     {
         if (argument.Length > 0 && state.Fleet.FindByName(argument) is null)
         {
-            return $"there is no node {argument}{DidYouMean.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
+            return $"unknown node {argument}{DidYouMean.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
         }
 
         _nodeName = argument;
@@ -94,15 +94,15 @@ internal abstract class WorkloadsView : IView
     {
         var list = _loadedNodeName == _nodeName ? _list : null;
         var note = list is null ? "" : _rows.Rows.Count == list.Total ? $"{list.Total}" : $"{_rows.Rows.Count} of {list.Total}";
-        var unresponsiveSuffix = list is { Silent: > 0 } ? $", {list.Silent} silent" : "";
-        var title = $"{Name} of {(_nodeName.Length > 0 ? _nodeName : "all nodes")}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}";
+        var unresponsiveSuffix = list is { Silent: > 0 } ? $", {list.Silent} not responding" : "";
+        var title = $"{Name} on {(_nodeName.Length > 0 ? _nodeName : "all nodes")}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}";
         var inner = Panel.Draw(screen, area, theme, title, note + unresponsiveSuffix);
         if (list is null || _rows.Rows.Count == 0)
         {
-            var text = _loadedNodeName != _nodeName ? $"asking {(_nodeName.Length > 0 ? _nodeName : "all nodes")} {theme.Ellipsis}"
+            var text = _loadedNodeName != _nodeName ? $"loading from {(_nodeName.Length > 0 ? _nodeName : "all nodes")} {theme.Ellipsis}"
                 : _error.Length > 0 ? _error
-                : _rows.Filter.Length > 0 ? $"none of the {Name} match the filter"
-                : $"there are no {Name}";
+                : _rows.Filter.Length > 0 ? $"no {Name} match the filter"
+                : $"no {Name} found";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
@@ -130,7 +130,7 @@ internal abstract class WorkloadsView : IView
         {
             WorkloadList list => (list, ""),
             QueryRefused refused => (null, refused.Text),
-            _ => (null, "the seed did not answer"),
+            _ => (null, "no response from the seed"),
         };
         _rows.Update(_list);
     }
@@ -156,5 +156,5 @@ internal abstract class WorkloadsView : IView
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "part of a name, a node, an image or a state") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
+        state.ShowPrompt(new Prompt("filter", "search by name, node, image or state") { OnTextChanged = _rows.SetFilter }, _rows.Filter);
 }

@@ -94,7 +94,7 @@ internal sealed class SystemdWatcher : IUnitSource
         }
         catch (Exception e) when (e is DBusExceptionBase or IOException or TimeoutException or SocketException or InvalidOperationException)
         {
-            LastError = $"systemd does not answer: {e.Message}";
+            LastError = $"failed to query systemd: {e.Message}";
         }
     }
 

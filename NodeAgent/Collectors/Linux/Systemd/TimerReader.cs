@@ -65,7 +65,7 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
 
         if (timers.Count > MaxTimers)
         {
-            faults.Add($"timers ({timers.Count - MaxTimers} are over the limit of {MaxTimers})");
+            faults.Add($"timers (limit of {MaxTimers} exceeded by {timers.Count - MaxTimers})");
         }
 
         // Disabling a timer resolves its alert, so the last failure must not reappear as a failed unit.
