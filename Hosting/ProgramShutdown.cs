@@ -7,8 +7,8 @@ namespace ClusterMonitor.Hosting;
 public sealed class ProgramShutdown : IExtension
 {
     /// <summary>
-    /// The configuration that lets the first phase run for the maximum timer duration, without continuing on timeout. Terminate bypasses
-    /// the phases.
+    /// The configuration that lets the first shutdown phase wait almost indefinitely, and makes <c>ActorSystem.Terminate</c> bypass
+    /// coordinated shutdown.
     /// </summary>
     public static readonly Config Config = ConfigurationFactory.ParseString("""
         akka.coordinated-shutdown {
@@ -36,7 +36,7 @@ public sealed class ProgramShutdown : IExtension
     public void HoldFirstPhase()
     {
         var shutdown = CoordinatedShutdown.Get(_system);
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "until-the-program-ends", async () =>
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "wait-for-program-shutdown", async () =>
         {
             if (_reason is null)
             {

@@ -44,7 +44,7 @@ public sealed class ProgramSignals : IDisposable
         _registrations.ForEach(r => r.Dispose());
     }
 
-    /// <summary>Internal so that tests can simulate a signal.</summary>
+    /// <summary>Handles a signal. This method is internal so that tests can simulate signals.</summary>
     internal void HandleSignal(PosixSignal signal)
     {
         if (signal == PosixSignal.SIGHUP && _onHangup is not null)

@@ -191,7 +191,7 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
     /// <summary>Gets all message types that can be sent to another process or persisted.</summary>
     public static IEnumerable<Type> Types => Manifests.Keys;
 
-    /// <summary>Gets the manifests that are no longer read and must not be reused.</summary>
+    /// <summary>Gets the manifests of removed message types, which must not be reused.</summary>
     public static IReadOnlyList<string> Retired { get; } = [];
 
     /// <inheritdoc/>

@@ -138,7 +138,7 @@ internal sealed class AgentService : ServiceBase
 
     public static bool IsInstalled() => Array.Exists(ServiceController.GetServices(), s => s.ServiceName == Name);
 
-    /// <summary>Starts or restarts the service so that it picks up a completed join.</summary>
+    /// <summary>Starts or restarts the service so that it loads the certificate and seed address saved by <c>join</c>.</summary>
     /// <returns>An error message, or null if the service is running.</returns>
     public static string? Restart()
     {
@@ -162,8 +162,8 @@ internal sealed class AgentService : ServiceBase
     }
 
     /// <summary>
-    /// Starts the agent. Windows restarts a service that exits unexpectedly, so a missing join or invalid settings are reported as a
-    /// startup failure instead.
+    /// Starts the agent. If the node has not joined a cluster or its settings are invalid, startup fails, because Windows would keep
+    /// restarting a service that starts and then exits.
     /// </summary>
     protected override void OnStart(string[] args)
     {

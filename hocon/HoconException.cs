@@ -14,14 +14,14 @@ public readonly record struct HoconOrigin(string Source, int Line, int Column)
 
 /// <summary>
 /// The exception that is thrown when text is not valid HOCON or exceeds a limit. The message is a single line with the location, the error
-/// and a suggested fix.
+/// and, where possible, a suggested fix.
 /// </summary>
 public sealed partial class HoconException : Exception
 {
     private static readonly char[] WordDelimiters = [' ', '\t', '\n', '"', '\''];
 
     /// <param name="problem">
-    /// A single-line description of the error and its fix, without the location. Credentials in URLs are redacted.
+    /// A single-line description of the error, without the location. Credentials in URLs and connection strings are redacted.
     /// </param>
     public HoconException(HoconOrigin origin, string problem)
         : this(HiddenLogin.In(Truncate(problem)), origin)

@@ -2,6 +2,7 @@ using Hocon.Parsing;
 
 namespace Hocon;
 
+/// <summary>A HOCON document returned by an include resolver.</summary>
 /// <param name="Name">The canonical name of the source, which is used to detect include cycles.</param>
 public sealed record HoconSource(string Name, string Text);
 
@@ -16,7 +17,8 @@ public delegate HoconSource? HoconIncludeResolver(string including, string reque
 /// </summary>
 public static class HoconReader
 {
-    /// <param name="text">The HOCON text, at most 4 Mi characters long.</param>
+    /// <summary>Parses HOCON text and resolves its includes and substitutions.</summary>
+    /// <param name="text">The HOCON text, at most 4,194,304 characters long.</param>
     /// <param name="sourceName">The name used in error messages, typically a file name.</param>
     /// <param name="include">Resolves includes. If null, any include is an error.</param>
     /// <param name="environment">Resolves substitutions that the text does not define. If null, no external values are available.</param>

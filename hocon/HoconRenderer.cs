@@ -4,7 +4,8 @@ using System.Text;
 namespace Hocon;
 
 /// <summary>
-/// Renders resolved values as plain HOCON with one field per line. All scalars except null, booleans and integers are quoted.
+/// Renders resolved values as plain HOCON with one field per line. Scalars are quoted, except for null, true, false and unsigned integers
+/// of up to 18 digits.
 /// </summary>
 internal static class HoconRenderer
 {

@@ -29,6 +29,7 @@ public static class TextFile
         _ => Encoding.UTF8,
     };
 
+    /// <summary>Reads a text file up to a length limit. Invalid UTF-8 sequences are replaced with <see cref="Unreadable"/>.</summary>
     /// <param name="most">The maximum number of characters to read.</param>
     /// <returns>The file contents, or null if the file exceeds the limit.</returns>
     public static string? Read(string path, int most)

@@ -87,7 +87,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
                 Error = "no response from the seed; check the event log for the result";
                 break;
             case RequestFailed:
-                HasStarted = true; // It may have started; never resend.
+                HasStarted = true; // The action may have started; do not resend.
                 break;
             default:
                 Error = $"unexpected response {response.GetType().Name} from the seed; check that the seed and client versions match";

@@ -65,8 +65,8 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             folder.EnsureReadable(
                 file,
-                "on the seed host, pass the seed's --data directory; on other hosts, run the join command printed by Seed token create --role dashboard "
-                    + "on the seed host");
+                "on the seed host, pass the seed's --data directory; on other hosts, run `Seed token create --role dashboard` on the seed host "
+                    + "and then run the printed join command");
         }
 
         return certificate;

@@ -23,7 +23,9 @@ internal readonly struct AlertDto(AlertInfo alert)
     public string Node => alert.Node;
     public string NodeId => alert.NodeId;
 
-    /// <summary>Gets the ID of the node that hosts the checked service.</summary>
+    /// <summary>
+    /// Gets the ID of the node that hosts the checked service, or null if the node is unknown or the alert is not for a check.
+    /// </summary>
     public string? MachineId => Json.NullIfEmpty(alert.MachineId);
 
     public string Text => alert.Text;

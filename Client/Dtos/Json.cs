@@ -30,8 +30,7 @@ internal static class Json
         JsonSerializer.Serialize(writer, report, GetTypeInfo<T>());
     }
 
-    /// <summary>Converts Unix time to a timestamp.</summary>
-    /// <param name="unixMs">The Unix time in milliseconds, or 0 to return null.</param>
+    /// <summary>Converts Unix time in milliseconds to a timestamp. Returns null for 0, which means that the time is not set.</summary>
     public static DateTimeOffset? ToTimestamp(long unixMs) => unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs) : null;
 
     /// <summary>Returns null for NaN and infinity, which JSON cannot represent.</summary>

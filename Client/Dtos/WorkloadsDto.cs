@@ -26,7 +26,7 @@ internal readonly struct WorkloadDto(WorkloadLine workload)
     /// <summary>Gets the duration of the job's last run, in seconds.</summary>
     public double? Duration => workload.DurationMs > 0 ? workload.DurationMs / 1000.0 : null;
 
-    /// <summary>Gets the job's next scheduled start time.</summary>
+    /// <summary>Gets the job's next scheduled start time, or null if it is unknown.</summary>
     public DateTimeOffset? Next => Json.ToTimestamp(workload.NextMs);
 
     /// <summary>Gets the last line of output from a failed job.</summary>

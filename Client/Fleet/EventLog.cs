@@ -83,7 +83,7 @@ internal sealed class EventLog(int capacity = 2000)
     }
 }
 
-/// <param name="IsRejected">Whether a node was rejected because its name is already in use.</param>
+/// <param name="IsRejected">Whether the event records that the seed rejected a node or peer.</param>
 /// <param name="IsCheck">Whether the event refers to a check rather than a node.</param>
 internal sealed record EventLine(
     long TimeMs,

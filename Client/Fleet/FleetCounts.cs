@@ -35,7 +35,10 @@ internal sealed class FleetCounts
     /// <summary>Gets the name of the unavailable node if there is exactly one; otherwise, an empty string.</summary>
     public string UnavailableNodeName { get; }
 
-    /// <summary>Gets a label shared by all unavailable nodes.</summary>
+    /// <summary>
+    /// Gets a label that all unavailable nodes share and at least one available node lacks. The key is null if there is no such label or
+    /// fewer than two nodes are unavailable.
+    /// </summary>
     public (string? Key, string? Value) CommonLabel { get; }
 
     /// <summary>Gets the Unix time in milliseconds at which the earliest current outage began, or 0 if all nodes are available.</summary>

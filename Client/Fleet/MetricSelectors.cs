@@ -12,7 +12,7 @@ internal static class MetricSelectors
         if (metric.EndsWith('}') && metric.IndexOf('{', StringComparison.Ordinal) is var braceIndex and > 0)
         {
             name = metric[..braceIndex];
-            source = "attribute of " + metric[..braceIndex];
+            source = "an attribute of " + metric[..braceIndex];
             attributes = metric[(braceIndex + 1)..^1].Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         }
 
@@ -27,7 +27,7 @@ internal static class MetricSelectors
         {
             if (!Labels.TryParse(text, out var attribute, out var error))
             {
-                throw new UsageError($"invalid {source} \"{text}\": {error}");
+                throw new UsageError($"invalid value \"{text}\" for {source}: {error}");
             }
 
             selector.Attributes[attribute.Key] = attribute.Value;

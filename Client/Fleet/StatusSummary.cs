@@ -103,7 +103,7 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
     /// <summary>Gets the name of the unavailable node if there is exactly one.</summary>
     public string UnavailableNodeName { get; init; } = "";
 
-    /// <summary>Gets a label shared by all unavailable nodes.</summary>
+    /// <summary>Gets a label shared by all unavailable nodes. The key is null if there is no such label.</summary>
     public (string? Key, string? Value) CommonLabel { get; init; }
 
     /// <summary>Gets the Unix time in milliseconds at which the earliest current outage began.</summary>

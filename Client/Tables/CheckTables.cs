@@ -52,14 +52,14 @@ internal static class CheckTables
     {
         var buffer = new char[Quantity.BufferSize];
         context.Out.WriteLine(ControlCharEscaper.Escape(
-            $"{check.Name} ({FormatTarget(check)}) is {check.Standing.State.Word()} since "
+            $"{check.Name} ({FormatTarget(check)}) has been {check.Standing.State.Word()} since "
                 + $"{clock.FormatLongTime(check.Standing.SinceMs, buffer)}: {check.Standing.Reason}"));
         WriteLocations(context, check.Places);
         foreach (var (i, outage) in check.Outages.Index())
         {
             var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " (ongoing)" : "";
             context.Out.WriteLine(ControlCharEscaper.Escape(
-                $"down {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: {outage.Reason}"));
+                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: {outage.Reason}"));
         }
 
         if (check.Outages.Count == 0)

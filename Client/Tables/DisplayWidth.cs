@@ -97,7 +97,8 @@ internal static class DisplayWidth
     }
 
     /// <summary>
-    /// Determines whether the character is ASCII and is not followed by a combining character. This is the fast path for most text.
+    /// Determines whether the character is ASCII and cannot form a grapheme cluster with the next character. This is the fast path for most
+    /// text.
     /// </summary>
     public static bool IsSimpleAscii(ReadOnlySpan<char> text, int i) =>
         text[i] < 0x7F && (i + 1 == text.Length || text[i + 1] < 0x300) && text[i] != '\r';

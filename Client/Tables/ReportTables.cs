@@ -38,9 +38,9 @@ internal static class ReportTables
 
         if (fleet.Seed.HistoryBytes > 0 && timeSuffix.Length == 0)
         {
-            var size = $"history {Quantity.Size(fleet.Seed.HistoryBytes, buffer)}";
+            var size = $"history size: {Quantity.Size(fleet.Seed.HistoryBytes, buffer)}";
             var expected = fleet.Seed.HistoryExpectedBytes > 0
-                ? $", {Quantity.Size(fleet.Seed.HistoryExpectedBytes, buffer)} expected at full retention"
+                ? $" ({Quantity.Size(fleet.Seed.HistoryExpectedBytes, buffer)} expected at full retention)"
                 : "";
             context.Out.WriteLine(size + expected);
         }
@@ -84,7 +84,7 @@ internal static class ReportTables
         var hasAttributes = response.Entries.Any(e => e.Attributes.Count > 0);
         context.Out.WriteLine(ControlCharEscaper.Escape(
             $"{selectorText} by {TopAggregations.GetName(query.By)}{(query.Lowest ? ", lowest first" : "")}: "
-                + $"{response.Entries.Count} {(hasAttributes ? "on" : "of")} {response.Nodes} nodes{noDataText}{failedText}"));
+                + $"{response.Entries.Count} {(hasAttributes ? "series on" : "of")} {response.Nodes} {(response.Nodes == 1 ? "node" : "nodes")}{noDataText}{failedText}"));
 
         string FormatValue(double value) => Quantity.Measure(value, response.Unit, buffer).ToString();
     }

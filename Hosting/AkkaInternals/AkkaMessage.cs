@@ -153,7 +153,7 @@ internal readonly ref struct AkkaMessage
         return true;
     }
 
-    /// <summary>Only the last path segment can have a UID.</summary>
+    /// <summary>Removes the <c>#uid</c> suffix, which is valid only on the last path segment.</summary>
     private static ReadOnlySpan<byte> TrimUid(ReadOnlySpan<byte> path) =>
         path.LastIndexOfAny("/#"u8) is >= 0 and var index && path[index] == '#' ? path[..index] : path;
 

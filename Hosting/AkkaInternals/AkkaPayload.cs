@@ -8,7 +8,7 @@ internal static class AkkaPayload
 {
     private const int AssociateCommand = 1;
 
-    /// <summary>Values 2 to 5 are the disassociate and heartbeat commands and the two disassociation reasons.</summary>
+    /// <summary>The highest valid command type. Values 2 to 5 are the heartbeat command and the three disassociate commands.</summary>
     private const int MaxCommand = 5;
 
     /// <summary>

@@ -25,7 +25,8 @@ internal static class AkkaSystem
     }
 
     /// <summary>
-    /// Akka.Remote never releases its thread-local actor caches, which would leak every actor system that an agent creates.
+    /// Disposes of Akka.Remote's thread-local actor caches. Akka never releases them, so they would leak every actor system that an agent
+    /// creates.
     /// </summary>
     private static void DisposeThreadLocalCaches(ActorSystemImpl system)
     {

@@ -27,7 +27,7 @@ public static class OptionValidators
     public static string? ValidateDuration(string text) =>
         HoconUnits.TryDuration(text, out var value) && value != Timeout.InfiniteTimeSpan
             ? null
-            : "must be a duration such as 500ms, 10s, 5m, 2h, 1d";
+            : "must be a duration such as 500ms, 10s, 5m, 2h or 1d";
 
     /// <summary>Rejects a duration that is a bare number other than 0, which HOCON reads as milliseconds.</summary>
     public static string? ValidateDurationUnit(string text) =>

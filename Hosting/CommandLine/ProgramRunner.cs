@@ -111,7 +111,7 @@ public sealed class ProgramRunner
 
     private int ReportUsageError(string error)
     {
-        _context.WriteError($"{error.TrimEnd('.')}; see {_context.Name} --help");
+        _context.WriteError($"{error.TrimEnd('.')} (see {_context.Name} --help)");
         return ExitCodes.Usage;
     }
 

@@ -48,7 +48,7 @@ public sealed class CertificateRenewal : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _key?.Dispose();
 
-    private void ScheduleCheck(TimeSpan delay) => Timers.StartSingleTimer("look", new CheckExpiry(), delay);
+    private void ScheduleCheck(TimeSpan delay) => Timers.StartSingleTimer("check-expiry", new CheckExpiry(), delay);
 
     private void RenewIfDue()
     {

@@ -185,8 +185,8 @@ public static class EnrollmentClient
             throw new InvalidDataException(string.Create(
                 CultureInfo.InvariantCulture,
                 $"CA fingerprint mismatch (server {FormatFingerprint(fingerprint)}, token "
-                    + $"{FormatFingerprint(options.Token.Fingerprint)}): wrong cluster or possible man-in-the-middle attack; the token was not sent. Check "
-                    + $"HOST:PORT and create the token on that seed"));
+                    + $"{FormatFingerprint(options.Token.Fingerprint)}): wrong cluster or possible man-in-the-middle attack; the token was not sent; check "
+                    + $"the seed address and that the token was created on that seed"));
         }
 
         var caCertificate = X509CertificateLoader.LoadCertificate(greeting.Authority.Span);

@@ -63,7 +63,7 @@ public sealed class DataFolder
     /// <summary>Gets the log file that the seed writes while its terminal dashboard is active.</summary>
     public string SeedLogFile => Combine("seed.log");
 
-    /// <summary>Gets the seed's certificate files.</summary>
+    /// <summary>Gets the certificate files that the seed presents to agents, dashboards and other seeds.</summary>
     public CertificateFiles SeedCertificate => CertificateFiles.InDirectory(SeedDirectory, "seed");
 
     /// <summary>Gets the certificate files that the seed's CLI commands use to authenticate as an operator.</summary>

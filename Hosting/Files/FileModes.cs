@@ -79,7 +79,8 @@ public static class FileModes
     }
 
     /// <summary>
-    /// Retries briefly on Windows, where a file cannot be replaced while another process, such as a virus scanner, has it open.
+    /// Replaces a file, retrying for up to one second on Windows, where the move fails while another process, such as a virus scanner, has
+    /// the file open.
     /// </summary>
     private static void Replace(string path, string source)
     {

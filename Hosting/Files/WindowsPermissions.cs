@@ -32,7 +32,7 @@ public static class WindowsPermissions
     }
 
     /// <summary>
-    /// Verifies the owner of an existing directory, because any user can create directories where service data is stored.
+    /// Verifies the owner of an existing directory, because any user could have created the service's data directory in advance.
     /// </summary>
     /// <exception cref="UserError">The directory exists and is owned by an untrusted account.</exception>
     public static void EnsureTrustedOwner(string path)

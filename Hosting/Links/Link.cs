@@ -224,7 +224,7 @@ internal sealed class Link
         }
         else if (_isEchoRequested)
         {
-            SendHeartbeat(_owner.NowUs - MaxRoundTripUs); // Backdated to skip the RTT update, which would be reported to the seed.
+            SendHeartbeat(_owner.NowUs - MaxRoundTripUs); // Backdated so that the echo is not recorded as a round trip.
         }
         else
         {

@@ -62,7 +62,7 @@ internal sealed class LinkChannel(
 
     public override bool Write(ByteString payload) => link.Send(FrameKind.Data, Id, payload.Span);
 
-    [Obsolete("Akka calls the overload with a reason, which calls this one.")]
+    [Obsolete("Use the overload that takes a reason. Akka forwards that overload to this method.")]
     public override void Disassociate() => link.CloseChannel(Id);
 
     private void SetListener(IHandleEventListener listener)

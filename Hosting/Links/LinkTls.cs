@@ -191,7 +191,7 @@ internal static class LinkSockets
     }
 
     /// <summary>
-    /// Windows Server 2016 lacks the keep-alive socket options. This IOCTL is available on all versions and always sends 10 probes.
+    /// Enables keep-alives with an IOCTL, because Windows Server 2016 lacks the keep-alive socket options. Windows always sends 10 probes.
     /// </summary>
     [SupportedOSPlatform("windows")]
     private static void ConfigureWindows(Socket socket)

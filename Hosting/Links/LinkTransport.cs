@@ -30,7 +30,9 @@ public sealed class LinkTransport : Transport
         MaximumPayloadBytes = LinkSettings.Read(config).MaxFrameSize - LinkFrame.HeaderSize - 4;
     }
 
-    /// <summary>Resolved lazily so that an unreadable certificate is reported from <see cref="Listen"/>.</summary>
+    /// <summary>
+    /// Gets the links, which are resolved lazily so that an unreadable certificate is reported from <see cref="Listen"/>.
+    /// </summary>
     private PeerLinks Links => _links ??= PeerLinks.Get(_system);
 
     /// <inheritdoc/>

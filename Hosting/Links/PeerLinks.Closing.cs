@@ -3,7 +3,9 @@ namespace ClusterMonitor.Hosting.Links;
 // Liveness probes and link shutdown.
 public sealed partial class PeerLinks
 {
-    /// <summary>Probes are throttled because replying to every agent each second would use about 10% of a seed's CPU time.</summary>
+    /// <summary>
+    /// The idle time after which a seed is probed. Replying to every agent each second would use about 10% of a seed's CPU time.
+    /// </summary>
     private const long ProbeAfterIdleMs = 2_000;
 
     /// <summary>Requests a heartbeat echo from a seed if nothing has been received recently.</summary>

@@ -15,7 +15,10 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     /// </summary>
     private const string SharedSystemHost = "0.0.0.0";
 
-    /// <summary>Chosen to be above the registered ports and the Linux ephemeral port range.</summary>
+    /// <summary>
+    /// The first port in the addresses of actor systems that share these links. It is above the registered ports and the Linux ephemeral
+    /// port range.
+    /// </summary>
     private const int FirstSharedSystemPort = 61_000;
 
     /// <summary>The time a link must be idle before another host with the same certificate can take over its address.</summary>
@@ -306,7 +309,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         ScheduleHeartbeats(Settings.HeartbeatInterval);
         _ = link.RunAsync(reader);
         _system.EventStream.Publish(new LinkEstablished(link.Address, peer));
-        ReauthorizeLinks(); // Catch a revocation during the handshake.
+        ReauthorizeLinks(); // The certificate may have been revoked during the handshake.
         return link;
     }
 

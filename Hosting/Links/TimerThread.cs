@@ -19,7 +19,7 @@ internal sealed class TimerThread(TimeProvider time)
     private readonly object _lock = new();
     private readonly long _startTimestamp = time.GetTimestamp();
 
-    /// <summary>Ordered by due time, and then by insertion order.</summary>
+    /// <summary>The pending timers, ordered by due time and then by insertion order.</summary>
     private readonly PriorityQueue<TimerEntry, (TimeSpan Due, long Order)> _timers = new();
     private long _nextSequence;
     private bool _hasThread;
@@ -64,7 +64,7 @@ internal sealed class TimerThread(TimeProvider time)
             if (!_hasThread)
             {
                 _hasThread = true;
-                new Thread(Run) { IsBackground = true, Name = "alarms" }.UnsafeStart();
+                new Thread(Run) { IsBackground = true, Name = "timers" }.UnsafeStart();
             }
             else if (due < _wakeTime)
             {

@@ -31,7 +31,7 @@ public sealed class EgressPolicy
 
     private EgressPolicy(AllowRule[] rules) => _rules = rules;
 
-    /// <summary>Whether an allowlist is configured.</summary>
+    /// <summary>Gets a value indicating whether an allowlist is configured.</summary>
     public bool IsRestricted => _rules.Length > 0;
 
     /// <summary>
@@ -66,7 +66,9 @@ public sealed class EgressPolicy
     /// <summary>Determines whether a DNS query for the name is allowed, regardless of what the name resolves to.</summary>
     public bool AllowsName(string name) => _rules.Length == 0 || _rules.Any(p => p.MatchesName(name));
 
-    /// <summary>Determines whether the address is link-local or a cloud metadata endpoint, also when embedded in an IPv6 address.</summary>
+    /// <summary>
+    /// Determines whether the address is link-local or a cloud metadata endpoint, including IPv4 addresses embedded in an IPv6 address.
+    /// </summary>
     public static bool IsBlocked(IPAddress address)
     {
         if (address.AddressFamily == AddressFamily.InterNetworkV6 && IPv4EmbeddingPrefixes.Any(c => c.Contains(address)))

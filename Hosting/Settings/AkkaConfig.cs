@@ -235,7 +235,8 @@ public static class AkkaConfig
             }
         }
 
-        // The timeout applies between two events. The journal is in-process and always responds eventually, even on a heavily loaded host.
+        // This timeout limits the delay between two replayed events. It is long because the in-process journal always responds eventually,
+        // even on a heavily loaded host.
         keys.Add("akka.persistence.journal.sql.recovery-event-timeout", TimeSpan.FromMinutes(10));
 
         // Events that arrive during a write are batched into the next write. A SQLite file allows only one writer anyway.

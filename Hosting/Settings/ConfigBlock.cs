@@ -51,7 +51,7 @@ public class ConfigBlock(HoconObject block, string path)
         var value = GetValue(
             key,
             (string t, out TimeSpan v) => HoconUnits.TryDuration(t, out v) && v != Timeout.InfiniteTimeSpan,
-            "a duration such as 10s, 5m, 2h, 1d") ?? defaultValue;
+            "a duration such as 10s, 5m, 2h or 1d") ?? defaultValue;
         if (value >= min && value <= max)
         {
             return value;

@@ -66,8 +66,7 @@ public static class SettingsLoader
     }
 
     /// <summary>
-    /// A number without a unit is read as milliseconds or bytes. Returns a warning if the result is less than 1% of the default, which
-    /// suggests a missing unit.
+    /// Returns a warning if a number without a unit, which is read as milliseconds or bytes, is less than 1% of the default value.
     /// </summary>
     private static string? GetMissingUnitWarning(HoconObject settings, string key)
     {
@@ -128,7 +127,7 @@ public static class SettingsLoader
     /// </summary>
     private static HoconScalar CreateScalar(string key, string text, HoconOrigin origin) => text is ['\u201c' or '\u201d' or '\u201e', ..]
         ? throw new UserError(
-            $"{origin}: value of {key} is {(SeedStorage.IsSecret(key) ? "enclosed in curly quotes" : text)}; use straight quotes instead of curly quotes")
+            $"{origin}: invalid value for {key}: {(SeedStorage.IsSecret(key) ? "(redacted)" : text)}; use straight quotes instead of curly quotes")
         {
             ExitCode = ExitCodes.Usage,
         }

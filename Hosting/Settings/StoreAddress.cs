@@ -10,7 +10,7 @@ namespace ClusterMonitor.Hosting.Settings;
 /// </summary>
 public static partial class StoreAddress
 {
-    private const string ExpectedFormat = "postgres://HOST:PORT/DATABASE, with USER:PASSWORD and \"@\" before the host; "
+    private const string ExpectedFormat = "a URL in the format postgres://HOST:PORT/DATABASE, optionally with USER:PASSWORD and \"@\" before the host; "
         + "percent-encode special characters in USER and PASSWORD";
 
     private const string TargetSessionAttributesKey = "Target Session Attributes";

@@ -93,7 +93,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
 
             if (IsLog)
             {
-                // The request acknowledges all lines before its position.
+                // Requesting a position acknowledges all earlier lines, so they can be released.
                 _lines.DropBefore(after);
             }
 

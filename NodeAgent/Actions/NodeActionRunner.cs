@@ -14,7 +14,10 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
 
     private static readonly TimeSpan Retention = TimeSpan.FromMinutes(10);
 
-    /// <summary>All seeds receive the same samples, so their alerts fire at almost the same time.</summary>
+    /// <summary>
+    /// The window in which identical remediations are treated as duplicates. All seeds receive the same samples, so their alerts fire at
+    /// almost the same time.
+    /// </summary>
     private static readonly TimeSpan RemediationDedupWindow = TimeSpan.FromSeconds(10);
 
     private const int MaxConcurrentRuns = 50;

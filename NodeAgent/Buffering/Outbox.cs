@@ -84,7 +84,7 @@ internal sealed class Outbox(OutboxLimits limits)
         Samples,
     }
 
-    /// <summary>Receives a log message each time the level of data loss increases.</summary>
+    /// <summary>Gets the callback that logs a message each time the level of data loss increases.</summary>
     public Action<string> Log { get; init; } = _ => { };
 
     public Outbox(OutboxLimits limits, OutboxState state)
@@ -269,12 +269,14 @@ internal sealed class Outbox(OutboxLimits limits)
     };
 
     /// <summary>
-    /// A block that was sent but not acknowledged may already be committed. Downsampling such a block would store both the raw samples and
-    /// their averages.
+    /// Determines whether a block was sent to a seed but not acknowledged. The seed may have committed it, so downsampling it could store
+    /// both the raw samples and their averages.
     /// </summary>
     private bool IsInDoubt(OutboxBlock block) => _cursors.Values.Any(l => l.IsInDoubt(block.Sequence));
 
-    /// <summary>Samples that at least one seed has acknowledged are not counted as lost.</summary>
+    /// <summary>
+    /// Determines whether at least one seed has acknowledged the block, in which case its samples are not counted as lost.
+    /// </summary>
     private bool IsAckedByAnySeed(OutboxBlock block) => _cursors.Values.Any(l => l.AckedSequence >= block.Sequence);
 
     /// <summary>

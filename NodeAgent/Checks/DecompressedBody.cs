@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Decompresses a response body as it is received, according to its <c>Content-Encoding</c> header.</summary>
 internal sealed class DecompressedBody
 {
-    /// <summary>The same limit as in curl. Real responses use at most two encodings.</summary>
+    /// <summary>The maximum number of stacked content encodings, matching the limit in curl. Real responses use at most two.</summary>
     private const int MaxEncodings = 5;
 
     // The raw stream, followed by one stream per decompression step.

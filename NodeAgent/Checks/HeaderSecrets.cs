@@ -5,7 +5,7 @@ internal static class HeaderSecrets
 {
     private const string Redacted = "***";
 
-    /// <summary>Shorter values would match unrelated text.</summary>
+    /// <summary>Shorter values are not redacted because they would match unrelated text.</summary>
     private const int MinSecretLength = 6;
 
     private static readonly string[] NonSensitiveHeaderPrefixes = ["Accept", "Cache-", "Host", "Origin", "Referer", "User-Agent", "X-Forwarded-"];

@@ -189,7 +189,7 @@ internal sealed class HttpProber : IProber
             ValidateHeader(response, name, value);
         }
 
-        context.BeginStep("body");
+        context.BeginStep("reading the response body");
         using var stream = await response.Content.ReadAsStreamAsync(context.TimeoutToken).ConfigureAwait(false);
         await body.ReadAsync(stream, context).ConfigureAwait(false);
         body.Validate();

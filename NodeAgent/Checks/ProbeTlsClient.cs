@@ -162,7 +162,7 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
         }
 
         return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} expires in {FormatDays(remaining)}, "
-            + $"on {FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $"; expected at least {expected.Days}")}";
+            + $"on {FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $" (min-days-valid is {expected.Days})")}";
     }
 
     /// <summary>

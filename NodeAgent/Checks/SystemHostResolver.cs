@@ -36,7 +36,7 @@ internal sealed class SystemHostResolver(Func<string, IPAddress[]> resolve)
             else if (_threadCount < MaxThreads)
             {
                 _threadCount++;
-                new Thread(ProcessQueue, StackBytes) { IsBackground = true, Name = "names" }.Start();
+                new Thread(ProcessQueue, StackBytes) { IsBackground = true, Name = "DNS resolver" }.Start();
             }
         }
 

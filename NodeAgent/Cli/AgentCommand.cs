@@ -16,7 +16,9 @@ namespace ClusterMonitor.NodeAgent.Cli;
 
 internal static class AgentCommand
 {
-    /// <summary>By this time, the agent has joined and sealed its first blocks.</summary>
+    /// <summary>
+    /// The delay before startup memory is released. It is long enough for the agent to connect and seal its first blocks.
+    /// </summary>
     private static readonly TimeSpan MemoryTrimDelay = TimeSpan.FromSeconds(25);
 
     public static ProgramRunner Build(ProgramContext context)
@@ -114,7 +116,7 @@ internal static class AgentCommand
         }
         finally
         {
-            log.Info(AgentHost.LogSource, $"Collected {state.SampleCount} samples; missed {state.MissedTicks} sampling intervals");
+            log.Info(AgentHost.LogSource, $"Sampling stopped (samples collected: {state.SampleCount}, intervals missed: {state.MissedTicks})");
 
             // Save undelivered blocks so that they are sent after the next start.
             var unsent = state.Outbox.CreateSnapshot();
@@ -123,7 +125,7 @@ internal static class AgentCommand
             {
                 log.Info(
                     AgentHost.LogSource,
-                    $"Saved {unsent.Blocks.Sum(b => b.Samples)} undelivered samples for the next start, from "
+                    $"Saved {unsent.Blocks.Sum(b => b.Samples)} undelivered sample(s) for the next start, from "
                         + $"{FormatTimestamp(unsent.Blocks[0].FirstMs)} to {FormatTimestamp(unsent.Blocks[^1].LastMs)}");
             }
         }

@@ -42,7 +42,7 @@ internal static class HardwareCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"cannot access {agentsDirectory}: {e.Message} Run as root, or specify the agent's data directory with --data");
+            throw new UserError($"cannot access {agentsDirectory} (run as root, or specify the agent's data directory with --data): {e.Message}");
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class JobCommand(ProgramContext context)
             }
         });
 
-        // OnRun is not used because it fails if the configuration is invalid.
+        // SetHandler is not used because it fails if the configuration is invalid.
         jobCommand.Command.SetAction(arguments =>
         {
             var job = new JobCommand(root.Context);
@@ -90,14 +90,14 @@ internal sealed class JobCommand(ProgramContext context)
         if (!JobRegistry.IsValidName(name))
         {
             name = SafeName.Sanitize(name.Length > 0 ? name : Path.GetFileName(program), JobRegistry.MaxNameLength);
-            Warn($"a job name must have 1 to {JobRegistry.MaxNameLength} characters and no control characters; using \"{name}\"");
+            Warn($"invalid job name: must be 1 to {JobRegistry.MaxNameLength} characters long with no control characters; using \"{name}\" instead");
         }
 
         using var unixProcess = OperatingSystem.IsWindows() ? null : new JobProcess();
         var isStartReported = TryReport(agent, name, 0, null, "");
         if (!isStartReported && agent is not null)
         {
-            Warn($"running {name} without reporting: no agent is listening on {agent.Value.Socket}");
+            Warn($"running job {name} without reporting: no agent is listening on {agent.Value.Socket}");
         }
 
         var stderr = new JobOutput();
@@ -120,7 +120,7 @@ internal sealed class JobCommand(ProgramContext context)
         {
             if (retry == MaxReportRetries)
             {
-                Warn($"failed to report the result of {name}: the agent has stopped");
+                Warn($"failed to report the result of job {name}: the agent has stopped");
                 break;
             }
 
@@ -218,7 +218,7 @@ internal sealed class JobCommand(ProgramContext context)
         }
         catch (Exception e)
         {
-            Warn($"failed to report {name}: {e.Message}");
+            Warn($"failed to report job {name}: {e.Message}");
             return false;
         }
     }

@@ -43,7 +43,7 @@ internal interface IProcessSource
     ImmutableArray<ProcessSample> GetTopProcesses();
 }
 
-/// <summary>A table of containers, units or jobs that is read only while a user is viewing it.</summary>
+/// <summary>A table of processes, containers, units or jobs that is read only while a user is viewing it.</summary>
 internal interface ILiveTable
 {
     /// <summary>Gets a value indicating whether a previous reading is available for computing rates.</summary>

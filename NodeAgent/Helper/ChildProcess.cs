@@ -41,7 +41,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     private const int OpaqueStructWords = 64;
     private const int WaiterStackBytes = 256 * 1024;
 
-    // This function requires glibc 2.29 or later.
+    // posix_spawn_file_actions_addchdir_np requires glibc 2.29 or later.
     private static readonly bool CanChangeDirectory =
         NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "posix_spawn_file_actions_addchdir_np", out _);
 

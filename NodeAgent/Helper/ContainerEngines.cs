@@ -91,7 +91,7 @@ internal static class ContainerEngines
     {
         using var client = EngineClient.Create(socket, RequestTimeout, MaxResponseBytes);
 
-        // Docker has deprecated requests without an API version.
+        // Docker has deprecated unversioned requests, so read the API version from the ping response.
         using var ping = await client.GetAsync("http://engine/_ping", cancellationToken).ConfigureAwait(false);
         var apiPrefix = ping.Headers.TryGetValues("Api-Version", out var values) && Version.TryParse(values.First(), out var version)
             ? $"v{version}/"

@@ -179,16 +179,17 @@ internal static class DisksTask
                 // default for ID 233.
                 ("Media_Wearout_Indicator", _) when GetInt64(a, "id") != 233 || isUnknownModel => null,
 
-                // This is also a default name. SandForce controllers use ID 177 for a different purpose and report 0.
+                // Wear_Leveling_Count is the default name of ID 177. SandForce controllers use that ID for a different purpose and report
+                // 0.
                 ("Wear_Leveling_Count", 0) when isUnknownModel => null,
 
-                // Depending on the firmware, the normalized value counts up or stays at 100.
+                // On Phison controllers, the normalized value counts up or stays at 100, depending on the firmware.
                 ("SSD_Life_Left", _) when isPhison && GetRawValue(a) is > 0 and <= 100 and var raw => raw,
 
                 // SBFK firmware always populates the raw value, so 0 means worn out. Other firmware can leave the raw value unused.
                 ("SSD_Life_Left", _) when isPhison && isSbfk && GetRawValue(a) == 0 => 0,
 
-                // Some firmware keeps this normalized value constant.
+                // Some firmware keeps the normalized value constant and reports the remaining life in the raw value.
                 ("Remaining_Lifetime_Perc", 0 or 100) when GetRawValue(a) is > 0 and <= 100 and var raw => raw,
                 (_, var value) => value <= 100 ? value : null,
             })

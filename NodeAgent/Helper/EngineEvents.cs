@@ -10,7 +10,7 @@ internal static class EngineEvents
     private const string SigKillExitCode = "137";
     private const string SigTermExitCode = "143";
 
-    // Podman uses "died" instead of "die".
+    // Podman's event filter uses the name "died" for the event that Docker calls "die".
     private static readonly string Filters =
         Uri.EscapeDataString("""{"type":["container"],"event":["start","die","died","kill","stop","restart","remove"]}""");
 

@@ -42,7 +42,7 @@ internal static class HelperCatalog
             ["off" or "false" or "no"] => [],
             ["on" or "true" or "yes"] => [.. knownTasks],
             _ when values.All(knownTasks.Contains) => [.. values],
-            _ => throw settings.InvalidValueError(AllowedTasksKey, $"on, off, or a list of {string.Join(", ", knownTasks)}"),
+            _ => throw settings.InvalidValueError(AllowedTasksKey, $"on, off, or a list of task names ({string.Join(", ", knownTasks)})"),
         };
     }
 }

@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// <param name="ReadPermissions">Parses the allowed actions on demand, so that an error in that section does not affect other tasks.</param>
 internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, string Root, Func<ActionPermissions> ReadPermissions)
 {
-    /// <summary>Loads the config file and its includes.</summary>
+    /// <summary>Loads the config file and its includes. The files grant root access, so they must be writable only by root.</summary>
     /// <param name="loadSettings">Loads the settings and invokes the given callback with each file path before reading the file.</param>
     /// <exception cref="UserError">A file is invalid or is writable by a user other than root.</exception>
     public static HelperConfig Load(Func<Action<string>, MonitorSettings> loadSettings)
@@ -17,7 +17,7 @@ internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, st
         {
             if (TrustedPath.Validate(path) is { } trustError)
             {
-                throw new UserError($"refusing to load {path} because it grants root access and is writable by other users: {trustError}");
+                throw new UserError($"refusing to load {path}, which must be writable only by root: {trustError}");
             }
         });
         return new HelperConfig(

@@ -36,7 +36,7 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         var operatorTask = HelperCatalog.OperatorTasks.FirstOrDefault(t => t.Name == fields[0]);
         if ((operatorTask ?? HelperCatalog.CollectorTasks.FirstOrDefault(t => t.Name == fields[0])) is not { } task)
         {
-            return $"{RefusedPrefix}unknown task \"{fields[0]}\" in this helper version";
+            return $"{RefusedPrefix}task \"{fields[0]}\" is not supported by this helper version";
         }
 
         HelperConfig config;

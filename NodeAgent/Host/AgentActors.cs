@@ -28,10 +28,11 @@ internal static class AgentActors
         return uplink;
     }
 
-    // 500 ms is sufficient for a responsive seed, and the most recent samples have already been sent on the live stream.
+    // The flush times out after 500 ms, which is enough for a responsive seed. The most recent samples have already been sent on the live
+    // stream.
     private static async Task<Done> FlushAsync(ProgramShutdown shutdown, AgentState state, IActorRef uplink)
     {
-        // The process keeps running after being downed, so sampling continues and the outbox retains its data.
+        // When the node is downed, the process keeps running, so sampling continues and the outbox retains its data.
         if (shutdown.Reason is CoordinatedShutdown.ClusterDowningReason)
         {
             return Done.Instance;

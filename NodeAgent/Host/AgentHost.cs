@@ -106,10 +106,10 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             {
                 options.Data.EnsureReadable(
                     files.Certificate,
-                    "run the join command printed by Seed token create on the seed host, or, if this is the seed host, start Seed with the same "
-                        + "--data");
+                    "to join a cluster, run `Seed token create` on the seed host and run the printed command here; for an agent on the seed host, start the seed with the same "
+                        + "--data directory");
                 options.Data.EnsureReadable(
-                    files.CaCertificate, "the CA certificate must be in the same directory as the agent certificate; join again, or start Seed with the same --data");
+                    files.CaCertificate, "the CA certificate must be in the same directory as the agent certificate; rejoin the cluster, or start the seed with the same --data directory");
                 return files;
             }
             catch (UserError e) when (e.InnerException is FileNotFoundException or DirectoryNotFoundException)

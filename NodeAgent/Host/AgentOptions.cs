@@ -51,8 +51,8 @@ internal sealed record AgentOptions(
         if (seeds.Count == 0)
         {
             throw new UsageError(
-                "no seed configured; use --seed HOST:PORT on the seed host, or run the join command printed by Seed token create "
-                    + "on the seed host");
+                "no seed configured; specify --seed HOST:PORT if the seed runs on this host, or run `Seed token create` "
+                    + "on the seed host to get a join command");
         }
 
         return new AgentOptions(seeds, name, GetLabels(settings, joined?.Labels), data, settings);

@@ -68,7 +68,7 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
             }
             else
             {
-                throw new UserError($"invalid line in {path}: expected seed HOST:PORT or label KEY=VALUE; remove the line or specify --seed");
+                throw new UserError($"invalid line in {path}: expected \"seed HOST:PORT\" or \"label KEY=VALUE\"; remove the line or specify --seed");
             }
         }
 

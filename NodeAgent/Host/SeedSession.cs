@@ -127,7 +127,7 @@ internal sealed class SeedSession
                 var reason = await restartRequested.Task.ConfigureAwait(false);
                 if (reason.Length > 0)
                 {
-                    _environment.LogInfo($"Rejoining the cluster of {_seed}: {reason}");
+                    _environment.LogInfo($"Rejoining the cluster of seed {_seed}: {reason}");
                 }
             }
         }

@@ -114,7 +114,7 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw DataFolder.CreateIOError(path, "use", e);
+            throw DataFolder.CreateIOError(path, "access", e);
         }
     }
 }

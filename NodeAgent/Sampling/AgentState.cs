@@ -35,7 +35,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     /// <summary>The job registry, or null if the agent does not accept job reports.</summary>
     public JobRegistry? Jobs { get; init; }
 
-    /// <summary>Runs operator actions, or null if the agent does not support actions.</summary>
+    /// <summary>The runner for operator actions, or null if the agent does not support actions.</summary>
     public NodeActionRunner? Actions { get; init; }
 
     /// <summary>The listener for local job reports, or null if reports are only accepted through a seed.</summary>

@@ -119,7 +119,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         CheckSeedLiveness();
         if (++_helloAttempts > _settings.MaxHellosPerAddress)
         {
-            // If the link is alive, the seed is only busy. Failing over would add load because all seeds depend on the same singleton.
+            // If the link is alive, the seed is only busy. Failing over would add load, because all seeds depend on the same cluster
+            // singleton.
             _report(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.Unanswered);
             _log.LogOnce($"No response from {CurrentRegistry}; retrying");
             _registryIndex++;
@@ -320,7 +321,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _seed.Tell(item.ToMessage(_state.Profile), Self);
         }
 
-        // The timer replenishes the send budget and resumes the backlog.
+        // When the timer fires, the send budget is replenished and the remaining backlog is sent.
         if (_sendBudget < _settings.BacklogBatchSize && !Timers.IsTimerActive(TimerKind.Backlog))
         {
             Timers.StartSingleTimer(TimerKind.Backlog, TimerKind.Backlog, _settings.BacklogInterval);

@@ -10,10 +10,12 @@ internal enum UplinkReport
     Refused,
     Unanswered,
 
-    /// <summary>A different seed process accepted the agent, so the previous cluster does not exist anymore.</summary>
+    /// <summary>A different seed process accepted the agent, which means that the previous cluster has terminated.</summary>
     SeedReplaced,
 
-    /// <summary>The seed refused the connection, so its process has exited. A restarted seed forms a new cluster.</summary>
+    /// <summary>
+    /// The TCP connection was refused, which means that the seed process has exited. A restarted seed forms a new cluster.
+    /// </summary>
     SeedTerminated,
 
     /// <summary>The seed shares its database with other seeds, so failover is possible.</summary>

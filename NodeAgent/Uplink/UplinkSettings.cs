@@ -11,7 +11,10 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     /// <summary>Returns the last measured round-trip time to the seed in microseconds, or 0 if it has not been measured.</summary>
     public Func<long> RoundTripUs { get; init; } = () => 0;
 
-    /// <summary>Requests a heartbeat from the seed and returns the milliseconds since the last one, or null if there is no link.</summary>
+    /// <summary>
+    /// Requests a heartbeat from the seed if the link is idle. Returns the milliseconds since the last received frame, or null if there is
+    /// no link.
+    /// </summary>
     public Func<long?> PingSeed { get; init; } = () => null;
 
     /// <summary>Whether a previous connection reported other seeds that share the same database.</summary>

@@ -13,10 +13,10 @@ internal sealed record ActionDependencies(IActorRef Nodes, ICanTell Fleet, ICanT
 /// </summary>
 internal sealed class ActionCoordinator : ReceiveActor
 {
-    /// <summary>Allows time for the agent to start its helper process and enumerate the permitted units.</summary>
+    /// <summary>The request timeout, which allows the agent to start its helper process and enumerate the permitted units.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>Matches how long agents retain action results.</summary>
+    /// <summary>How long a completed action is tracked. Agents retain action results for the same duration.</summary>
     private static readonly TimeSpan ResultRetention = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
@@ -144,7 +144,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         return response;
     }
 
-    /// <summary>Requests a ticket from the agent first, so that the agent can verify that the request is recent.</summary>
+    /// <summary>Sends an action to the agent. A ticket is requested first, so that the agent can reject stale requests.</summary>
     private async Task<IMessage> DispatchAsync(string nodeId, DoAction action)
     {
         var response = await SendToAgentAsync(nodeId, new ActionAsked { List = new ActionsQuery() }).ConfigureAwait(false);

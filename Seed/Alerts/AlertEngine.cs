@@ -234,7 +234,9 @@ internal sealed class AlertEngine
     /// <summary>Returns the events produced since the previous call, in the order in which they must be journaled.</summary>
     public IReadOnlyList<IMessage> DrainEvents() => Lifecycle.DrainEvents();
 
-    /// <summary>A silence that matches nothing is accepted with a warning, because it may target a node that has not joined yet.</summary>
+    /// <summary>
+    /// Creates a silence. A silence that matches nothing is accepted with a warning, because it may target a node that has not joined yet.
+    /// </summary>
     private IMessage CreateSilence(SetSilence set, ClockReading now)
     {
         var response = Lifecycle.CreateSilence(set, now);

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Alerts;
 
 internal sealed record AlertSettings(ulong SeedIncarnation)
 {
-    /// <summary>Whether other seeds are known, in which case this seed sends no notifications until a leader is elected.</summary>
+    /// <summary>Whether other seeds are known. If true, this seed sends no notifications until a leader is elected.</summary>
     public bool RequiresLeaderElection { get; init; }
 
     /// <summary>The base URL of the web UI for links in notifications, with a trailing slash. Empty if not configured.</summary>

@@ -3,12 +3,15 @@ namespace ClusterMonitor.Seed.Alerts;
 // Handles node actions started by operators and by remediation rules.
 internal sealed partial class AlertsActor
 {
-    /// <summary>Replies only after the action is persisted, because an action must not start without an audit entry.</summary>
+    /// <summary>
+    /// Records an action in the audit log. The reply is sent after the entry is persisted, because an action must not start without an
+    /// audit entry.
+    /// </summary>
     private void HandleAction(MachineAction action)
     {
         if (action.EndedMs == 0 && JournalError is not null)
         {
-            Sender.Tell(new QueryRefused { Text = "cannot start the action because the journal is not writable; actions must be recorded before they run" });
+            Sender.Tell(new QueryRefused { Text = "cannot start the action because the audit log is not writable; see the seed log for details" });
             return;
         }
 
@@ -16,7 +19,10 @@ internal sealed partial class AlertsActor
         PersistAction(action, () => requester.Tell(new OperatorDone()));
     }
 
-    /// <summary>Runs before notifications are planned, so that a successful remediation can suppress them.</summary>
+    /// <summary>
+    /// Starts the remediations that are due. Must be called before notifications are planned, so that a successful remediation can suppress
+    /// them.
+    /// </summary>
     private void StartRemediations(ClockReading now)
     {
         foreach (var action in JournalError is null ? _engine.PlanRemediations(now) : [])

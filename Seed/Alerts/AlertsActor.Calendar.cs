@@ -26,7 +26,9 @@ internal sealed partial class AlertsActor
 
     private void UpdateDeadMansSwitch() => _deadMansSwitch.Tell(new ConfigureDeadMansSwitch(IsFollower ? null : _engine.Evaluator.Rules.Heartbeat));
 
-    /// <summary>Reports are generated asynchronously and sent back to this actor as notifications.</summary>
+    /// <summary>
+    /// Passes notifications to the sender. Reports are first generated asynchronously and then returned to this actor for delivery.
+    /// </summary>
     private void SendNotifications(IEnumerable<PagePlanned> notifications)
     {
         foreach (var notification in notifications)

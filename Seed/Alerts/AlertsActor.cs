@@ -277,8 +277,8 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _engine.PlanNotifications(now);
             UpdateView(now);
 
-            // Planning is expensive with 10,000 alerts, so limit it to about 10% of the time. The cap prevents a host pause from delaying
-            // notifications further.
+            // Planning is expensive with 10,000 alerts, so limit it to about 10% of wall-clock time. The delay is capped so that a
+            // suspended host does not postpone notifications further.
             var end = Now.MonoMs;
             _throttledUntilMs = end + Math.Min(8 * (end - now.MonoMs), MaxThrottleMs);
         }

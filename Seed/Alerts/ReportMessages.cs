@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Notifications;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Requests that a report be rendered into a notification. The response is <see cref="Notify.Sending.SendNotification"/>.
+/// Requests that a report be rendered into a notification. The response is <see cref="Notifications.Delivery.SendNotification"/>.
 /// </summary>
 internal sealed record GenerateReport(Notification Notification, ReportQuery Report);
 

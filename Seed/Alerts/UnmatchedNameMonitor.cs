@@ -9,7 +9,8 @@ namespace ClusterMonitor.Seed.Alerts;
 internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> publishWarning)
 {
     /// <summary>
-    /// Limits the cost while many nodes are joining, and gives nodes and checks time to register before the first validation.
+    /// The minimum interval between validations. Limits the cost while many nodes are joining, and gives nodes and checks time to register
+    /// after startup.
     /// </summary>
     private const long IntervalMs = 5_000;
 
@@ -52,7 +53,7 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
         {
             [] => "",
             [var single] => single,
-            _ => $"{warnings[0]} (and {warnings.Count - 1} more, see Seed rules check)",
+            _ => $"{warnings[0]} (and {warnings.Count - 1} more; run `Seed rules check` for details)",
         });
     }
 }

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Api;
 /// </summary>
 internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 {
-    /// <summary>The estimated size of the summary and one-minute CPU trail that are added to each node.</summary>
+    /// <summary>The estimated size of the summary and the one minute of CPU history that are added to each node.</summary>
     private const int HistoryBytesPerNode = 200;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);

@@ -12,7 +12,6 @@ internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<Hi
 
     public Address Owner { get; } = owner;
 
-    /// <summary>Gets or sets a value indicating whether a read is in progress.</summary>
     public bool IsReading { get; set; }
 
     public bool IsClosed { get; private set; }
@@ -62,7 +61,6 @@ internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<Hi
 /// <summary>Tracks open history streams and enforces the concurrency limit and idle timeout.</summary>
 internal sealed class HistoryStreams
 {
-    /// <summary>The maximum number of concurrent streams.</summary>
     public const int MaxStreams = 64;
 
     /// <summary>A stream is closed if the client does not request the next part within this time.</summary>
@@ -101,7 +99,6 @@ internal sealed class HistoryStreams
 
     public void CloseByOwner(Address owner) => CloseAll(s => s.Owner.Equals(owner));
 
-    /// <summary>Closes the streams that have exceeded the idle timeout.</summary>
     public void CloseIdle(long monoMs) => CloseAll(s => !s.IsReading && monoMs - s.LastRequestMonoMs > IdleTimeoutMs);
 
     public void CloseAll() => CloseAll(_ => true);

@@ -9,7 +9,8 @@ namespace ClusterMonitor.Seed.Auth;
 internal sealed class SessionAuthenticator(WebSettings settings, WebUserStore userStore, TimeProvider time)
 {
     /// <summary>
-    /// Browsers share cookies across the ports of a host, so each seed appends its ID to this prefix. Legacy cookies have no ID.
+    /// The prefix of the session cookie name. Each seed appends its ID because browsers share cookies across all ports of a host. Legacy
+    /// cookies have no ID.
     /// </summary>
     private const string CookiePrefix = "clustermonitor";
 

@@ -7,9 +7,10 @@ using ClusterMonitor.Seed.Web;
 namespace ClusterMonitor.Seed.Auth;
 
 /// <summary>A user or API client with access to the web UI.</summary>
-/// <param name="IsOperator">Whether the user can acknowledge alerts, create silences and start maintenance.</param>
+/// <param name="IsOperator">Whether the user can make changes, such as acknowledging alerts, creating silences and running actions.</param>
 /// <param name="Invitation">The hash of the sign-in link secret, or an empty string after the link has been used.</param>
 /// <param name="Session">The hash of the session secret, or an empty string until the link has been used.</param>
+/// <param name="Until">The time at which the invitation or session expires.</param>
 internal sealed record WebUser(string Name, bool IsOperator, string Invitation, string Session, DateTimeOffset Until)
 {
     [JsonIgnore]

@@ -57,7 +57,7 @@ internal static class KeyFiles
             catch (UnauthorizedAccessException e)
             {
                 throw new UserError(
-                    $"{path} is readable by other users and is not owned by the current user; run as the file owner, or run chmod {Convert.ToString((int)mode, 8)} on the file",
+                    $"{path} is readable by other users and is not owned by the current user; run as the file owner, or run `chmod {Convert.ToString((int)mode, 8)}` on the file",
                     e);
             }
         }

@@ -17,8 +17,8 @@ internal static class RolePolicy
         {
             ["user", RenewalOptions.EnrollmentActorName] when message is CertificateWanted && PeerRoles.All.Contains(peer.Role) => null,
 
-            // The cluster actor checks the role itself to decide which members can vote, and only accepts an agent's messages about that
-            // agent.
+            // The cluster actor performs its own authorization. The role determines which members can vote, and an agent can only send
+            // messages about itself.
             ["system", "cluster"] when peer.Role == PeerRoles.Agent => null,
             ["user", SeedPaths.Nodes] when peer.Role == PeerRoles.Agent && message is NodeHello hello => AuthorizeHello(peer, hello),
             ["user", SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent => AuthorizeAgentMessage(peer, id, message),
@@ -36,7 +36,7 @@ internal static class RolePolicy
                 {
                     Reason = HelloRefusal.NotAuthorized,
                     Text = $"the certificate was issued for node \"{peer.Name}\" ({peer.NodeId}), not \"{hello.Name}\" ({hello.NodeId}); "
-                        + "start the agent with its original name and data directory, or rejoin with NodeAgent join",
+                        + "start the agent with its original name and data directory, or rejoin with `NodeAgent join`",
                 });
 
     private static AccessDenied? AuthorizeAgentMessage(PeerIdentity peer, string id, object message)
@@ -77,9 +77,9 @@ internal static class RolePolicy
             or TestReceiver or MakeToken or TryCheck or ReportJob or ActionsQuery or DoAction or ActionNext
             or ActionStop => peer.Role == PeerRoles.Operator ? null : Deny(
             $"a dashboard is not authorized to {(message is ActionsQuery or DoAction ? "run actions on nodes" : "send " + message.GetType().Name)}",
-            "an operator certificate is required, but this is a dashboard certificate; use the embedded dashboard or the Seed commands on the "
+            "permission denied: an operator certificate is required; use the embedded dashboard or the Seed commands on the "
                 + "seed host, "
-                + "or rejoin with a token from Seed token create --role operator"),
+                + "or rejoin with a token from `Seed token create --role operator`"),
         _ => DenyMessage(peer, message),
     };
 

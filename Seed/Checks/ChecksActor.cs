@@ -73,7 +73,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _mesh);
 
     /// <summary>
-    /// Rejects queries until the journal has been recovered. Updates can be dropped because agents and membership resend them.
+    /// Rejects queries while the journal is being recovered. Updates are dropped because agents and the membership actor resend them.
     /// </summary>
     private void HandleDuringRecovery(object message)
     {
@@ -285,7 +285,8 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         PublishChanges();
     }
 
-    /// <param name="notFoundMessage">The error message if the check is not found. {0} is replaced with the name.</param>
+    /// <summary>Invokes the action with the named check, or replies with an error if the check is not found.</summary>
+    /// <param name="notFoundMessage">The error message, in which {0} is replaced with the name.</param>
     private void WithService(string name, Action<MonitoredService> action, string notFoundMessage = "check \"{0}\" not found; run `Tui checks` to list checks")
     {
         if (_engine.Services.TryGetValue(name, out var service))

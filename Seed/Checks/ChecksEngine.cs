@@ -15,7 +15,8 @@ namespace ClusterMonitor.Seed.Checks;
 internal sealed class ChecksEngine(ChecksState state, string seedName, string localNodeName, AgentMesh? mesh = null)
 {
     /// <summary>
-    /// Rate-limits mesh updates, which iterate over every agent. With 5,000 agents, the mesh is updated at most every 10 seconds.
+    /// Limits how often the mesh is recomputed, because each update iterates over all agents. With 5,000 agents, the mesh is updated at
+    /// most every 10 seconds.
     /// </summary>
     private const int MeshAgentsPerSecond = 500;
 
@@ -90,7 +91,6 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         }
     }
 
-    /// <summary>Applies a change to a node's identity or state.</summary>
     public void Apply(NodeStatusChanged changed) => _needsReassignment |= _locations.Apply(changed);
 
     public void RemoveNode(string nodeId)

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Checks;
 
-/// <summary>Configures the checks actor.</summary>
+/// <summary>The settings of <see cref="ChecksActor"/>.</summary>
 /// <param name="SeedName">The observer name recorded in the evidence.</param>
 /// <param name="LocalNodeName">The name of the node on the seed's host, or empty if the host is not monitored.</param>
 internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, string LocalNodeName)
@@ -28,8 +28,7 @@ internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, st
     public PersistenceOptions Persistence { get; init; } = new();
 }
 
-/// <summary>Provides the dependencies of the checks actor.</summary>
-/// <param name="Membership">Republishes the status of all nodes on request.</param>
+/// <param name="Membership">The actor that republishes the status of all nodes on request.</param>
 internal sealed record ChecksDependencies(
     ICanTell Membership,
     ICanTell Nodes,

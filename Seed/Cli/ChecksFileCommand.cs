@@ -41,7 +41,7 @@ internal static class ChecksFileCommand
         var name = requestedName ?? GetDefaultName(target.Host);
         if (!CheckReader.IsValidName(name))
         {
-            throw new UsageError($"invalid check name \"{name}\"; use --name to specify up to 64 letters, digits, '-', '_' and '.'");
+            throw new UsageError($"invalid check name \"{name}\"; use --name to set a name of up to 64 letters, digits, '-', '_' or '.'");
         }
 
         var folder = run.GetDataFolder();
@@ -115,7 +115,7 @@ internal static class ChecksFileCommand
     /// <summary>Returns a hint if the target may not behave as the user expects; otherwise, null.</summary>
     private static string? GetTargetHint(CheckTarget target) =>
         target.Host == "localhost" || (IPAddress.TryParse(target.Host, out var address) && IPAddress.IsLoopback(address))
-            ? $"Each agent resolves {target.Host} to its own host. To select an agent, set `from = NAME` in the check's block"
+            ? $"On each agent, {target.Host} refers to the agent's own host. To select an agent, set `from = NAME` in the check's block"
         : target.Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{target.Host}/; for TCP, use {target.Host}:PORT"
         : null;
 

@@ -66,7 +66,7 @@ internal static class DatabaseCommands
                     + $"{run.GetDataFolder().Path}, then create a new backup");
         }
 
-        run.Context.Out.WriteLine($"Backed up to {Path.GetFullPath(file)}, {new FileInfo(file).Length / 1048576.0:0.0} MiB");
+        run.Context.Out.WriteLine($"Backup written to {Path.GetFullPath(file)} ({new FileInfo(file).Length / 1048576.0:0.0} MiB)");
         return Task.FromResult(ExitCodes.Success);
     }
 
@@ -116,7 +116,7 @@ internal static class DatabaseCommands
             await system.Terminate().ConfigureAwait(false);
             var guard = new StoreGuard(run.Settings, folder, run.Context.Time);
             guard.Validate(run.Settings.GetNodeName("monitor.name", Environment.MachineName));
-            using var progress = new ProgressLine(run.Context, "Move");
+            using var progress = new ProgressLine(run.Context, "Migrate");
             var rows = new HistoryMove(source, target).Run(progress.Report);
             guard.Register(target, run.Context.WriteError);
             SqliteConnection.ClearAllPools();
@@ -167,7 +167,7 @@ internal static class DatabaseCommands
                 .. report.Notes.Select(note => $"note: {ControlCharEscaper.Escape(note)}"),
                 .. report.Problems.Select(problem => $"problem: {ControlCharEscaper.Escape(problem)}"),
                 $"Checked {report.Events} event(s), {report.Rows} archived row(s), {report.Samples} sample(s): "
-                    + $"{(report.Problems.Count == 0 ? "no problems found" : report.Problems.Count + " problem(s) found")}",
+                    + $"{Reports.ReportFormatter.FormatCount(report.Problems.Count, "problem")} found",
             ]));
         return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure);
     }

@@ -44,13 +44,13 @@ internal static class IncidentCommand
             var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
             if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
             {
-                throw new UsageError($"invalid --from \"{arguments.GetValue(from)}\": must be {TimeParser.Hint}");
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.Hint}");
             }
 
             var duration = TimeSpan.Zero;
             if (arguments.GetValue(durationOption) is { } durationText && !HoconUnits.TryDuration(durationText, out duration))
             {
-                throw new UsageError($"invalid --for \"{durationText}\": must be a duration such as 2h");
+                throw new UsageError($"invalid value \"{durationText}\" for --for: must be a duration such as 2h");
             }
 
             var now = time.GetUtcNow();
@@ -101,7 +101,7 @@ internal static class IncidentCommand
         StatusPageSettings.From(run.Settings)?.ComponentNames
         ?? OpenStore(run).Read().Page?.Services
         ?? throw new UserError(
-            "the status page is disabled; set monitor.seed.web.status-page.enabled to enable it. If the seed was started with --config FILE, pass "
+            "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
                 + "the same option to this command");
 
     private static JsonFileStore<StatusIncidents> OpenStore(ProgramRun run) => StatusIncidents.OpenStore(WebCommand.GetSeedDataFolder(run));

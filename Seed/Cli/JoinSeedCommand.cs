@@ -25,7 +25,7 @@ internal static class JoinSeedCommand
     {
         var command = root.AddCommand(
             "join",
-            "Join a cluster as an additional seed and start the seed. To get the join command, run Seed token create --role seed "
+            "Join a cluster as an additional seed, then start running. To get the join command, run Seed token create --role seed "
                 + "on the first seed");
         var seed = new Argument<string>("HOST:PORT") { Description = "Address of the first seed" };
         seed.Validators.Add(result =>

@@ -27,7 +27,7 @@ internal static class MaintenanceCommand
             }
         });
         var reason = CreateStringOption("--why", "TEXT", "Reason to display with the node");
-        var every = CreateStringOption("--every", "DAYS", "Recurrence: day, sunday, \"first sunday\", \"monday to friday\", 15, 12-24");
+        var every = CreateStringOption("--every", "DAYS", "Days on which the window recurs, such as day (daily), sunday, \"first sunday\", \"monday to friday\", 15 or 12-24");
         var at = CreateStringOption("--at", "TIME", "Start time of a recurring window, such as 02:00");
         var zone = CreateStringOption("--zone", "ZONE", "Time zone for --at, such as Europe/Berlin [default: local time zone]");
         var name = CreateStringOption("--name", "NAME", "Schedule name, used with --end [default: derived from the node and days]");
@@ -59,7 +59,7 @@ internal static class MaintenanceCommand
             {
                 return GetValue(at).Length == 0
                     ? StartMaintenanceAsync(run, nodes, time, GetValue(reason))
-                    : throw new UsageError("--at requires --every; without both, the maintenance starts now");
+                    : throw new UsageError("--at requires --every; omit both options to start maintenance now");
             }
 
             if (GetValue(at).Length == 0)
@@ -81,7 +81,7 @@ internal static class MaintenanceCommand
     {
         if (node.Contains('=', StringComparison.Ordinal))
         {
-            throw new UsageError($"label selector {node} requires --every; one-time maintenance requires the name of a single node or check");
+            throw new UsageError($"label selector {node} requires --every; one-time maintenance applies to a single node or check");
         }
 
         HoconUnits.TryDuration(duration, out var time);
@@ -120,10 +120,10 @@ internal static class MaintenanceCommand
         foreach (var window in active.OrderBy(w => w.Key))
         {
             var names = string.Join(", ", window.Order(StringComparer.Ordinal));
-            await run.PrintAsync($"In maintenance until {TimestampFormat.Format(window.Key)} UTC, alerts muted: {names}").ConfigureAwait(false);
+            await run.PrintAsync($"In maintenance until {TimestampFormat.Format(window.Key)} UTC (alerts suppressed): {names}").ConfigureAwait(false);
         }
 
-        return active.Count > 0 ? await run.PrintAsync("To end it early: Seed maintenance NODE --for 0s").ConfigureAwait(false)
+        return active.Count > 0 ? await run.PrintAsync("To end maintenance early, run Seed maintenance NODE --for 0s").ConfigureAwait(false)
             : response.Plans.Count > 0 ? ExitCodes.Success
             : await run.PrintAsync("No active or scheduled maintenance; see Seed maintenance --help").ConfigureAwait(false);
     }

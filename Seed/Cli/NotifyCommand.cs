@@ -51,11 +51,11 @@ internal static class NotifyCommand
         if (delivery.Outcome != DeliveryOutcome.Delivered)
         {
             var retryHint = delivery.Outcome == DeliveryOutcome.Retry ? "retryable" : "not retryable";
-            throw new UserError($"{receiver.Name}, {receiver.Channel.Destination}: {delivery.Reason} ({retryHint})");
+            throw new UserError($"failed to notify {receiver.Name} ({receiver.Channel.Destination}): {delivery.Reason} ({retryHint})");
         }
 
-        var details = delivery.Reason.Length > 0 ? $", {delivery.Reason}" : "";
-        var line = $"delivered: {receiver.Channel.Destination}, in {elapsedSeconds:0.0} s{details}";
+        var details = delivery.Reason.Length > 0 ? $"; {delivery.Reason}" : "";
+        var line = $"Notification delivered in {elapsedSeconds:0.0}s: {receiver.Channel.Destination}{details}";
         await context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
     }
 
@@ -72,7 +72,7 @@ internal static class NotifyCommand
 
         return await config.SendAsync().ConfigureAwait(false) is { } error
             ? throw new UserError($"failed to send heartbeat to {config.Url.DisplayText}: {error}")
-            : await run.PrintAsync($"delivered: {config.Url.DisplayText}").ConfigureAwait(false);
+            : await run.PrintAsync($"Heartbeat sent to {config.Url.DisplayText}").ConfigureAwait(false);
     }
 
     /// <exception cref="UserError">The receiver is not defined in the rules file.</exception>

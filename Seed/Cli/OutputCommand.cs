@@ -49,7 +49,6 @@ internal static class OutputCommand
         }
         catch (Exception e)
         {
-            // Any exception is reported as a test failure.
             var error = timeoutSource.IsCancellationRequested ? $"timed out after {s_testTimeout.TotalSeconds:0}s" : OutputException.GetMessage(e);
 
             // Omit the inner exception, because it may contain a secret and would be printed at the debug log level.

@@ -47,7 +47,7 @@ internal static class RulesCommand
     private static async Task<int> CheckAsync(ProgramRun run, string? path)
     {
         var rules = LoadRules(run, path, out var resolvedPath);
-        var line = $"{resolvedPath}: {rules.Rules.Length} rule(s), {rules.Receivers.Count} receiver(s), {rules.Routes.Length} route(s)";
+        var line = $"{resolvedPath}: {Reports.ReportFormatter.FormatCount(rules.Rules.Length, "rule")}, {Reports.ReportFormatter.FormatCount(rules.Receivers.Count, "receiver")}, {Reports.ReportFormatter.FormatCount(rules.Routes.Length, "route")}";
         await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         var unmatched = await FindUnmatchedNamesAsync(run, rules).ConfigureAwait(false);
         foreach (var warning in rules.Warnings.Concat(RouteCoverage.GetWarnings(rules)).Concat(unmatched))
@@ -63,7 +63,9 @@ internal static class RulesCommand
         return ExitCodes.Success;
     }
 
-    /// <summary>Validates node and check names. Validation is skipped if the seed is not running.</summary>
+    /// <summary>
+    /// Returns a warning for each node or check name that matches nothing. Returns no warnings if the seed is not running.
+    /// </summary>
     private static async Task<IEnumerable<string>> FindUnmatchedNamesAsync(ProgramRun run, RuleSet rules)
     {
         try
@@ -116,9 +118,9 @@ internal static class RulesCommand
             await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(FormatFiring(firing))).ConfigureAwait(false);
         }
 
-        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "check(s)" : "node(s)";
+        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "checks" : "nodes";
         var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
-        var summary = $"{name} would have fired {response.Total} time(s) on {firedCount} of {response.Nodes} {targetKind} since {FormatTime(response.FromMs)}";
+        var summary = $"{name} would have fired {response.Total} {(response.Total == 1 ? "time" : "times")} on {firedCount} of {response.Nodes} {targetKind} since {FormatTime(response.FromMs)}";
         await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
         if (response.Total > response.Firings.Count)
         {
@@ -127,7 +129,7 @@ internal static class RulesCommand
 
         if (response.NodesFailed > 0)
         {
-            run.Context.WriteError($"failed to read the history of {response.NodesFailed} node(s)");
+            run.Context.WriteError($"failed to read the history of {Reports.ReportFormatter.FormatCount(response.NodesFailed, "node")}");
         }
 
         return ExitCodes.Success;

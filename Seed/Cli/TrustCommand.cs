@@ -36,7 +36,7 @@ internal static class TrustCommand
         var role = new Option<string>("--role")
         {
             HelpName = "ROLE",
-            Description = "agent, dashboard, operator or seed",
+            Description = "Role to grant: agent, dashboard, operator or seed",
             DefaultValueFactory = _ => PeerRoles.Agent,
         }.WithValidator(text => PeerRoles.All.Contains(text) ? null : "must be agent, dashboard, operator or seed");
         var ttl = new Option<string>("--ttl")
@@ -52,7 +52,7 @@ internal static class TrustCommand
         var pattern = new Option<string>("--name")
         {
             HelpName = "PATTERN",
-            Description = "Allowed names; * matches any characters and ? matches one character",
+            Description = "Pattern for the names allowed to join; * matches any sequence of characters and ? matches one character",
             DefaultValueFactory = _ => "*",
         };
         command.Add(role, ttl, uses, pattern);

@@ -102,7 +102,7 @@ internal static class WebCommand
         if (!OpenUserStore(run)
             .Update(users => users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
         {
-            throw new UserError($"user {ControlCharEscaper.Escape(name)} not found; see Seed web list");
+            throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see Seed web list");
         }
 
         return await run.PrintAsync($"Revoked access for {name}").ConfigureAwait(false);

@@ -14,7 +14,7 @@ internal sealed record PeerLost(string Name);
 /// <summary>Wraps a message received from another seed.</summary>
 internal sealed record PeerMessage(string Name, IMessage Message);
 
-/// <summary>Reports the hash of the local check configuration. Sent once per second.</summary>
+/// <summary>Reports the hash of the local check configuration. Sent each time the checks file is polled.</summary>
 internal sealed record ChecksRead(ulong Hash);
 
 /// <summary>Lists the seeds whose check configuration differs from the local one. Sent whenever the list changes.</summary>

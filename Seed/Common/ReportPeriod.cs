@@ -28,12 +28,12 @@ internal sealed record ReportPeriod(ReportLength Length, DateOnly Start, TimeZon
         ? Start.ToString("yyyy-MM", CultureInfo.InvariantCulture)
         : $"{ISOWeek.GetYear(Start):0000}-W{ISOWeek.GetWeekOfYear(Start):00}";
 
-    /// <summary>The display name, such as <c>November 2026</c> or <c>week 47 of 2026, from 16 November</c>.</summary>
+    /// <summary>The display name, such as <c>November 2026</c> or <c>Week 47 of 2026 (from 16 November)</c>.</summary>
     public string Name => Length == ReportLength.Month
         ? Start.ToString("MMMM yyyy", CultureInfo.InvariantCulture)
         : string.Create(
             CultureInfo.InvariantCulture,
-            $"week {ISOWeek.GetWeekOfYear(Start)} of {ISOWeek.GetYear(Start)}, from {Start:d MMMM}");
+            $"Week {ISOWeek.GetWeekOfYear(Start)} of {ISOWeek.GetYear(Start)} (from {Start:d MMMM})");
 
     /// <summary>Returns the period that contains the given time.</summary>
     public static ReportPeriod FromTimestamp(ReportLength length, TimeZoneInfo zone, long timeMs)

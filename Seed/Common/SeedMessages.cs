@@ -66,7 +66,9 @@ internal sealed record NodeRemoved(string NodeId);
 /// <summary>Indicates that a node's identity or status has changed. Null properties are unchanged.</summary>
 internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Status)
 {
-    /// <summary>True if the node left before the upgrade to a release that alerts on departures and has not reconnected since.</summary>
+    /// <summary>
+    /// True if the node left before the seed was upgraded to a release that alerts on departures, and the node has not reconnected since.
+    /// </summary>
     public bool LeftBeforeUpgrade { get; init; }
 }
 
@@ -153,7 +155,8 @@ internal sealed record MaintenanceDue(
     /// </summary>
     public bool IsUpcoming { get; init; }
 
-    /// <param name="last">The most recently announced maintenance window.</param>
+    /// <summary>Returns true if this window should replace or extend the target's current maintenance.</summary>
+    /// <param name="last">The target's most recent maintenance window, or null if there is none.</param>
     public bool ShouldApply(MaintenanceSet? last) => last switch
     {
         null => !IsUpcoming,

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Common;
 
-/// <summary>Formats timestamps for use in state change reasons.</summary>
+/// <summary>Formats Unix timestamps as UTC for use in messages.</summary>
 internal static class TimestampFormat
 {
     public static string Format(long unixMs) => ToDateTimeOffset(unixMs).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);

@@ -94,7 +94,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         var rules = _rulesWriter.Add(
             "rules", request.Name, block, $"{FormatCurrentTime()}, added by {request.Who} from the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
         _log.Info("{User} added rule {Rule}", request.Who, request.Name);
-        return $"rule {request.Name} is active and saved in {_dependencies.RulesFile}"
+        return $"Added rule {request.Name} to {_dependencies.RulesFile}; the rule is now active"
             + (rules.Receivers.IsEmpty ? ". Add a receiver to get notifications" : "");
     }
 
@@ -102,7 +102,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
     {
         _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver), $"{FormatCurrentTime()}, added by {request.Who} from the dashboard");
         _log.Info("{User} added receiver {Receiver}", request.Who, request.Name);
-        return $"receiver {request.Name} is active and saved in {_dependencies.RulesFile}";
+        return $"Added receiver {request.Name} to {_dependencies.RulesFile}; the receiver is now active";
     }
 
     private string Save(KeepMaintenance request)
@@ -111,7 +111,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         {
             _rulesWriter.Remove("maintenance", request.Name, $"{FormatCurrentTime()}, removed by {request.Who}");
             _log.Info("{User} removed recurring maintenance {Name}", request.Who, request.Name);
-            return $"removed recurring maintenance {request.Name}. An active window suppresses alerts until it ends. "
+            return $"Removed recurring maintenance {request.Name}. An active window suppresses alerts until it ends. "
                 + "Run `Seed maintenance` to list the affected nodes, or `Seed maintenance NODE --for 0s` to end the window for a node";
         }
 
@@ -120,9 +120,9 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         var nowMs = _dependencies.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var nextWindow = rules.Maintenance.Single(m => m.Name == request.Name).ToProto(nowMs);
         return nextWindow.FromMs == 0
-            ? $"saved {request.Name} in {_dependencies.RulesFile}, but the schedule has no upcoming window"
-            : nextWindow.FromMs <= nowMs ? $"saved {request.Name} in {_dependencies.RulesFile}; the current window ends at {TimestampFormat.Format(nextWindow.ToMs)} UTC"
-            : $"saved {request.Name} in {_dependencies.RulesFile}; the next window starts at {TimestampFormat.Format(nextWindow.FromMs)} UTC and ends at {TimestampFormat.Format(nextWindow.ToMs)}";
+            ? $"Added maintenance {request.Name} to {_dependencies.RulesFile}, but the schedule has no upcoming window"
+            : nextWindow.FromMs <= nowMs ? $"Added maintenance {request.Name} to {_dependencies.RulesFile}; the current window ends at {TimestampFormat.Format(nextWindow.ToMs)} UTC"
+            : $"Added maintenance {request.Name} to {_dependencies.RulesFile}; the next window is from {TimestampFormat.Format(nextWindow.FromMs)} to {TimestampFormat.Format(nextWindow.ToMs)} UTC";
     }
 
     private async Task<string> TestReceiverAsync(TestReceiver request)
@@ -136,8 +136,8 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         var delivery = await receiver.TrySendAsync(TestNotification.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies).ConfigureAwait(false);
         await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
         return delivery.Outcome == DeliveryOutcome.Delivered
-            ? $"test notification delivered: {receiver.Channel.Destination}"
-            : throw new UserError($"{receiver.Channel.Destination}: {delivery.RestrictedReason ?? delivery.Reason}");
+            ? $"Test notification delivered: {receiver.Channel.Destination}"
+            : throw new UserError($"test notification failed ({receiver.Channel.Destination}): {delivery.RestrictedReason ?? delivery.Reason}");
     }
 
     private async Task<string> CreateTokenAsync(MakeToken request)

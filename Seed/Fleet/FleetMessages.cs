@@ -1,7 +1,9 @@
 namespace ClusterMonitor.Seed.Fleet;
 
 
-/// <summary>Requests a node by name or ID. The response is the complete node or a rejection.</summary>
+/// <summary>
+/// Requests a node by name or ID. The response is a <c>FleetNode</c> with all fields set, or <c>QueryRefused</c> if the node is not found.
+/// </summary>
 internal sealed record FleetNodeQuery(string NameOrId);
 
 /// <summary>Resolves a node name and forwards a request for that node. The response is sent directly to the original sender.</summary>
@@ -9,7 +11,6 @@ internal sealed record FleetNodeQuery(string NameOrId);
 /// <param name="Fallback">Receives the original request if the node is not found. If null, the sender receives a not-found error.</param>
 internal sealed record NodeRequest(string NameOrId, Func<string, object> CreateRequest, IActorRef Target, object Original, ICanTell? Fallback);
 
-/// <summary>Indicates that the number of connected viewers has changed.</summary>
 internal sealed record ViewersCounted(int Count);
 
 /// <summary>Requests the peers that would be affected if the seed stopped. The response is <see cref="ConnectedPeers"/>.</summary>

@@ -69,7 +69,7 @@ internal static class AdmissionPolicy
             {
                 Reason = HelloRefusal.NotAuthorized,
                 Text = $"node \"{hello.Name}\" is already connected from {connectedAddress.Host}:{connectedAddress.Port}, but {requestHost} presented the same identity, "
-                    + "so the key has been copied. "
+                    + "so the key may have been copied. "
                     + $"If the key was stolen, run \"Seed cert revoke {hello.Name}\" and join the node again. If the node's address changed, the old "
                     + "connection will time out in a few seconds",
             }
@@ -86,7 +86,7 @@ internal static class AdmissionPolicy
     {
         if (hello.NodeId.Length is 0 or > MaxNodeIdLength || hello.NodeId.Any(char.IsControl) || hello.NodeId != hello.NodeId.Trim())
         {
-            return "invalid node ID (empty, longer than 128 characters, or contains control characters); delete it from the agent's data directory";
+            return "invalid node ID: must be 1 to 128 printable characters without surrounding whitespace; delete the ID from the agent's data directory";
         }
 
         if (!NodeName.IsValid(hello.Name))

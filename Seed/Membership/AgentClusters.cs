@@ -27,10 +27,9 @@ internal sealed class AgentClusters : IExtension
         _config = agentConfig;
     }
 
-    /// <summary>Gets all clusters, starting with the seed's own cluster.</summary>
+    /// <summary>Gets all clusters that agents can join. The seed's own cluster is first, unless it is reserved for seeds.</summary>
     public IEnumerable<Cluster> All => _clusters.Select(c => c.Cluster);
 
-    /// <summary>Returns the extension instance for the seed's actor system.</summary>
     public static AgentClusters Get(ActorSystem seed) => new Provider().Apply(seed);
 
     /// <summary>

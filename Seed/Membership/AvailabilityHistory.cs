@@ -117,8 +117,7 @@ internal sealed class AvailabilityHistory
             }
         }
 
-        // Always keep the last entry. A cancellation is stored as a zero-length window, and removing it would reactivate the previous
-        // window.
+        // Always keep the last entry. A cancellation is stored as an expired window, and removing it would reactivate the previous window.
         var last = Maintenance.LastOrDefault();
         Maintenance.RemoveAll(m => m.ToMs < nowMs - RetentionMs && !ReferenceEquals(m, last));
     }

@@ -17,7 +17,10 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// <summary>The minimum interval between records of the same rejection.</summary>
     private const long RejectionLogIntervalMs = 600_000;
 
-    /// <summary>The maximum failover duration. Node outages could go undetected during a longer period without a leader.</summary>
+    /// <summary>
+    /// The maximum gap that is treated as a failover. A longer gap is recorded as a seed outage, because node outages could have gone
+    /// undetected.
+    /// </summary>
     private const long MaxFailoverMs = 120_000;
 
     private readonly MemberTable _members = new();
@@ -217,7 +220,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
-    /// <summary>Returns true if the node's link is alive.</summary>
+    /// <summary>Returns true if this seed has had recent direct contact with the node's agent.</summary>
     public bool IsAlive(NodeRecord node, ClockReading now) => node.Observations.IsAlive(now.MonoMs, stateMachine.Timing);
 
     /// <summary>Returns the current liveness evidence for a node, including its cluster member status.</summary>

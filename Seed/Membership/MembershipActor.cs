@@ -96,8 +96,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             Context.ActorOf(listener, "cluster");
         }
 
-        // Membership reports healthy only after the seed downtime has been persisted. A successful read is not enough, because a full disk
-        // is still readable.
+        // Report healthy only after the seed outage has been persisted. A successful read is not sufficient, because a full disk is still
+        // readable.
         var effects = _tracker.Start(Now, _settings.SharedDatabaseSinceMs);
         _dependencies.Nodes.Tell(new NodesKnown([.. State.Nodes.Values.Select(n => n.Hello)]), Self);
         ApplyEffects(effects);

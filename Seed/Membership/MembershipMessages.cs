@@ -23,7 +23,7 @@ internal sealed record SeedStopping;
 
 /// <summary>The dependencies of <see cref="MembershipActor"/>.</summary>
 /// <param name="Fleet">The actor that receives node statuses for display.</param>
-/// <param name="Evidence">Provides the time of the last frame from each peer and the reason a link closed.</param>
+/// <param name="Evidence">Provides the time since the last frame from each peer.</param>
 /// <param name="DownMember">Removes a member from the cluster. Must only be called by the membership actor.</param>
 /// <param name="Listener">The props of the cluster listener, or null in tests that send its messages directly.</param>
 internal sealed record MembershipDependencies(

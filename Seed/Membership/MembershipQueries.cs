@@ -24,12 +24,12 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
             [.. node.History.GetOutages(Membership.AvailabilityHistory.WindowsMs[^1], now.WallMs).Reverse().Take(MaxOutages)]);
     }
 
-    /// <summary>Returns the state transitions and rejected admissions in a time range, oldest first.</summary>
+    /// <summary>Returns the state transitions, maintenance windows and rejected admissions in a time range, oldest first.</summary>
     public IMessage GetEvents(EventsQuery query)
     {
         if (query.ToMs < query.FromMs)
         {
-            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "the end of the time range must not be before its start" };
+            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: the end is before the start" };
         }
 
         if (query.Node.Length > 0 && tracker.State.Find(query.Node) is null)

@@ -46,8 +46,9 @@ internal sealed class MembershipState : IEventSourcedState
     public long LastObservedMs { get; private set; }
 
     /// <summary>
-    /// Returns the time before which node departures do not raise alerts. Earlier releases had no rule for departed nodes, so most of them
-    /// are decommissioned. The cutoff is set on the first start of a release that stores it, and is reset if it lies in the future.
+    /// Returns the time before which node departures do not raise alerts. Earlier releases did not alert on departures, so nodes that left
+    /// before the upgrade are assumed to be decommissioned. The cutoff is set on the first start after the upgrade, and is reset if it is
+    /// in the future.
     /// </summary>
     public long GetDepartureCutoffMs(long nowMs) =>
         _departureCutoffMs == 0 || _departureCutoffMs > nowMs ? nowMs - UpgradeWindowMs : _departureCutoffMs;

@@ -19,7 +19,6 @@ internal sealed record NodeObservations
     /// <summary>The Unix time in milliseconds at which the node entered the displayed state.</summary>
     public long SinceMs { get; init; }
 
-    /// <summary>The human-readable reason for the displayed state.</summary>
     public string Reason { get; init; } = "";
 
     /// <summary>The state of the node without taking maintenance into account.</summary>

@@ -150,7 +150,7 @@ internal sealed class NodeRecord
         {
             State = change?.To ?? AvailabilityState.AvailabilityUnknown,
             SinceMs = change?.TimeMs ?? FirstSeenMs,
-            Reason = change?.Reason ?? "outside the retention period",
+            Reason = change?.Reason ?? "no data: outside the retention period",
             Availability1H = History.GetAvailability(0, timeMs),
             Availability24H = History.GetAvailability(1, timeMs),
             Availability7D = History.GetAvailability(2, timeMs),

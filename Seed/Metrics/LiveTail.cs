@@ -9,7 +9,9 @@ internal readonly record struct LiveEntry(ulong Incarnation, MetricSchema Schema
 /// </summary>
 internal sealed class LiveTail
 {
-    /// <summary>Ten minutes of samples. Older samples are still available in the agent's outbox.</summary>
+    /// <summary>
+    /// The maximum number of buffered samples, which covers 10 minutes. Older samples are still available in the agent's outbox.
+    /// </summary>
     public const int MaxEntries = 600;
 
     private readonly List<LiveEntry> _entries = [];

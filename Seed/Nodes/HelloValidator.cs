@@ -64,7 +64,7 @@ internal static partial class HelloValidator
             if (descriptor.Name.Length is 0 or > MaxStringLength || descriptor.Unit.Length > MaxStringLength || descriptor.Attributes.Count > 16
                 || descriptor.Attributes.Any(a => a.Key.Length is 0 or > MaxStringLength || a.Value.Length > 4 * MaxStringLength))
             {
-                return "schema contains a metric whose name, unit or attribute is too long";
+                return "schema contains a metric with an empty name, or with a name, unit or attributes that exceed the size limits";
             }
         }
 

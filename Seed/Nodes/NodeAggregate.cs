@@ -158,7 +158,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             Sender.Tell(
                 new QueryRefused
                 {
-                    Text = $"cannot read the journal for node {_store.Name} and the seed is retrying; see the seed log for details",
+                    Text = $"cannot read the journal for node {_store.Name}; try again later or see the seed log for details",
                 },
                 Self);
         }

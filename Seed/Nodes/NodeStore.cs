@@ -367,7 +367,9 @@ internal sealed class NodeStore(
         }
     }
 
-    /// <summary>A snapshot must cover every event sent to the journal before it, so it is only taken when no writes are pending.</summary>
+    /// <summary>
+    /// Saves a snapshot if one is due and no writes are pending, because a snapshot must cover every event sent to the journal before it.
+    /// </summary>
     private void SaveSnapshotIfDue()
     {
         if (!_snapshotPolicy.IsDue || _pendingWrites > 0 || !IsOpen)

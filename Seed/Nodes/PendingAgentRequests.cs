@@ -22,7 +22,8 @@ internal sealed record AgentRequest(string NodeId, Func<ulong, IMessage> CreateM
 internal sealed class PendingAgentRequests
 {
     /// <summary>
-    /// Exceeds the expected number of concurrent requests per node, so an evicted request has most likely timed out already.
+    /// The maximum number of pending requests. This exceeds the expected concurrency per node, so an evicted request has most likely timed
+    /// out already.
     /// </summary>
     private const int MaxPendingRequests = 50;
 

@@ -6,8 +6,8 @@ namespace ClusterMonitor.Seed.Nodes;
 internal sealed class SchemaRegistry
 {
     /// <summary>
-    /// A host with frequent device changes produces a few dozen schemas per day. Above this limit, the least recently used schema is
-    /// evicted; its blocks have been archived by then.
+    /// The number of schemas above which the least recently used one is evicted. Even a host with frequent device changes produces only a
+    /// few dozen schemas per day, so the affected blocks have already been archived.
     /// </summary>
     public const int MaxSchemas = 512;
 

@@ -27,7 +27,7 @@ internal interface IChannel
 /// <param name="GetEnvironmentVariable">Resolves <c>env:NAME</c> secret references.</param>
 internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, string?> GetEnvironmentVariable)
 {
-    /// <summary>The egress policy for restricted receivers, which is the same as for this node's checks.</summary>
+    /// <summary>The egress policy for restricted receivers, which is the same as the policy for checks that run on this host.</summary>
     public EgressPolicy RestrictedEgressPolicy { get; init; } = EgressPolicy.AllowAll;
 
     /// <summary>The egress policy for the current receiver, or null if it is unrestricted.</summary>

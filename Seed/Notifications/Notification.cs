@@ -47,7 +47,7 @@ internal sealed record Notification(
     /// <summary>The service's ID for the first message about the alert group, used to thread replies. May be empty.</summary>
     public string FirstMessageId { get; init; } = "";
 
-    /// <summary>The severity of the first notification in this thread and of each later notification that raised it.</summary>
+    /// <summary>The severity of the first notification in this thread, followed by each higher severity that was sent later.</summary>
     public ImmutableArray<Severity> PreviousSeverities { get; init; } = [];
 
     /// <summary>The URL of the alerts in the web UI, or an empty string if no external URL is configured.</summary>

@@ -10,7 +10,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
 
     public string Name => name;
 
-    /// <summary>The value of <see cref="ChannelDependencies.UnsavedSecrets"/> for this receiver.</summary>
+    /// <summary>The labels of secrets that have been entered but not yet saved. Each label is accepted as a secret reference.</summary>
     public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
 
     public ImmutableArray<string> SecretFiles => [.. _secretFiles];

@@ -8,7 +8,9 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
 {
     private const string Mask = "***";
 
-    /// <summary>Shorter parts of a secret, such as the scheme <c>Bearer</c>, would match unrelated text.</summary>
+    /// <summary>
+    /// The minimum length of a redacted part of a secret. Shorter parts, such as the scheme <c>Bearer</c>, would match unrelated text.
+    /// </summary>
     private const int MinPartLength = 8;
 
     /// <summary>Decoders for the encodings in which servers may echo request data.</summary>
@@ -57,7 +59,9 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
     /// <summary>Removes all registered secrets and any proxy credentials from the text.</summary>
     public string Scrub(string text) => HiddenLogin.In(_secrets.OrderByDescending(s => s.Length).Aggregate(text, Redact));
 
-    /// <summary>The text is only decoded if decoding exposes the secret.</summary>
+    /// <summary>
+    /// Masks a secret in the text, including its encoded forms. The text is only returned decoded if decoding exposes the secret.
+    /// </summary>
     private static string Redact(string text, string secret) => Decoders.Aggregate(
         text.Replace(secret, Mask, StringComparison.Ordinal),
         (current, decode) => decode(current) is var decoded && decoded.Contains(secret, StringComparison.Ordinal)

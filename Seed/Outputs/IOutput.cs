@@ -17,7 +17,7 @@ internal interface IOutput
     /// </summary>
     Task RunAsync(OutputRun run, CancellationToken cancellationToken);
 
-    /// <summary>Sends an empty message to verify the configuration.</summary>
+    /// <summary>Sends a test message to verify the configuration.</summary>
     Task TestAsync(SecretRedactor redactor, CancellationToken cancellationToken);
 }
 

@@ -27,10 +27,10 @@ internal sealed record Output(string Name, IOutput Destination)
     private static Output Load(string name, HoconValue value, ChannelDependencies dependencies)
     {
         var block = value as HoconObject
-            ?? throw new HoconException(value.Origin, $"{ConfigPath}.{name} must be an object, not {value.Kind}; for example: {name} {{ {TypeKey} = rabbitmq … }}");
+            ?? throw new HoconException(value.Origin, $"{ConfigPath}.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = rabbitmq … }}");
         if (!NodeName.IsValid(name))
         {
-            throw new HoconException(block.Origin, $"invalid output name \"{name}\"; expected {NodeName.Hint}");
+            throw new HoconException(block.Origin, $"invalid output name \"{name}\": must be {NodeName.Hint}");
         }
 
         var fields = new ReceiverFields(name, block, $"{ConfigPath}.{name}");

@@ -27,7 +27,7 @@ internal static class ComponentUptime
         {
             if (component.Check.Length > 0)
             {
-                // A check is in the left state while it is absent from the checks file.
+                // Exclude periods during which the check was absent from the checks file. These are recorded with the left state.
                 return checks.Where(c => c.Name == component.Check).SelectMany(c => c.Spans)
                     .Where(s => s.State != AvailabilityState.AvailabilityLeft);
             }
@@ -50,7 +50,7 @@ internal static class ComponentUptime
             .Order()
             .ToList();
 
-        // Until the component first has min-up nodes, only the nodes that exist are required to be up.
+        // Until the component first reaches min-up nodes, it is considered up if all of its existing nodes are up.
         var nodeCount = 0;
         var minUpReachedMs = changes.Find(c => (nodeCount += c.Nodes) >= minUp).TimeMs;
         ServicePast? history = null;
@@ -110,8 +110,8 @@ internal static class ComponentUptime
         Math.Max(0, Math.Min(period.ToMs == 0 ? toMs : period.ToMs, toMs) - Math.Max(period.FromMs, fromMs));
 
     /// <summary>
-    /// Returns the availability in the time range as a ratio from 0 to 1, excluding maintenance and time without data. Returns NaN if no
-    /// time remains.
+    /// Returns the availability in the time range as a ratio from 0 to 1, excluding maintenance and periods without data. Returns NaN if
+    /// the range contains no monitored time.
     /// </summary>
     public static double GetAvailability(this ServicePast history, long fromMs, long toMs)
     {

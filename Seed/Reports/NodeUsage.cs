@@ -19,7 +19,8 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     private const long MinTrendDurationMs = 24 * ArchiveTimes.HourMs;
 
     /// <summary>
-    /// Rates are rounded, so their sum can differ from the counter increase even without a reset. Reports are only precise to 1 MB.
+    /// The tolerance for comparing summed rates with the counter increase. Rates are rounded, so the two can differ even without a reset.
+    /// Reports have a precision of 1 MB.
     /// </summary>
     private const double ToleranceBytes = 1e6;
 
@@ -76,8 +77,8 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
             var hourEnd = hour.TimeMs + ArchiveTimes.HourMs;
             var overlapFraction = (double)(Math.Min(hourEnd, toMs) - Math.Max(hour.TimeMs, fromMs)) / ArchiveTimes.HourMs;
 
-            // Without a previous value, the increase is estimated from the rates. An hour with multiple schemas keeps its highest value, so
-            // a reset only appears in the next hour, whose value includes the excess that was already counted.
+            // Estimate the increase from the rates if there is no previous value. An hour that spans multiple schemas stores the highest
+            // counter value, so a reset is not visible until the next hour. Subtract the excess in that hour to avoid counting it twice.
             var rateEstimate = hour.Mean * hour.Count;
             var counterDelta = double.IsNaN(previousValue) ? rateEstimate : hour.Last >= previousValue ? hour.Last - previousValue : Math.Max(0, hour.Last - excess);
             var increase = rateEstimate > counterDelta + ToleranceBytes ? rateEstimate : counterDelta;

@@ -14,7 +14,7 @@ internal static class ReportFormatter
 
     /// <summary>
     /// Formats a ratio as a percentage, rounded down so that any downtime shows as less than 100%. Uses two decimal places, or up to four
-    /// for very short outages.
+    /// for values of 99.99% and above.
     /// </summary>
     public static string FormatPercent(double ratio)
     {
@@ -63,7 +63,7 @@ internal static class ReportFormatter
 
     /// <summary>Formats the date on which a disk is projected to be full.</summary>
     public static string FormatFullDate(ReportedDisk disk, TimeZoneInfo zone) =>
-        disk.Used >= 0.995 ? "now" : disk.FullMs == 0 ? "not within a year" : $"about {FormatDate(disk.FullMs, zone)}";
+        disk.Used >= 0.995 ? "now" : disk.FullMs == 0 ? "not within a year" : $"around {FormatDate(disk.FullMs, zone)}";
 
     /// <summary>Formats a byte count in decimal units, which are the units used for traffic quotas.</summary>
     public static string FormatBytes(double bytes) =>

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Reports;
 /// <param name="Checks">The actor that stores check history.</param>
 internal sealed record ReportSources(ICanTell Membership, ICanTell Checks, ICanTell Alerts, INodeHistory History, TimeProvider Clock);
 
-/// <summary>Collects the data for a report asynchronously.</summary>
+/// <summary>Collects report data from the availability history, the alert history and the metrics archive.</summary>
 internal sealed class ReportReader(ReportSources sources)
 {
     private const int MaxOutages = 5_000;

@@ -39,7 +39,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
             ]);
         if (_sections.HasQuotas)
         {
-            AppendTable("Traffic quota usage", _sections.Traffic, n =>
+            AppendTable("Traffic quotas", _sections.Traffic, n =>
                 [
                     n.Name, $"{ReportFormatter.FormatBytes(n.CountedBytes)} of {ReportFormatter.FormatBytes(n.QuotaBytes)}",
                     double.IsNaN(n.CountedBytes) ? "" : $"{n.CountedBytes / n.QuotaBytes:0%}",

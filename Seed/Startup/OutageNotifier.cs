@@ -169,7 +169,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logWarning(DataFolder.CreateIOError(_file, "use", e).Message);
+            logWarning(DataFolder.CreateIOError(_file, "access", e).Message);
         }
     }
 

@@ -7,7 +7,6 @@ namespace ClusterMonitor.Seed.Startup;
 /// <summary>
 /// Runs the configured outputs and mirrors messages between the seed's actors to them. Does nothing if no outputs are configured.
 /// </summary>
-/// <param name="checkpointStore">The store for output checkpoints.</param>
 internal sealed class OutputsModule(ActorSystem system, SeedOptions options, IDocumentStore<OutputCheckpoints> checkpointStore)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
@@ -16,7 +15,7 @@ internal sealed class OutputsModule(ActorSystem system, SeedOptions options, IDo
     private readonly CancellationTokenSource _stoppingSource = new();
     private Task _runTask = Task.CompletedTask;
 
-    /// <summary>Returns a target that forwards messages to both the given receiver and the outputs.</summary>
+    /// <summary>Wraps <paramref name="receiver"/> so that each message is also sent to the outputs.</summary>
     public ICanTell Tee(ICanTell receiver) => options.Outputs.IsEmpty ? receiver : new Broadcast(receiver, _source);
 
     /// <summary>Starts the outputs in the background.</summary>

@@ -30,11 +30,11 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
 
     public required JournalHealth Journal { get; init; }
 
-    /// <summary>Starts the seed's actors.</summary>
-    /// <param name="system">The seed's actor system, which has joined or is joining its cluster.</param>
-    /// <param name="options">The startup options.</param>
+    /// <summary>Starts the seed's actors in an actor system that has joined or is joining its cluster.</summary>
     /// <param name="database">The block store used for history queries and archiving.</param>
-    /// <param name="onRecoveryCompleted">Invoked after each start of the membership actor with the journal error, or null on success.</param>
+    /// <param name="onRecoveryCompleted">
+    /// Invoked after each start of the membership actor with the journal error, or null on success.
+    /// </param>
     /// <param name="configHandler">The actor that applies configuration changes.</param>
     /// <param name="trust">Admits peers and notifies other seeds.</param>
     /// <param name="singleton">The cluster singleton context for a shared database, or null if the database is not shared.</param>
@@ -147,10 +147,8 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
 }
 
 /// <summary>
-/// Actor selections for actors that are referenced before they are started. Each selection is resolved when a message is sent.
+/// Provides actor selections for actors that are referenced before they are started. Each selection is resolved when a message is sent.
 /// </summary>
-/// <param name="actorFactory">The factory used to create the selections.</param>
-/// <param name="parentPath">The path of the parent actor.</param>
 internal sealed class SeedActorRefs(IActorRefFactory actorFactory, string parentPath = SeedActorRefs.UserGuardianPath)
 {
     /// <summary>The parent path of the actors when the database is not shared.</summary>

@@ -50,7 +50,7 @@ internal sealed class SeedHost
     /// <summary>Completes after shutdown, once the final database outage notification has been sent.</summary>
     private Task OutageMonitorTask { get; init; } = Task.CompletedTask;
 
-    /// <summary>Recovers a deleted SQLite file. Null when a database server is used.</summary>
+    /// <summary>Gets the component that saves a backup if the SQLite file is deleted, or null if the database is PostgreSQL.</summary>
     private DeletedDatabaseRecovery? DatabaseRecovery { get; init; }
 
     /// <summary>Starts the seed. Agents and dashboards can connect when the task completes.</summary>

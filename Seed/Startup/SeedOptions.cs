@@ -22,7 +22,7 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
 
     public bool IsEmbeddedAgentEnabled => Settings.GetBoolean("monitor.seed.agent");
 
-    /// <summary>Whether agents measure the latency between each other.</summary>
+    /// <summary>Gets a value indicating whether agents measure their latency to other agents.</summary>
     public bool IsMeshEnabled => Settings.GetBoolean("monitor.seed.mesh");
 
     public HostPort ListenAddress => new(Settings.GetHost("monitor.seed.host"), Settings.GetPort("monitor.seed.port"));

@@ -20,7 +20,6 @@ internal static class SeedRun
 {
     private const string LogSource = "seed";
 
-    /// <summary>The delay before retrying a failed web server start.</summary>
     private static readonly TimeSpan WebServerRetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs the seed until it is stopped and returns the exit code.</summary>
@@ -73,7 +72,7 @@ internal static class SeedRun
         var startTask = SeedHost.StartAsync(options, log);
         await (agent?.SampleWhileWaitingAsync(startTask) ?? startTask).ConfigureAwait(false);
         var host = await startTask.ConfigureAwait(false);
-        using var shutdownRegistration = ProgramShutdown.Get(host.System).ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system shut down by Akka"));
+        using var shutdownRegistration = ProgramShutdown.Get(host.System).ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
         seedLock.WriteAddress(host.Address);
         log.Info(LogSource, $"Listening on {host.Address}, data in {folder.Path}");
         agent?.Start(host.System);
@@ -106,7 +105,7 @@ internal static class SeedRun
         {
             log.Error(
                 LogSource,
-                $"Database {folder.SeedDatabaseFile} was deleted or moved while the seed was running; its contents were saved to {backupPath}: "
+                $"Database {folder.SeedDatabaseFile} was deleted or moved while the seed was running. A backup was saved to {backupPath}. To recover, "
                     + $"{DatabaseWatch.FormatRestoreHint(folder, backupPath)}");
         }
 

@@ -79,8 +79,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         Receive<SingletonStopping>(_ => ShutdownAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
         Receive<Stopped>(_ => Context.Stop(Self));
 
-        // A network partition can briefly produce two singletons. The losing one is notified within a second, and the surviving one then
-        // reloads the journal.
+        // A network partition can briefly produce two singletons. The seed that loses is notified within a second, and the surviving
+        // singleton then reloads the journal.
         Receive<JournalWriteConflict>(conflict =>
         {
             _ = _actors.Outputs.StopAsync();

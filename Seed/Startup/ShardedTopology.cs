@@ -25,7 +25,8 @@ internal static class ShardedTopology
     private const int ShardCount = 100;
 
     /// <summary>
-    /// Per node, the singleton does about one seventh of the work of the hosting seed, as measured by bench/seeds-cost.py.
+    /// The load of the singleton, expressed as a number of shards. For each node, the singleton does about one seventh as much work as the
+    /// seed that hosts the node, as measured by bench/seeds-cost.py.
     /// </summary>
     private const int SingletonShardWeight = 15;
 
@@ -47,7 +48,7 @@ internal static class ShardedTopology
         var memberUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Cluster.Get(system).RegisterOnMemberUp(() => memberUp.TrySetResult());
         using (ProgramShutdown.Get(system).ShutdownStarted.Register(
-            () => memberUp.TrySetException(new UserError("this seed was removed before it could join the cluster; see its log for details"))))
+            () => memberUp.TrySetException(new UserError("this seed was removed before it could join the cluster; see the seed log for details"))))
         {
             await memberUp.Task.ConfigureAwait(false);
         }
@@ -113,7 +114,7 @@ internal static class ShardedTopology
             {
                 throw new UserError(
                     $"history is stored in {file}, but the PostgreSQL database in monitor.seed.store is empty; migrate the history "
-                        + "with Seed move, or rename the file to start without history");
+                        + "with `Seed move`, or rename the file to start without history");
             }
 
             new StoreGuard(options.Settings, folder, clock).Register(database, text => system.Log.Warning("{Text}", text));

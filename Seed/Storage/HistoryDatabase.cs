@@ -214,8 +214,8 @@ internal sealed class HistoryDatabase
         return version <= SchemaVersion
             ? version
             : throw new InvalidDataException(
-                $"history schema version {version} is newer than the supported version {SchemaVersion}; no changes were made; upgrade the seed "
-                    + "or restore a backup");
+                $"history schema version {version} is newer than the supported version {SchemaVersion}; upgrade the seed "
+                    + "or restore a backup (no changes were made)");
     }
 
     public static void Execute(DbConnection connection, string sql)
@@ -282,8 +282,8 @@ internal sealed class HistoryDatabase
         if (conflict is not null)
         {
             throw new InvalidDataException(
-                $"the database belongs to another application ({conflict}); no changes were made; "
-                    + (IsSqlite ? "specify a different file or move this file"
+                $"the database belongs to another application ({conflict}) and was not modified; "
+                    + (IsSqlite ? "move the file or specify a different one"
                         : "specify a different database or add Search Path=SCHEMA to the connection string"));
         }
     }

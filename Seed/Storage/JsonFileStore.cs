@@ -27,7 +27,7 @@ internal interface IDocumentStore<T>
 internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T empty, string recoveryHint) : IDocumentStore<T>
     where T : class, IVersionedDocument
 {
-    /// <summary>Other processes normally hold the lock for only a few milliseconds.</summary>
+    /// <summary>The maximum time to wait for the file lock, which other processes normally hold for only a few milliseconds.</summary>
     private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();

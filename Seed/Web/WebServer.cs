@@ -217,7 +217,7 @@ internal sealed class WebServer : IAsyncDisposable
                 ? ErrorMiddleware.WriteErrorAsync(
                     context,
                     StatusCodes.Status401Unauthorized,
-                    "Authentication required. Create a sign-in link with Seed web invite NAME, or an API token with Seed web token NAME.")
+                    "Authentication required. Create a sign-in link with `Seed web invite NAME`, or an API token with `Seed web token NAME`.")
                 : WriteMessagePageAsync(
                     context,
                     StatusCodes.Status401Unauthorized,
@@ -259,7 +259,7 @@ internal sealed class WebServer : IAsyncDisposable
             context,
             StatusCodes.Status200OK,
             "Welcome",
-            "This link can be used only once. Sign in with the browser that you want to use.",
+            "This link can be used only once and is valid only for the browser that you sign in with.",
             $"""<form method="post" action="signin"><input type="hidden" name="k" value="{secret}"><button class="first">Sign in</button></form>""");
     }
 
@@ -272,7 +272,7 @@ internal sealed class WebServer : IAsyncDisposable
         {
             // Users may have bookmarked the sign-in link, so offer a way to continue if they are already signed in.
             var (text, continueForm) = _authenticator.Authenticate(context.Request) is { } user
-                ? ($"You are already signed in as {user.Role}.",
+                ? ($"You are already signed in with the {user.Role} role.",
                     """<form action="./"><button class="first">Continue</button></form>""")
                 : ("To get a new link, run <code>Seed web invite NAME</code> on the seed host.", "");
             await WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "This link has expired or has already been used", text, continueForm)

@@ -50,7 +50,7 @@ internal static class ActionCommand
 
             if (actionRequest.Target.Length == 0)
             {
-                throw new UsageError($"{actionRequest.Verb} requires a target; run Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)} to list the allowed actions");
+                throw new UsageError($"{actionRequest.Verb} requires a target; run `Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
             }
 
             if (actionRequest.Verb == "end")

@@ -10,7 +10,8 @@ internal static class CheckHistoryQuery
         ];
 
     /// <summary>Adds the duration selectors to the query and returns the IDs of the nodes that probe the check.</summary>
-    /// <exception cref="UsageError">The check does not exist. Querying a node requires a metric.</exception>
+    /// <exception cref="UsageError">The check does not exist.</exception>
+    /// <exception cref="UserError">The check has no results yet.</exception>
     public static async Task<IReadOnlyList<string>> PrepareAsync(HistoryQuery query, string checkName, SeedLink link)
     {
         var frame = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);

@@ -13,10 +13,10 @@ internal static class DashboardCommand
             "Seed to connect to [default: 127.0.0.1:4053]", OptionValidators.ValidateAddress, recursive: true);
         runner.Root.AddOption(
             "--colors", "monitor.dashboard.colors", "DEPTH",
-            "auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(Appearance.ColorDepths));
+            "Color depth: auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(Appearance.ColorDepths));
         runner.Root.AddOption(
             "--glyphs", "monitor.dashboard.glyphs", "TIER",
-            "auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(Appearance.GlyphTiers));
+            "Glyph set: auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(Appearance.GlyphTiers));
         runner.Root.AddOption(
             "--theme", "monitor.dashboard.theme", "NAME",
             "Color theme: auto, dark, light, contrast, colour-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);
@@ -40,13 +40,13 @@ internal static class DashboardCommand
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
         if (!run.Context.Terminals.IsInteractive)
         {
-            throw new UserError("the dashboard requires a terminal; in scripts, use Tui status, Tui events, Tui history or Tui frame");
+            throw new UserError("the dashboard requires a terminal; in scripts, use `Tui status`, `Tui events`, `Tui history` or `Tui frame`");
         }
 
         if (GetEnvironmentVariable("TERM") is null or "" or "dumb")
         {
             throw new UserError(
-                $"unsupported terminal type \"{GetEnvironmentVariable("TERM")}\"; set TERM correctly or use Tui status");
+                $"unsupported terminal type \"{GetEnvironmentVariable("TERM")}\"; set TERM to a value such as xterm-256color, or use `Tui status`");
         }
 
         var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);

@@ -13,7 +13,7 @@ internal static class FrameCommand
     {
         var viewNames = ViewCatalog.Names.ToArray();
         var command = runner.Root.AddCommand("frame", "Print one dashboard frame as plain text");
-        var view = new Option<string>("--view") { HelpName = "NAME", Description = $"{string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
+        var view = new Option<string>("--view") { HelpName = "NAME", Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
         var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "Frame size [default: 120x40]" };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Node to show in the node view [default: first node]" };
         var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show: {TimeParser.Hint}" };
@@ -72,7 +72,7 @@ internal static class FrameCommand
         {
             var detail = state.ConnectionError.Length > 0 ? $": {state.ConnectionError}" : "";
             throw new UserError(
-                $"no response from seed {link.Seed} after {LoadTimeout.TotalSeconds:0} s{detail}; start it with Seed, or specify "
+                $"no response from seed {link.Seed} after {LoadTimeout.TotalSeconds:0}s{detail}; check that the seed is running, or specify "
                     + "its address with --seed HOST:PORT");
         }
 
@@ -123,7 +123,7 @@ internal static class FrameCommand
 
         if (options.Node is { } nodeName)
         {
-            var row = state.LiveFleet.FindByName(nodeName) ?? throw new UserError($"node \"{nodeName}\" not found; run Tui status to list nodes");
+            var row = state.LiveFleet.FindByName(nodeName) ?? throw new UserError($"node \"{nodeName}\" not found; run `Tui status` to list nodes");
             state.Nodes.Select(row.Id);
             state.Node.Open(row.Id);
         }

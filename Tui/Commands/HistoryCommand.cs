@@ -10,10 +10,10 @@ internal static class HistoryCommand
 
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("history", "Print the metric history of nodes");
+        var command = runner.Root.AddCommand("history", "Print the metric history of nodes or a check");
         var node = new Argument<string>("NODE")
         {
-            Description = "Node name or ID (comma-separated, * is a wildcard), or a check name",
+            Description = "Comma-separated node names or IDs (* is a wildcard), or a check name",
         };
         var metrics = new Argument<string[]>("METRIC")
         {
@@ -103,7 +103,7 @@ internal static class HistoryCommand
         var missing = nodePattern.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .FirstOrDefault(part => !fleet.Rows.Any(r => MatchesPattern(r.Name, part) || r.Id == part));
         return missing is not null
-            ? throw new UserError($"node \"{missing}\" not found; run Tui status to list nodes")
+            ? throw new UserError($"node \"{missing}\" not found; run `Tui status` to list nodes")
             : [.. fleet.Rows
                 .Where(r => MatchesPattern(r.Name, nodePattern) || nodePattern.Split(',').Contains(r.Id))
                 .Order(Comparer<FleetRow>.Create((a, b) => NaturalOrder.Compare(a.Name, b.Name)))

@@ -12,7 +12,7 @@ internal static class JoinDashboardCommand
     public static void Register(ProgramRunner runner)
     {
         var command = runner.Root.AddCommand(
-            "join", "Join a remote seed. To get the join command, run Seed token create --role dashboard on the seed");
+            "join", "Join a remote seed. To get the join command, run `Seed token create --role dashboard` on the seed");
         var seed = new Argument<string>("HOST:PORT") { Description = "Seed address" };
         seed.Validators.Add(result =>
         {
@@ -24,7 +24,7 @@ internal static class JoinDashboardCommand
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "Join token from Seed token create --role dashboard",
+            Description = "Join token from `Seed token create --role dashboard`",
             Required = true,
         };
         command.Add(seed, token);
@@ -46,7 +46,7 @@ internal static class JoinDashboardCommand
         if (Directory.Exists(dataFolder.CaDirectory) || File.Exists(dataFolder.SeedCertificate.Certificate))
         {
             throw new UserError(
-                $"{dataFolder.Path} is a seed data directory and does not require a token; run Tui {dataFolder.CommandLineOption}, or, to join "
+                $"{dataFolder.Path} is a seed data directory and does not require a token; run `Tui {dataFolder.CommandLineOption}`. To join "
                     + "another seed, specify a different directory with --data");
         }
 
@@ -59,8 +59,8 @@ internal static class JoinDashboardCommand
         LocalCertificateFile.Write(dataFolder.DashboardCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.GroupFile);
         FileModes.WriteAtomically(JoinedSeed.GetFilePath(dataFolder), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
         context.WriteError(
-            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}); saved the key and certificate in {dataFolder.DashboardDirectory}. To connect, run Tui "
-                + "with the same --data");
+            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}) and saved the key and certificate in {dataFolder.DashboardDirectory}. To connect, run `Tui` "
+                + "with the same --data directory");
         return ExitCodes.Success;
     }
 }

@@ -15,7 +15,7 @@ internal static class SilenceCommand
             HelpName = "K=V",
             Description = "Label or attribute matcher, such as rack=a* (repeatable)",
         };
-        var durationOption = new Option<string>("--for") { HelpName = "TIME", Description = "Silence duration, for example 30m, 2h or 1d" };
+        var durationOption = new Option<string>("--for") { HelpName = "DURATION", Description = "Silence duration, for example 30m, 2h or 1d" };
         durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
         var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
         var end = new Option<bool>("--end") { Description = "Expire the silence with the specified ID" };
@@ -27,7 +27,7 @@ internal static class SilenceCommand
             if (arguments.GetValue(end))
             {
                 return OperatorCommandRunner.RunAsync(
-                    run, userName => new EndSilence { Id = RequireNonEmpty(targetId, "a silence ID is required; run Tui alerts to list silences"), Who = userName });
+                    run, userName => new EndSilence { Id = RequireNonEmpty(targetId, "a silence ID is required; run `Tui alerts` to list silences"), Who = userName });
             }
 
             var silence = new SetSilence

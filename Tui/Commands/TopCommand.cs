@@ -27,7 +27,7 @@ internal static class TopCommand
             }
         });
         var aggregation = new Option<string>("--by") { HelpName = "AGGREGATION", Description = "Aggregation: mean, max, min or last [default: mean]" };
-        var lowest = new Option<bool>("--lowest") { Description = "List the lowest values instead" };
+        var lowest = new Option<bool>("--lowest") { Description = "List the nodes with the lowest values" };
         var json = new Option<bool>("--json") { Description = "Output a JSON object" };
         var rangeOptions = new TimeRangeOptions();
         command.Add([metric, attributes, .. rangeOptions.All, count, aggregation, lowest, json]);

@@ -40,9 +40,9 @@ internal static class WorkloadsCommand
                 }
             }
 
-            var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} node(s) did not respond" : "";
+            var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} {(list.Silent == 1 ? "node" : "nodes")} did not respond" : "";
             var countText = list.Workloads.Count < list.Total ? $"{list.Workloads.Count} of {list.Total}" : $"{list.Total}";
-            run.Context.Out.WriteLine($"{(list.Total == 0 ? "no" : countText)} {name}{unresponsiveSuffix}");
+            run.Context.Out.WriteLine($"{(list.Total == 0 ? "no" : countText)} {(list.Total == 1 ? name.TrimEnd('s') : name)}{unresponsiveSuffix}");
             return ExitCodes.Success;
         });
     }

@@ -6,7 +6,10 @@ namespace ClusterMonitor.Tui.Connection;
 /// </summary>
 internal sealed class SeedPoller : ReceiveActor, IWithTimers
 {
-    /// <summary>The maximum number of unhandled responses. The limit is needed because a terminal can block for days.</summary>
+    /// <summary>
+    /// The maximum number of responses waiting for the UI thread. Without a limit, responses would accumulate while terminal output is
+    /// blocked, which can last for days.
+    /// </summary>
     public const int MaxPendingResponses = 100;
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(3);

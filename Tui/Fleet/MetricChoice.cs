@@ -21,7 +21,7 @@ internal sealed record MetricChoice(string Text, string Title, SummaryColumn? Co
             _ = MetricSelectors.Parse(text, []);
             error = text.AsSpan().ContainsAny('.', '_') // Built-in or custom metric name.
                 ? ""
-                : $"unknown column {text}; specify a metric such as system.disk.io{{direction=read}}";
+                : $"unknown column \"{text}\"; specify a column name or a metric such as system.disk.io{{direction=read}}";
         }
         catch (UsageError e)
         {

@@ -7,7 +7,6 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
     public static readonly NodeColumn State = new StateColumn();
     public static readonly NodeColumn Name = new NameColumn();
 
-    /// <summary>The sparkline of recent CPU usage.</summary>
     public static readonly NodeColumn CpuSparkline = new SparklineColumn();
 
     public static readonly IReadOnlyList<NodeColumn> NumericColumns = [.. SummaryColumn.All.Select(c => new NumericColumn(c))];

@@ -23,7 +23,7 @@ internal sealed class ReceiverForm : Form
             IsApplicable = () => _type.Text == "email",
         };
         _server = new FormField(
-            "Server", "localhost:25", "SMTP server (mx.example.org:587), or ntfy server (empty for the default)")
+            "Server", "localhost:25", "SMTP server as host:port, or ntfy server (empty for the default)")
         {
             IsApplicable = () => _type.Text != "webhook",
         };

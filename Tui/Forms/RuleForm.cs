@@ -12,25 +12,25 @@ internal sealed class RuleForm : Form
     private static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(60);
 
     private readonly FormField _metric;
-    private readonly FormField _comparison = new("condition", "above", "Space to select") { Options = ["above", "below"] };
+    private readonly FormField _comparison = new("Condition", "above", "Press Space to select above or below") { Options = ["above", "below"] };
     private readonly FormField _threshold;
-    private readonly FormField _duration = new("for", "1m", "how long the condition must hold before the alert fires: 30s, 5m, 1h");
-    private readonly FormField _nodes = new("nodes", "*", "* for all nodes, or name patterns such as web-* db-1");
-    private readonly FormField _severity = new("severity", "warning", "Space to select") { Options = ["info", "warning", "critical"] };
-    private readonly FormField _name = new("name", "", "leave empty to generate a name");
+    private readonly FormField _duration = new("Duration", "1m", "How long the condition must hold before firing: 30s, 5m, 1h");
+    private readonly FormField _nodes = new("Nodes", "*", "Name patterns such as web-* db-1, or * for all nodes");
+    private readonly FormField _severity = new("Severity", "warning", "Press Space to select info, warning or critical") { Options = ["info", "warning", "critical"] };
+    private readonly FormField _name = new("Name", "", "Leave empty to generate a name");
     private string _replayedRule = "";
     private bool _isSaved;
 
     /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
     public RuleForm(MetricChoice metric, double value, string unit)
     {
-        _metric = new FormField("metric", metric.Text, "cpu mem disk rx tx load, or a metric such as system.disk.io{direction=read}");
-        _threshold = new FormField("threshold", RuleDraft.SuggestThreshold(value, unit), "90%, 50MB, 16");
+        _metric = new FormField("Metric", metric.Text, "cpu, mem, disk, rx, tx, load or a metric: system.disk.io{direction=read}");
+        _threshold = new FormField("Threshold", RuleDraft.SuggestThreshold(value, unit), "A value such as 90%, 50MB or 16");
         Fields = [_metric, _comparison, _threshold, _duration, _nodes, _severity, _name];
-        Actions = [new FormAction("save", Save), new FormAction("add receiver", state => state.Form = new ReceiverForm(state))];
+        Actions = [new FormAction("Save", Save), new FormAction("Add receiver", state => state.Form = new ReceiverForm(state))];
     }
 
-    public override string Title => "new alert rule";
+    public override string Title => "New alert rule";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
@@ -95,7 +95,7 @@ internal sealed class RuleForm : Form
         var firingsByNode = replay.Firings.GroupBy(f => f.Node).OrderByDescending(g => g.Count()).ToList();
         var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} {g.Count()}x")) + (firingsByNode.Count > 3 ? " and more" : "");
         return $"Would have fired {(replay.Total == 1 ? "once" : $"{replay.Total} times")} in the last 24 hours on {firingsByNode.Count} "
-            + $"of {replay.Nodes} node(s): {topNodes}."
+            + $"of {replay.Nodes} {(replay.Nodes == 1 ? "node" : "nodes")}: {topNodes}."
             + (replay.Total > 20 ? " This rule may be too noisy." : "");
     }
 

@@ -2,23 +2,23 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {
-    private readonly FormField _role = new("role", "agent", "Space to select: agent for a monitored node, dashboard for a viewer")
+    private readonly FormField _role = new("Role", "agent", "Press Space to select agent (monitored node) or dashboard (viewer)")
     {
         Options = ["agent", "dashboard"],
     };
-    private readonly FormField _lifetime = new("expires in", "1h", "lifetime of the single-use token: 10m, 1h, 7d");
-    private readonly FormField _namePattern = new("name", "*", "allowed name pattern, such as * or web-*");
+    private readonly FormField _lifetime = new("Expires in", "1h", "Lifetime of the single-use token, such as 10m, 1h or 7d");
+    private readonly FormField _namePattern = new("Name", "*", "Pattern that the name must match, such as * or web-*");
 
     private string? _joinCommand;
 
     public TokenForm()
     {
         Fields = [_role, _lifetime, _namePattern];
-        Actions = [new FormAction("create join command", CreateToken), new FormAction("copy", CopyJoinCommand)];
+        Actions = [new FormAction("Create join command", CreateToken), new FormAction("Copy", CopyJoinCommand)];
         Message = new FormMessage("The join command contains a secret single-use token.");
     }
 
-    public override string Title => "add node";
+    public override string Title => "Add node";
 
     public override IReadOnlyList<FormField> Fields { get; }
 

@@ -79,7 +79,7 @@ internal sealed class ThemeCatalog
                 _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colors, ParseColor(value, $"{name}.{role}")),
                 _ => throw new UserError(
                     $"{value.Origin}: unknown theme key "
-                        + $"{role}{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "like"])}")
+                        + $"\"{role}\"{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "like"])}")
                 {
                     ExitCode = ExitCodes.Usage,
                 },

@@ -82,8 +82,8 @@ internal record ThemeColors
     public IReadOnlyList<uint> HeatSteps { get; init; } = FromHex(0x3D8FD1, 0x2AC3A2, 0x9ECE6A, 0xE0C068, 0xFF9E64, 0xF7506E);
 
     /// <summary>
-    /// Tile backgrounds from low to high load, chosen to contrast with <see cref="Text"/> and to be unobtrusive at low load. All values are
-    /// in the 256-color cube, because other dark colors would be mapped to gray.
+    /// The tile backgrounds from low to high load, chosen to contrast with <see cref="Text"/> and to be unobtrusive at low load. All values
+    /// are in the xterm 256-color palette, because other dark colors would be mapped to gray.
     /// </summary>
     public IReadOnlyList<uint> TileColors { get; init; } = FromHex(
         0x303030, 0x005F5F, 0x005F5F, 0x005F00, 0x5F5F00, 0x5F5F00, 0x875F00, 0xAF5F00, 0xD70000);

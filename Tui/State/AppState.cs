@@ -21,7 +21,7 @@ internal sealed class AppState
     /// <summary>For fleets larger than this, the seed sends only a subset of the nodes each second.</summary>
     private const int FullUpdateNodeLimit = 1000;
 
-    /// <summary>The timeout is long because delivering a test notification can be slow.</summary>
+    /// <summary>The timeout for operator commands. It is long because delivering a test notification can be slow.</summary>
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(40);
 
     /// <summary>The maximum time for which samples are batched, so that updates from many nodes are drawn in one frame.</summary>

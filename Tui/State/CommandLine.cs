@@ -8,7 +8,7 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
     private const int MaxVisibleSuggestions = 8;
     private const int MaxHistoryLength = 100;
 
-    private readonly Prompt _prompt = new(":", "view or command name; Tab complete, Esc cancel");
+    private readonly Prompt _prompt = new(":", "enter a view or command; Tab to complete, Esc to cancel");
     private readonly List<string> _history = [];
     private List<Suggestion> _suggestions = [];
     private int _historyIndex;
@@ -103,7 +103,7 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
             ?? (available.Where(w => w.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
         if (command is null)
         {
-            _prompt.Error = $"there is no command {name}{Hosting.CommandLine.DidYouMean.FormatHint(name, available.Select(w => w.Name))}";
+            _prompt.Error = $"unknown command \"{name}\"{Hosting.CommandLine.DidYouMean.FormatHint(name, available.Select(w => w.Name))}";
         }
         else if (command.Run(state, arguments) is { } error)
         {

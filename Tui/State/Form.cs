@@ -40,7 +40,7 @@ internal abstract class Form
 
     protected void SendCommand(AppState state, IMessage command, Action? onSuccess = null)
     {
-        Message = new FormMessage("waiting for the seed");
+        Message = new FormMessage("waiting for a response from the seed");
         state.SendCommand(command, (text, succeeded) =>
         {
             Message = new FormMessage(text, succeeded);

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Tui.State;
 
 internal readonly record struct TopSelection(MetricChoice Metric, ChartRange Range, TopBy Aggregation, bool LowestFirst, long? AtMs)
 {
-    /// <summary>The limit is higher than the number of rows that a user is likely to scroll through.</summary>
+    /// <summary>The maximum number of entries to request, which is more than a user is likely to scroll through.</summary>
     private const int MaxEntries = 200;
 
     public TopQuery CreateQuery(long nowMs)

@@ -35,7 +35,7 @@ internal sealed class DashboardWindow : Runnable
         _callbacks.Wake();
     }
 
-    /// <summary>Applies all queued updates and the once-per-second housekeeping, and then schedules a single redraw.</summary>
+    /// <summary>Applies all queued updates and schedules a single redraw. Preferences are saved at most once per second.</summary>
     public void ProcessPendingUpdates()
     {
         var second = _state.Clock.Now.ToUnixTimeSeconds();
@@ -115,7 +115,7 @@ internal sealed class DashboardWindow : Runnable
 
     protected override bool OnClearingViewport()
     {
-        // Draw here so that the page is painted in full before any overlay views.
+        // Draw here so that the active view is painted in full before any overlays.
         Page.Draw(new Screen(App!.Driver!.GetOutputBuffer()), _state);
         return true;
     }
@@ -152,7 +152,7 @@ internal sealed class DashboardWindow : Runnable
         {
             _form = null;
             Remove(previous);
-            App?.Invoke(previous.Dispose); // Its key handler may be running.
+            App?.Invoke(previous.Dispose); // A key handler may still be running.
         }
 
         if (_state.Form is { } form && _form is null)

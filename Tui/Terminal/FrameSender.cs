@@ -35,9 +35,10 @@ internal sealed class FrameSender(IOutputBuffer buffer, AnsiWriter writer, Frame
         _isFramePending = true;
     }
 
-    /// <summary>
-    /// Sends the pending frame if flow control allows it. Returns true if all drawn content has been sent to the terminal.
-    /// </summary>
+    /// <summary>Sends the pending frame if flow control allows it.</summary>
+    /// <returns>
+    /// True if the frame was sent or contained no changes; false if no frame is pending, the frame must wait, or the write failed.
+    /// </returns>
     public bool TrySend()
     {
         if (!_isFramePending || !_flowControl.CanDraw(time.GetUtcNow()))

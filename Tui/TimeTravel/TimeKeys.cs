@@ -50,7 +50,7 @@ internal static class TimeKeys
 
         if (typed == 't')
         {
-            const string hint = "20:15  20:15:30  2026-11-20 08:00  90s  10m  2h (ago)  now";
+            const string hint = "examples: 20:15, 20:15:30, 2026-11-20 08:00, 90s, 10m, 2h (ago), now";
             state.ShowPrompt(new Prompt("time", hint) { OnSubmit = text => GoToTime(state, text) });
             return true;
         }

@@ -197,7 +197,7 @@ internal static class Header
             { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Bad),
             { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warn),
             { LiveFleet.Seed.FramesShed: > 0 } =>
-                ($"{state.LiveFleet.Seed.FramesShed} message(s) dropped in the last minute: an agent is exceeding its rate limit", theme.Warn),
+                ($"{Quantity.Say(state.LiveFleet.Seed.FramesShed, "{sample}")} dropped in the last minute: an agent exceeded its rate limit", theme.Warn),
             _ => ("", 0u),
         };
         if (text.Length == 0)

@@ -35,7 +35,9 @@ internal static class PageKeys
         }
     });
 
-    /// <summary>Shows the containers of the open node, or of all nodes outside the node view. The key is D for Docker.</summary>
+    /// <summary>
+    /// Shows the containers of the open node when pressed in the node view, or of all nodes otherwise. The letter stands for Docker.
+    /// </summary>
     public static readonly PageKey Containers = new('d', "containers", 0, static state =>
     {
         var view = state.Views.OfType<ContainersView>().First();

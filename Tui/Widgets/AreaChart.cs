@@ -103,7 +103,7 @@ internal static class AreaChart
         return peak;
     }
 
-    /// <summary>Rounds up to 1, 2 or 5 times a power of ten.</summary>
+    /// <summary>Rounds up to 1, 2 or 5 times a power of ten. Returns 1000 if the value is not positive.</summary>
     public static double NiceCeiling(double value)
     {
         if (!(value > 0))

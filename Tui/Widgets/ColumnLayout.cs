@@ -3,7 +3,9 @@ namespace ClusterMonitor.Tui.Widgets;
 /// <param name="MinWidth">The smallest usable width.</param>
 /// <param name="PreferredWidth">The width that the column receives before any column grows beyond its own preferred width.</param>
 /// <param name="MaxWidth">The largest useful width.</param>
-/// <param name="Priority">Columns with higher values are hidden first when space is limited. Columns with 0 are never hidden.</param>
+/// <param name="Priority">
+/// Columns with higher values are hidden first when space is limited. A column with priority 0 is never hidden.
+/// </param>
 internal readonly record struct Column(string Title, int MinWidth, int PreferredWidth, int MaxWidth, int Priority, bool RightAligned = false);
 
 /// <summary>The position of a table column. A width of zero means that the column is hidden.</summary>

@@ -93,7 +93,7 @@ internal sealed class HoconParser
             _scanner.SkipTrivia();
             if (_scanner.Peek() == ',')
             {
-                throw new HoconException(_scanner.Origin, "unexpected second comma; remove it");
+                throw new HoconException(_scanner.Origin, "unexpected comma; remove the duplicate");
             }
         }
         else if (!sawNewLine && !_scanner.IsAtEnd && _scanner.Peek() != closing)

@@ -5,7 +5,7 @@ internal abstract class HoconNode(HoconOrigin origin)
 {
     public HoconOrigin Origin { get; } = origin;
 
-    /// <summary>The resolution state of the field layer that this node represents.</summary>
+    /// <summary>The resolution state of this node as a field layer, or null if the node is a literal, an object or not a layer.</summary>
     public LayerState? State { get; set; }
 }
 

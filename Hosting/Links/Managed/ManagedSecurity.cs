@@ -44,7 +44,7 @@ internal sealed class ManagedSecurity : LinkSecurity
         }
         catch (Exception e) when (e is GeneralSecurityException or SecurityUtilityException or ArgumentException or InvalidCastException)
         {
-            return false; // Signed with a different key type.
+            return false; // The key type does not match the signature.
         }
     }
 

@@ -146,7 +146,7 @@ internal readonly struct DenseColumnHeader
         }
     }
 
-    private static InvalidDataException CreateTruncatedException() => new("unexpected end of dense block in column");
+    private static InvalidDataException CreateTruncatedException() => new("dense block column is truncated");
 
     private static Range ReadByteRange(ReadOnlySpan<byte> source, ref int offset)
     {

@@ -66,7 +66,7 @@ internal sealed class DenseColumns(ReadOnlyMemory<byte> body)
 
         if (column < 0 || depth > MaxReferenceDepth || CreateReader(column) is not { IsCoded: true } reader)
         {
-            throw new InvalidDataException("dense block column references a missing or uncoded column");
+            throw new InvalidDataException("invalid column reference in dense block: the target is missing, not range-coded, or nested too deeply");
         }
 
         referenced = new DenseReferenceColumn(new long[rowCount], new byte[rowCount]);

@@ -23,8 +23,8 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
     private const double MinSavedBitsPerRow = 0.3;
 
     /// <summary>
-    /// A companion must reduce the cost of the residual classes to less than this fraction, because the column's own history already
-    /// predicts much of them.
+    /// The maximum ratio of the residual class cost with a companion to the cost without one. The margin is needed because the column's own
+    /// history already predicts many of the classes.
     /// </summary>
     private const double MaxCompanionCostRatio = 0.8;
 

@@ -40,8 +40,8 @@ internal static class RangeCode
     public const ulong RenormalizationThreshold = 1ul << 32;
 
     /// <summary>Interpolates between two cumulative frequencies.</summary>
-    /// <param name="primary">The value weighted by <paramref name="weight"/>.</param>
-    /// <param name="secondary">The value weighted by the remainder of 256.</param>
+    /// <param name="primary">The cumulative frequency in the primary context.</param>
+    /// <param name="secondary">The cumulative frequency in the secondary context.</param>
     /// <param name="weight">The weight of <paramref name="primary"/>, in units of 1/256.</param>
     public static int Interpolate(int primary, int secondary, int weight) => secondary + (((primary - secondary) * weight) >> 8);
 }

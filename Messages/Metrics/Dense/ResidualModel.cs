@@ -53,7 +53,7 @@ internal sealed class ResidualModel
     private byte _lastTrace;
 
     /// <summary>Resets the model for a new column.</summary>
-    /// <param name="baseBits">Magnitudes of up to this many bits share a class.</param>
+    /// <param name="baseBits">The base. Nonzero magnitudes of up to base + 1 bits are in class 1.</param>
     /// <param name="isSigned">True if any residual is negative.</param>
     public void Begin(int baseBits, bool isSigned)
     {

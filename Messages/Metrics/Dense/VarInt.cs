@@ -25,7 +25,7 @@ internal static class VarInt
         {
             if (offset >= source.Length)
             {
-                throw new InvalidDataException("unexpected end of dense block in varint");
+                throw new InvalidDataException("unexpected end of data while reading a varint");
             }
 
             var current = source[offset++];
@@ -36,7 +36,7 @@ internal static class VarInt
             }
         }
 
-        throw new InvalidDataException("varint in dense block exceeds 64 bits");
+        throw new InvalidDataException("varint exceeds 64 bits");
     }
 
     public static long ReadSigned(ReadOnlySpan<byte> source, ref int offset) => ZigZag.Decode(ReadUnsigned(source, ref offset));

@@ -9,7 +9,8 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
     private const string AgeMetricName = "own_metrics_age_seconds";
     private const int MaxErrors = 20;
 
-    // The periodic refresh updates file ages and creates delayed series even when no source has changed.
+    // Opening the socket is retried every minute. The periodic refresh updates file ages and creates delayed series even when no source has
+    // changed.
     private const int ListenRetryIntervalTicks = 60;
     private const int RefreshIntervalTicks = 5;
 
@@ -75,7 +76,7 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
         if (errors.Count > MaxErrors)
         {
             var omittedCount = errors.Count - MaxErrors;
-            errors = [.. errors.Take(MaxErrors), string.Create(CultureInfo.InvariantCulture, $"{Name} ({omittedCount} more errors)")];
+            errors = [.. errors.Take(MaxErrors), string.Create(CultureInfo.InvariantCulture, $"{Name} (errors omitted: {omittedCount})")];
         }
 
         Errors = errors.SequenceEqual(Errors) ? Errors : errors;

@@ -37,7 +37,7 @@ internal sealed class MetricFolders
             // The URL is omitted from the error because it can contain a password.
             _configErrors.AddRange(entries.Index().Where(e => IsUrl(e.Item)).Select(e => new CustomMetricSource(key, [], string.Create(
                 CultureInfo.InvariantCulture,
-                $"entry {e.Index + 1} is a URL, expected a directory; to scrape an exporter, add a metrics program that runs curl -fsS URL"))));
+                $"entry {e.Index + 1} must be a directory, not a URL; to scrape an exporter, add a metrics program that runs curl -fsS URL"))));
             return [.. entries.Where(e => e.Length > 0 && !IsUrl(e)).Select(NormalizePath)];
         }
     }

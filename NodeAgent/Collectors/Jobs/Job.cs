@@ -65,7 +65,6 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     /// <summary>Gets the timer state, or null if systemd has not reported a timer for this job.</summary>
     public TimerStatus? Timer { get; init; }
 
-    /// <summary>Gets a value indicating whether the job is started by a systemd timer.</summary>
     public bool HasTimer => Source == JobSource.Timer;
 
     /// <summary>Gets the most recent run, or null if the job has not run.</summary>
@@ -80,7 +79,7 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     {
         get
         {
-            // A run has no duration if a condition skipped it or if it was reported without one.
+            // A run has no duration if a systemd condition skipped it or if the report did not include a duration.
             long[] durations = [.. Runs.Where(r => r is { DurationMs: > 0, ExitCode: 0 }).Select(r => r.DurationMs)];
             long[] previousDurations = [.. durations.SkipLast(1).Order()];
             var medianMs = previousDurations.Length >= MinRunsForBaseline ? previousDurations[previousDurations.Length / 2] : 0;

@@ -58,7 +58,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
     {
         if (!IsValidName(name))
         {
-            return Reject(source, name, $"job name must be 1 to {MaxNameLength} characters long");
+            return Reject(source, name, $"job name must be 1 to {MaxNameLength} characters long and must not contain control characters");
         }
 
         lock (_lock)

@@ -17,7 +17,9 @@ internal sealed class BackgroundReader<T>(string threadName, Func<T?> read, int 
     /// <summary>Gets the tick at which the value last returned by <see cref="GetLatest"/> was requested.</summary>
     public long MeasuredAtTick { get; private set; }
 
-    /// <summary>Returns the latest value, or null if it is missing or stale. Starts a new read if one is due.</summary>
+    /// <summary>
+    /// Returns the latest value, or the default value if the reading is missing or stale. Starts a new read if one is due.
+    /// </summary>
     /// <exception cref="IOException">The most recently completed read failed.</exception>
     public T? GetLatest(long tick)
     {

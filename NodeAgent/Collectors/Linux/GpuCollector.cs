@@ -13,7 +13,7 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
     private readonly HashSet<string> _offBusAddresses = new(StringComparer.Ordinal);
     private readonly GpuPresence _presence = new(sysPath, inventory, "gpu");
 
-    /// <summary>Determines whether a device is suspended or is being suspended.</summary>
+    /// <summary>Returns true if a device is in runtime suspend or is entering it.</summary>
     /// <param name="device">The device's sysfs directory.</param>
     public static bool IsSuspended(string device) => KernelFile.ReadTextOrNull($"{device}/power/runtime_status") is "suspended" or "suspending";
 
@@ -40,7 +40,7 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
             var isSuspended = IsSuspended(device);
             if (!isSuspended && IsOffBus(device))
             {
-                // A GPU reset briefly has the same symptom, so report a failure only on the second consecutive reading.
+                // A GPU that is being reset also appears to be off the bus, so report a failure only on the second consecutive reading.
                 gpus.Add(new GpuReading(name) { Address = address, State = _offBusAddresses.Add(address) ? PartState.Good : PartState.Failed });
                 continue;
             }

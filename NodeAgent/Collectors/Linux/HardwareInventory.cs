@@ -51,7 +51,6 @@ internal sealed class HardwareInventory(string? path = null)
     }
 
     /// <summary>Records the parts that are present and returns those that are missing.</summary>
-    /// <param name="tick">The current tick.</param>
     /// <param name="graceTicks">The number of ticks for which a missing part has an unknown state before it is reported as failed.</param>
     public IReadOnlyList<(KnownPart Part, PartState? State)> Track(string type, IReadOnlyList<KnownPart> present, long tick, int graceTicks = 0)
     {

@@ -29,7 +29,8 @@ internal sealed partial class LinuxProgramRunner(string root) : ILocalPrograms
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            // Only broken links qualify. Pipes, sockets, unreadable files and files renamed since the listing also throw.
+            // Pipes, sockets, unreadable files and files renamed since the directory was listed also throw, so check explicitly for a
+            // broken symbolic link.
             return new FileInfo(path).LinkTarget is not null && FileStamp.FromPath(path) == default;
         }
     }

@@ -99,7 +99,9 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
     private static long ComputeRate(long current, long previous, double seconds) =>
         current < 0 || previous < 0 ? -1 : seconds > 0 ? (long)(Math.Max(0, current - previous) / seconds) : 0;
 
-    /// <summary>Returns the bytes read and written, or -1 if only the process owner can read the counters.</summary>
+    /// <summary>
+    /// Returns the bytes read and written, or -1 if the counters cannot be read, for example because another user owns the process.
+    /// </summary>
     private (long Read, long Written) ReadIoCounters(string directory)
     {
         var text = new KernelTextReader(ReadFile($"{directory}/io"));

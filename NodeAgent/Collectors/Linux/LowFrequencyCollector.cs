@@ -54,7 +54,9 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
     {
     }
 
-    /// <summary>Sets the list of unreadable sources, with the reason in parentheses. Pass null to clear the fault.</summary>
+    /// <summary>
+    /// Replaces <see cref="Errors"/> with one message in the format "source (reason)", or clears the list if the message is null.
+    /// </summary>
     protected void SetFault(string? fault)
     {
         if (Errors.FirstOrDefault() != fault)
@@ -63,8 +65,7 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
         }
     }
 
-    /// <param name="readings">Receives the collected readings.</param>
-    /// <param name="tick">The current tick number.</param>
+    /// <summary>Discovers and reads all sources.</summary>
     /// <param name="elapsed">The time since the previous poll, or zero on the first poll.</param>
     protected abstract void Poll(Readings readings, long tick, TimeSpan elapsed);
 }

@@ -8,9 +8,9 @@ internal sealed partial class MessageSocket : IDisposable
     private const UnixFileMode WorldReadWrite = FileModes.GroupFile | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
 
     // Values from <sys/socket.h> for x86 and Arm.
-    private const int SolSocket = 1; // SOL_SOCKET
-    private const int SoPassCred = 16; // SO_PASSCRED
-    private const int ScmCredentials = 2; // SCM_CREDENTIALS
+    private const int SolSocket = 1;
+    private const int SoPassCred = 16;
+    private const int ScmCredentials = 2;
 
     private readonly string _path;
     private readonly Socket _socket;

@@ -4,7 +4,6 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// Queries active NVIDIA GPUs without preventing runtime suspend. If a GPU can suspend, NVML is closed after several idle polls and then
 /// reopened periodically for a single poll.
 /// </summary>
-/// <param name="openLibrary">Opens the NVML library.</param>
 /// <param name="expectedGpus">The GPUs that were detected before the agent started.</param>
 internal sealed class NvidiaGpuReader(string procPath, string sysPath, Func<Nvml> openLibrary, IEnumerable<KnownPart> expectedGpus) : IDisposable
 {

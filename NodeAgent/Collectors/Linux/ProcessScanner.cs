@@ -3,12 +3,11 @@ using System.Buffers.Text;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>
-/// Scans all processes once per tick without allocating, in less than a millisecond per hundred processes. <list type="bullet"><item>The
-/// process list is reloaded only when the last PID in /proc/loadavg changes.</item><item>File descriptors are kept open, up to a
-/// limit.</item><item>The stat file of a single-threaded process is skipped if the run time in /proc/PID/schedstat is
-/// unchanged.</item></list>
-/// </summary>
+/// <summary>Scans all processes once per tick without allocating, in less than a millisecond per hundred processes.</summary>
+/// <remarks>
+/// The process list is reloaded only when the last PID in /proc/loadavg changes, and file descriptors are kept open up to a limit. The stat
+/// file of a single-threaded process is skipped if the run time in /proc/PID/schedstat is unchanged.
+/// </remarks>
 internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) : IDisposable
 {
     private readonly KernelFile _loadavg = new($"{procPath}/loadavg");

@@ -39,7 +39,6 @@ internal sealed class Readings
     /// <summary>Adds the degraded and failed status series for a hardware component. Both are 0 when the component is healthy.</summary>
     /// <param name="type">The component type, such as raid, pool or fan.</param>
     /// <param name="state">The component state, or null if unknown.</param>
-    /// <param name="extraAttributes">Additional attributes for the series.</param>
     public void AddHealth(string type, string device, PartState? state, params ReadOnlySpan<(string Key, string Value)> extraAttributes)
     {
         AddStatus(type, device, "degraded", state is { } s ? s == PartState.Degraded : null, extraAttributes);

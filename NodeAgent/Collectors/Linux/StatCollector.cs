@@ -107,7 +107,7 @@ internal sealed class StatSnapshot
 
     public void Clear() => _rows.Clear();
 
-    /// <summary>Adds a row for a core. Duplicate cores are ignored.</summary>
+    /// <summary>Adds a row for a core. Duplicate and out-of-order cores are ignored.</summary>
     public void AddRow(int core, ref KernelTextReader reader)
     {
         // Core numbers must be strictly increasing to prevent duplicate series.

@@ -70,8 +70,8 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         }
     }
 
-    // Returns null if the kernel is not managed by the local package manager. Arch and Alpine delete the modules of the running kernel
-    // during an upgrade.
+    // Returns null if the running kernel has no modules directory. Either the kernel is not managed by the local package manager, or an
+    // upgrade deleted its modules, as on Arch and Alpine.
     private bool? IsRebootRequired()
     {
         var running = KernelFile.ReadTextOrNull($"{root}/proc/sys/kernel/osrelease");

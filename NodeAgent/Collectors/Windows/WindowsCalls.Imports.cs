@@ -6,7 +6,6 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
-/// <summary><content>Contains the Win32 and NT API imports and constants.</content></summary>
 internal sealed unsafe partial class WindowsCalls
 {
     // NTSTATUS codes.
@@ -27,19 +26,19 @@ internal sealed unsafe partial class WindowsCalls
 
     private const nint InvalidHandle = -1;
     private const int MaxPath = 261;
-    private const int ErrorInvalidFunction = 1; // ERROR_INVALID_FUNCTION
-    private const int ErrorNotSupported = 50; // ERROR_NOT_SUPPORTED
-    private const int ErrorMoreData = 234; // ERROR_MORE_DATA
-    private const ushort AllProcessorGroups = 0xffff; // ALL_PROCESSOR_GROUPS
+    private const int ErrorInvalidFunction = 1;
+    private const int ErrorNotSupported = 50;
+    private const int ErrorMoreData = 234;
+    private const ushort AllProcessorGroups = 0xffff;
     private const int FixedDrive = 3; // DRIVE_FIXED
     private const int ShareReadWrite = 3; // FILE_SHARE_READ | FILE_SHARE_WRITE
-    private const int OpenExisting = 3; // OPEN_EXISTING
-    private const int IoctlDiskPerformance = 0x70020; // IOCTL_DISK_PERFORMANCE
+    private const int OpenExisting = 3;
+    private const int IoctlDiskPerformance = 0x70020;
     private const int QueryLimitedInformation = 0x1000; // PROCESS_QUERY_LIMITED_INFORMATION
-    private const int TokenQuery = 8; // TOKEN_QUERY
-    private const int ScManagerEnumerateService = 4; // SC_MANAGER_ENUMERATE_SERVICE
-    private const int ServiceWin32 = 0x30; // SERVICE_WIN32
-    private const int ServiceStateAll = 3; // SERVICE_STATE_ALL
+    private const int TokenQuery = 8;
+    private const int ScManagerEnumerateService = 4;
+    private const int ServiceWin32 = 0x30;
+    private const int ServiceStateAll = 3;
 
     [LibraryImport("ntdll")]
     private static partial int NtQuerySystemInformation(int infoClass, byte* buffer, int length, out int requiredLength);

@@ -82,8 +82,6 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
 }
 
 /// <param name="CpuTicks">The CPU time in 100-nanosecond units.</param>
-/// <param name="BytesRead">The number of bytes read.</param>
-/// <param name="BytesWritten">The number of bytes written.</param>
 internal readonly record struct ProcessUsage(long CpuTicks, long BytesRead, long BytesWritten)
 {
     public ProcessUsage Subtract(in ProcessUsage previous) =>

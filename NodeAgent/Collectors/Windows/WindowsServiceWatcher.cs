@@ -18,9 +18,9 @@ internal sealed class WindowsServiceWatcher(IWindows windows) : IUnitSource
     private const int ExitCodeOffset = 28;
     private const int ProcessIdOffset = 44;
 
-    private const int ServiceStopped = 1; // SERVICE_STOPPED
+    private const int ServiceStopped = 1;
     private const int UserServiceFlag = 0x40; // SERVICE_USER_SERVICE (per logon session)
-    private const int ErrorServiceNeverStarted = 1077; // ERROR_SERVICE_NEVER_STARTED
+    private const int ErrorServiceNeverStarted = 1077;
     private const string ServicesRegistryKey = @"SYSTEM\CurrentControlSet\Services\";
 
     /// <summary>Allows time for services to start after boot or to be restarted.</summary>

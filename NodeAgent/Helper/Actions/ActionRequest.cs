@@ -10,7 +10,7 @@ internal sealed record ActionRequest(string Action, string Target, string Reques
     private const int DefaultLineCount = 200;
     private const int MaxLineCount = 10_000;
 
-    public string Description => Action == ActionNames.Kill ? $"termination of process {Target}" : $"{Action} of {Target}";
+    public string Description => Action == ActionNames.Kill ? $"terminating process {Target}" : $"action \"{Action} {Target}\"";
 
     public static ActionRequest FromMessage(DoAction message) => new(
         SanitizeArgument(message.Verb),

@@ -35,7 +35,7 @@ internal static class CommandActions
         var unit = GetUnitName(actionRequest.Target);
         if (await new Systemctl(request).IsActiveAsync(unit).ConfigureAwait(false))
         {
-            throw new IOException($"{actionRequest.Target} is already running; see systemctl status {unit}");
+            throw new IOException($"command {actionRequest.Target} is already running; see `systemctl status {unit}`");
         }
 
         var systemdRun = SystemTool.Find(request.Root, "systemd-run") ?? throw new IOException("systemd-run not found on this node");

@@ -12,7 +12,10 @@ internal static partial class ProcessTerminator
     /// <summary>The time allowed for the process to exit after each signal.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(10);
 
-    /// <summary>Tolerates clock adjustments while remaining shorter than the time needed for PIDs to wrap around.</summary>
+    /// <summary>
+    /// The allowed difference between the expected and actual process start time. Large enough for clock adjustments, but too short for
+    /// PIDs to wrap around.
+    /// </summary>
     private const long MaxClockSkewMs = 1_000;
 
     private const int TicksPerSecond = 100;

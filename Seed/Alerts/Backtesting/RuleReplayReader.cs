@@ -21,7 +21,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
                 ?? throw CreateRejection($"rule {query.Name} is disabled");
             return rule.Metric.StartsWith("monitor.", StringComparison.Ordinal)
                 ? throw CreateRejection($"cannot replay {rule.Metric}: the metric is not stored in the history")
-                : rule.Condition is ServiceWarningCondition ? throw CreateRejection("cannot replay check warnings because they are not stored")
+                : rule.Condition is ServiceWarningCondition ? throw CreateRejection("cannot replay check warnings because they are not stored in the history")
                 : rule;
         }
         catch (HoconException e)

@@ -19,7 +19,7 @@ internal sealed record AbsenceCondition(string Metric, KeyedPatterns Attributes)
         var (metric, attributes, _) = ReadSeriesSelector(fields);
         return fields.GetBoolean("absent", defaultValue: false)
             ? new AbsenceCondition(metric, attributes)
-            : throw fields.CreateError("absent", "must be on or omitted");
+            : throw fields.CreateError("absent", "must be \"on\" or omitted");
     }
 
     public override bool? Evaluate(in SeriesReading reading) => !reading.IsPresent;

@@ -15,7 +15,7 @@ internal abstract record Condition
     /// <summary>The value of the <c>{limit}</c> placeholder, or null if the condition has no threshold.</summary>
     public virtual double? ThresholdValue => null;
 
-    /// <summary>The target value for which the <c>{trend}</c> placeholder predicts the remaining time.</summary>
+    /// <summary>The target value for the <c>{trend}</c> placeholder, which shows the estimated time until this value is reached.</summary>
     public virtual double TrendTarget => 1;
 
     /// <summary>Returns a copy with a different threshold, or this instance if the condition has no threshold.</summary>

@@ -38,10 +38,10 @@ internal record StateCondition(ImmutableArray<AvailabilityState> States) : Condi
     {
         AvailabilityExpectedOff => false,
 
-        // Both states count as available in the availability history.
+        // Up and suspect both count as available in the availability history.
         AvailabilityUp or AvailabilitySuspect => true,
 
-        // For a check, this state means that the check was removed.
+        // A check is in the left state only after it has been removed.
         AvailabilityLeft when AppliesToChecks => true,
         _ => States.Contains(AvailabilityUp),
     };

@@ -30,7 +30,7 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
         return above == (clear <= threshold) || clear == threshold
             ? clear
             : throw fields.CreateError(
-                "clear", $"must be {(above ? "below" : "above")} the threshold; otherwise the alert would fire and resolve at the same value");
+                "clear", $"must be {(above ? "at or below" : "at or above")} the threshold; otherwise the same value would both fire and resolve the alert");
     }
 
     public override Condition WithThreshold(double threshold, double? clear) =>

@@ -46,7 +46,7 @@ internal enum ConditionStep : byte
     /// <summary>New data confirmed an alert whose state was unknown.</summary>
     Confirmed,
 
-    /// <summary>The alert's subject was removed.</summary>
+    /// <summary>The alert's series has been missing for longer than the stale timeout.</summary>
     Gone,
 }
 

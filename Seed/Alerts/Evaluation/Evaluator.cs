@@ -17,7 +17,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
     public const long StaleTimeoutMs = 60_000;
 
     /// <summary>
-    /// The time allowed for agents to reconnect after the seed starts, because a node recorded as left may have restarted in the meantime.
+    /// The time allowed for agents to reconnect after the seed starts. A node whose last recorded state is <c>left</c> may have restarted
+    /// while the seed was down.
     /// </summary>
     private const long ReconnectGraceMs = 60_000;
 
@@ -89,7 +90,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         foreach (var node in _nodes.Values)
         {
             Recompile(node, now);
-            EvaluateStateRules(node, now); // States may never be resent.
+            EvaluateStateRules(node, now); // States are only sent on change.
         }
     }
 
@@ -319,7 +320,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonoMs));
             if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null)
             {
-                // The alert is resolved with the rule. Discard the state so that a re-added rule starts from the beginning.
+                // The alert is resolved when its rule stops applying. Discard the state so that the rule starts over if it is added again.
                 source.Remove(ruleInstance.State.Key);
             }
         }

@@ -84,7 +84,7 @@ internal sealed class Trend(long windowMs)
         : Math.Abs(Slope) < MinSlope || (target - value) * Slope < 0 ? double.PositiveInfinity
         : (target - value) / Slope;
 
-    /// <summary>Formats the trend for alert text, for example <c>full in 3.2 h</c>, <c>not growing</c> or <c>falling</c>.</summary>
+    /// <summary>Formats the trend for alert text, for example <c>full in 3h 12m</c>, <c>not growing</c> or <c>falling</c>.</summary>
     public string Format(double value, double target)
     {
         var seconds = SecondsTo(target, value);

@@ -123,7 +123,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         {
             return Reject(alertGroup is not null ? $"all alerts in {ack.Id} are already resolved"
                 : state.Find(ack.Id) is { } resolved ? $"{ack.Id} is already resolved: {resolved.Ended}"
-                : $"alert \"{ack.Id}\" not found; run Tui alerts to list alerts");
+                : $"alert \"{ack.Id}\" not found; run `Tui alerts` to list alerts");
         }
 
         alerts.RemoveAll(a => ack.Undo && a.Acknowledged is null);
@@ -155,7 +155,7 @@ internal sealed class AlertLifecycle(AlertsState state)
 
         if (request.AlertId.Length > 0 && !state.Open.ContainsKey(request.AlertId))
         {
-            return Reject($"open alert \"{request.AlertId}\" not found; run Tui alerts to list alerts");
+            return Reject($"open alert \"{request.AlertId}\" not found; run `Tui alerts` to list alerts");
         }
 
         var silence = new SilenceInfo
@@ -180,7 +180,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     {
         if (!state.Silences.TryGetValue(request.Id, out var silence))
         {
-            return Reject($"silence \"{request.Id}\" not found; run Tui alerts to list silences");
+            return Reject($"silence \"{request.Id}\" not found; run `Tui alerts` to list silences");
         }
 
         Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);

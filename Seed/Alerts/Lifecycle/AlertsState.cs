@@ -12,7 +12,7 @@ internal sealed class AlertsState : IEventSourcedState
     public const int MaxResolvedAlerts = 10_000;
     private const int MaxAuditEntries = 1_000;
 
-    /// <summary>The prefix that marks the user field of an action as a rule name.</summary>
+    /// <summary>The prefix in an action's user field that indicates that the action was started by a rule.</summary>
     public const string RulePrefix = "rule ";
 
     private readonly Dictionary<string, AlertInfo> _open = new(StringComparer.Ordinal);
@@ -35,7 +35,7 @@ internal sealed class AlertsState : IEventSourcedState
 
     public IReadOnlyDictionary<string, Silence> Silences => _silences;
 
-    /// <summary>The alert groups that are still open or have resolved notifications left to send.</summary>
+    /// <summary>The alert groups that have open alerts or whose resolved notifications have not been planned yet.</summary>
     public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
 
     /// <summary>The notifications that have been neither delivered nor abandoned, by key.</summary>
@@ -266,7 +266,7 @@ internal sealed class AlertsState : IEventSourcedState
             _silences.Remove(info.Id);
             if (auditInfo.Who.Length > 0)
             {
-                RecordAuditEntry(auditInfo, $"ended silence {info.Id}", info.AlertId);
+                RecordAuditEntry(auditInfo, $"removed silence {info.Id}", info.AlertId);
             }
         }
         else

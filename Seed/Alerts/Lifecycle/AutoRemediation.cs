@@ -11,7 +11,7 @@ internal static class AutoRemediation
 {
     private const long HourMs = 3_600_000;
 
-    /// <summary>Alerts that have been firing for longer are not remediated automatically.</summary>
+    /// <summary>The maximum time after an alert fires during which a remediation can start.</summary>
     private const long MaxAlertAgeMs = 60_000;
 
     /// <summary>The maximum time that notifications wait for a running remediation.</summary>
@@ -24,7 +24,7 @@ internal static class AutoRemediation
         : remediation.ExitCode == 0 ? GetRemainingMs(remediation.EndedMs, config.WaitMs, now)
         : 0;
 
-    /// <summary>Returns the remediation actions that are due, recorded as started.</summary>
+    /// <summary>Returns the remediation actions that are due, with their start time set to the current time.</summary>
     /// <param name="getNodeName">Returns the node name for a node ID, or null if unknown.</param>
     public static IReadOnlyList<MachineAction> CreateActions(AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
     [
@@ -120,11 +120,15 @@ internal static class AutoRemediation
 
     private static string GetHostNodeId(AlertInfo alert) => alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
 
-    /// <summary>The ID is deterministic, so that the agent can detect duplicate requests from different seeds.</summary>
+    /// <summary>
+    /// Derives a deterministic action ID from the alert, so that the agent can detect duplicate requests from different seeds.
+    /// </summary>
     private static ulong GetActionId(AlertInfo alert) =>
         ((ulong)alert.FiredMs << 20) | (ulong.Parse(alert.Id.AsSpan(1), CultureInfo.InvariantCulture) & 0xFFFFF);
 
-    /// <summary>Returns 0 if the clock has moved back past the start time.</summary>
+    /// <summary>
+    /// Returns the milliseconds remaining in a period, or 0 if the period has ended or the clock was set back to before its start.
+    /// </summary>
     private static long GetRemainingMs(long fromMs, long durationMs, ClockReading now) =>
         now.WallMs < fromMs ? 0 : Math.Max(0, fromMs + durationMs - now.WallMs);
 }

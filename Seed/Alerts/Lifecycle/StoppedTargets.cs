@@ -11,7 +11,9 @@ internal sealed class StoppedTargets
 
     public MachineAction? Find(string nodeId, string target) => _stops.GetValueOrDefault(GetKey(nodeId, target));
 
-    /// <summary>Actions must be applied in chronological order.</summary>
+    /// <summary>
+    /// Records a successful stop, or clears it after a successful start or restart. Actions must be applied in chronological order.
+    /// </summary>
     public void Apply(MachineAction action)
     {
         if (action is { ExitCode: 0, Verb: "stop" })

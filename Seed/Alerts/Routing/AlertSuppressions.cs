@@ -4,7 +4,9 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Routing;
 
 /// <summary>The reasons why notifications for an alert are suppressed.</summary>
-/// <param name="InhibitedBy">The inhibiting alert, or an empty string.</param>
+/// <param name="InhibitedBy">
+/// The ID of the inhibiting alert, its rule name if that alert is pending, or an empty string if there is none.
+/// </param>
 /// <param name="RemediationWaitMs">The remaining time to wait for a remediation, in milliseconds.</param>
 internal readonly record struct Suppression(string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
 {
@@ -49,7 +51,9 @@ internal sealed class AlertSuppressions
         }
     }
 
-    /// <summary>The milliseconds until the earliest remediation wait expires.</summary>
+    /// <summary>
+    /// The milliseconds until the earliest remediation wait expires, or <see cref="long.MaxValue"/> if no alert is waiting.
+    /// </summary>
     public long NextRemediationWaitMs => _suppressions.Values.Where(h => h.RemediationWaitMs > 0).Select(h => h.RemediationWaitMs).DefaultIfEmpty(long.MaxValue).Min();
 
     public AlertsState State { get; }

@@ -75,7 +75,7 @@ internal sealed class Inhibitor
     /// <summary>Returns the label values that must match the inhibiting alert, or null if any label is missing.</summary>
     private static string? GetMatchKey(Inhibition inhibition, AlertInfo alert)
     {
-        // A check is matched by the node that hosts its service.
+        // For a check alert, use the node that hosts the checked service.
         var node = alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
         if (inhibition.EqualKeys is ["node"])
         {

@@ -35,7 +35,7 @@ internal static class NotificationBuilder
 
         var subjectKind = alerts.All(a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)) ? "checks" : "nodes";
         return nodes.Count == 1
-            ? $"{prefix}: {summary}{(kind == NotificationKind.Resolved ? "" : $": {alerts.Count}")} on {nodeList}"
+            ? $"{prefix}: {summary} on {nodeList}{(kind == NotificationKind.Resolved ? "" : $" ({alerts.Count} firing)")}"
             : $"{prefix}: {summary} on {nodes.Count} {subjectKind}: {nodeList}";
     }
 

@@ -128,7 +128,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     }
 
     /// <summary>
-    /// Returns the ID of an alert group that can still accept alerts, because its last notification, if any, was within the group interval.
+    /// Returns the ID of the newest alert group with this key that has not been notified yet or was notified within the group interval, or
+    /// null if there is none.
     /// </summary>
     private string? FindJoinableGroup(string groupKey, AlertSuppressions suppressions, ClockReading now) => state.Groups.Values
         .Where(i => i.GroupKey == groupKey && (i.LastNotifiedMonoMs is not { } last || now.MonoMs - last < suppressions.Rules.Grouping.IntervalMs))

@@ -56,7 +56,8 @@ internal static class DefaultRules
 
     private static HoconScalar? GetAdjustedClear(HoconObject block)
     {
-        // Merging and substitutions keep the default's value object, so this also finds copies: mine = ${rules.memory-full} { … }.
+        // Merging and substitution preserve the identity of the default value, so reference equality also detects rules copied with
+        // ${rules.NAME}.
         if (block.Find(["clear"]) is not { } clear
             || Set.Rules.FirstOrDefault(r => ReferenceEquals(File.Find(["rules", r.Name, "clear"]), clear))?.Condition
                 is not ThresholdCondition inherited)

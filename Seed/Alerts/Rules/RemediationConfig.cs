@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
 /// <summary>Defines the action that a rule attempts before notifications are sent.</summary>
-/// <param name="Command">The command name, as in <see cref="AllowedAction"/>.</param>
+/// <param name="Command">The action to run: <c>restart</c>, <c>start</c>, <c>stop</c> or <c>run</c>.</param>
 /// <param name="WaitMs">How long to wait for the alert to resolve after the action.</param>
 /// <param name="MaxAttemptsPerHour">The maximum number of attempts per node per hour.</param>
 internal sealed record RemediationConfig(string Command, string Target, long WaitMs, int MaxAttemptsPerHour)
@@ -19,6 +19,6 @@ internal sealed record RemediationConfig(string Command, string Target, long Wai
         return fields.GetOptionalString("repair") is not { } text ? null
             : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var command, var target] && Commands.Contains(command)
                 ? new RemediationConfig(command, target, waitMs, maxAttempts)
-                : throw fields.InvalidValueError("repair", $"a command ({string.Join(", ", Commands)}) followed by a target, such as \"restart nginx.service\"");
+                : throw fields.InvalidValueError("repair", $"an action ({string.Join(", ", Commands)}) followed by a target, such as \"restart nginx.service\"");
     }
 }

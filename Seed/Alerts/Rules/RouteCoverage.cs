@@ -43,7 +43,7 @@ internal static class RouteCoverage
     private static string FormatWarning(Coverage coverage, Severity severity, List<string> names)
     {
         var listed = string.Join(", ", names.Take(MaxListedRules))
-            + (names.Count > MaxListedRules ? $" and {names.Count - MaxListedRules} more rules" : "");
+            + (names.Count > MaxListedRules ? $" and {names.Count - MaxListedRules} more" : "");
         var problem = coverage == Coverage.None
             ? "match no route, so no notification is sent"
             : "match a route only for some nodes or labels; no notification is sent for the others";

@@ -73,7 +73,7 @@ internal static class RuleLinter
             var hint = DidYouMean.FormatHint(condition.Metric, KnownMetric.All.Keys);
             yield return FormatWarning(
                 block.Find(["metric"])!,
-                $"{path}.metric: unknown metric {condition.Metric}{hint} (run \"NodeAgent sample\" to list the available metrics)");
+                $"{path}.metric: unknown metric \"{condition.Metric}\"{hint} (run `NodeAgent sample` to list the available metrics)");
             yield break;
         }
 
@@ -82,7 +82,7 @@ internal static class RuleLinter
             var validAttributes = metric.Attributes.Length == 0 ? "no attributes" : "only " + string.Join(", ", metric.Attributes);
             yield return FormatWarning(
                 block.Find(["attributes"])!,
-                $"{path}.attributes: unknown attribute {key}; {metric.Name} has {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
+                $"{path}.attributes: unknown attribute \"{key}\"; {metric.Name} supports {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
         }
 
         var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
@@ -106,7 +106,7 @@ internal static class RuleLinter
         var unit = metric.Unit.EndsWith("/s", StringComparison.Ordinal) ? metric.Unit[..^2] : metric.Unit;
         var (name, example) = ThresholdParser.DescribeUnit(unit);
         return ThresholdParser.GetUnit(text) is { } specifiedUnit && specifiedUnit != unit
-            ? $"which is {ThresholdParser.DescribeUnit(specifiedUnit).Name}, but {metric.Name} is {name}; use {example}"
+            ? $"which is {ThresholdParser.DescribeUnit(specifiedUnit).Name}, but {metric.Name} is {name}; use a value such as {example}"
             : null;
     }
 
@@ -149,7 +149,7 @@ internal static class RuleLinter
 
     private static string? LintDuration(string text) =>
         decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number > 0
-            ? $"which is interpreted as {number} milliseconds; specify a unit, such as {number}s or {number}ms"
+            ? $"which is interpreted as milliseconds; specify a unit, such as {number}s or {number}ms"
             : null;
 
     private static string FormatWarning(HoconValue value, string warning) => $"{value.Origin}: {warning}";

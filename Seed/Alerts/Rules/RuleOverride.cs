@@ -59,7 +59,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
     /// <summary>Returns an example override setting for use in error messages.</summary>
     public static string GetExampleSetting(Condition condition) => GetThresholdKey(condition) is { } key ? $"{key} = …" : "for = …";
 
-    /// <summary>HOCON parses an unquoted <c>db-1.example.org</c> as one nested block for each part.</summary>
+    /// <summary>Reconstructs a dotted name. HOCON parses an unquoted key such as <c>db-1.example.org</c> as nested blocks.</summary>
     private static string JoinNestedKeys(string prefix, ConfigBlock block) =>
         block.Keys.FirstOrDefault(block.IsBlock) is { } part ? JoinNestedKeys($"{prefix}.{part}", block.GetSection(part)!) : prefix;
 

@@ -10,6 +10,7 @@ internal static class RuleReader
     public static IReadOnlyDictionary<string, Severity> Severities { get; } = new SortedDictionary<string, Severity>(
         new[] { Severity.Info, Severity.Warning, Severity.Critical }.ToDictionary(s => s.Word()), StringComparer.Ordinal);
 
+    /// <summary>Parses a rule, or returns null if the rule is disabled.</summary>
     /// <param name="ruleNames">The names of all rules in the file, used to suggest a correction for a misspelled name.</param>
     /// <exception cref="HoconException">The rule is invalid.</exception>
     public static Rule? Read(string name, HoconObject block, IEnumerable<string>? ruleNames = null)

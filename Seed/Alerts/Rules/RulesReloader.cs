@@ -26,7 +26,7 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
 
             apply(rules);
             log.Info(
-                _hasRules ? "Reloaded the rules file: {Rules} rule(s), {Receivers} receiver(s)" : "Loaded {Rules} rule(s), {Receivers} receiver(s)",
+                _hasRules ? "Reloaded the rules file (rules: {Rules}, receivers: {Receivers})" : "Loaded alert rules (rules: {Rules}, receivers: {Receivers})",
                 rules.Rules.Length,
                 rules.Receivers.Count);
             Error = "";
@@ -56,6 +56,6 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
 
         return rules.Warnings is not [var first, ..] ? ""
             : $"rule warning: {first}"
-                + (rules.Warnings.Length == 1 ? "" : $" (and {rules.Warnings.Length - 1} more, see Seed rules check)");
+                + (rules.Warnings.Length == 1 ? "" : $" (and {rules.Warnings.Length - 1} more; run `Seed rules check` for details)");
     }
 }

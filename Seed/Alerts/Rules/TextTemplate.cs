@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
 /// <summary>
-/// An alert text template. Supported placeholders are <c>{node}</c>, <c>{value}</c>, <c>{limit}</c>, <c>{trend}</c>, <c>{state}</c>,
-/// <c>{reason}</c>, <c>{rule}</c>, <c>{severity}</c> and any attribute or label name. Unknown placeholders render as <c>?</c>, and
-/// <c>{{</c> produces a literal brace.
+/// An alert text template. Placeholders include <c>{node}</c>, <c>{instance}</c>, <c>{value}</c>, <c>{limit}</c>, <c>{trend}</c>,
+/// <c>{state}</c>, <c>{reason}</c>, <c>{rule}</c>, <c>{severity}</c> and any attribute or label name. Unknown placeholders render as
+/// <c>?</c>, and <c>{{</c> produces a literal brace.
 /// </summary>
 internal sealed class TextTemplate
 {

@@ -56,8 +56,8 @@ internal static class ThresholdParser
         "1" => ("a percentage", "90%"),
         "By" => ("a size", "500MiB"),
         "s" => ("a duration", "500ms"),
-        "Cel" => ("a temperature", "a plain number"),
-        _ => ("a count", "a plain number"),
+        "Cel" => ("a temperature", "80"),
+        _ => ("a count", "100"),
     };
 
     private static bool TryParseNumber(string text, out double value) =>

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Certificates.Enrollment;
 /// Issues certificates to joining peers in exchange for a token, and renews the certificates of existing peers. This type is independent of
 /// the transport. Every request, including a malformed one, results in a certificate or a single-line rejection reason.
 /// </summary>
-/// <param name="onRejected">Called with the name, address and reason for each rejected request.</param>
+/// <param name="onRejected">Called with the peer name, peer description and reason for each rejected request.</param>
 internal sealed class EnrollmentHandler(
     CertificateAuthority authority,
     EnrollmentStore store,
@@ -173,7 +173,7 @@ internal sealed class EnrollmentHandler(
         if (!IsRoleAllowed(preview.Token!.Role, request.Role))
         {
             var text =
-                $"token {preview.Token.Id} is for role {preview.Token.Role}; use the join command printed by Seed token create";
+                $"token {preview.Token.Id} is only valid for the {preview.Token.Role} role; use the join command printed by `Seed token create`";
             return (preview with { Refusal = Refusal.InvalidName, ErrorMessage = text }, null);
         }
 

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Certificates.Enrollment;
 /// Handles enrollment on a seed that does not hold the CA. Redirects joining peers to the first seed, which created their tokens, and
 /// forwards renewal requests to that seed.
 /// </summary>
-/// <param name="onRejected">Called with the name, address and reason for each redirected request.</param>
+/// <param name="onRejected">Called with an empty peer name, the peer description and the reason for each redirected request.</param>
 internal sealed class EnrollmentRedirector(
     X509Certificate2 authority, IssuingSeedClient issuingSeed, TimeProvider time, Action<string, string, string> onRejected) : ICertificateIssuer
 {

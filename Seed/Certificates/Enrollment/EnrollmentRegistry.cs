@@ -29,12 +29,12 @@ internal sealed record EnrollmentRegistry(
         var hash = Convert.ToHexStringLower(secretHash);
         if (!Tokens.TryGetValue(JoinToken.GetId(secretHash), out var entry) || entry.SecretHash != hash)
         {
-            return Reject(null, Refusal.UnknownToken, "unknown token; create one on this seed with Seed token create");
+            return Reject(null, Refusal.UnknownToken, "unknown token; create one on this seed with `Seed token create`");
         }
 
         if (entry.Revoked is not null)
         {
-            return Reject(entry, Refusal.RevokedToken, $"token {entry.Id} has been revoked; create a new one with Seed token create");
+            return Reject(entry, Refusal.RevokedToken, $"token {entry.Id} has been revoked; create a new one with `Seed token create`");
         }
 
         if (now >= entry.Expires)
@@ -42,7 +42,7 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 Refusal.ExpiredToken,
-                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with Seed token create");
+                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `Seed token create`");
         }
 
         if (entry.Used >= entry.Uses)
@@ -50,7 +50,7 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 Refusal.ExhaustedToken,
-                $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with Seed token create");
+                $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with `Seed token create`");
         }
 
         if (!NodeName.IsValid(name))
@@ -61,7 +61,7 @@ internal sealed record EnrollmentRegistry(
         if (!NamePattern.MatchesHost(entry.Pattern, name))
         {
             return Reject(
-                entry, Refusal.InvalidName, $"name {name} does not match the pattern {entry.Pattern} of token {entry.Id}; specify a different name with --name");
+                entry, Refusal.InvalidName, $"name \"{name}\" does not match the pattern \"{entry.Pattern}\" of token {entry.Id}; specify a different name with --name");
         }
 
         if (FindActiveCertificate(entry.Role, name, nodeId, now) is { } holder)
@@ -71,7 +71,7 @@ internal sealed record EnrollmentRegistry(
                 entry,
                 Refusal.NameInUse,
                 $"{subject} already has a certificate; specify a different name with --name or, to rejoin the same host, first run "
-                    + $"Seed cert revoke {holder.Name}");
+                    + $"`Seed cert revoke {holder.Name}`");
         }
 
         var updatedEntry = entry with { Used = entry.Used + 1 };
@@ -140,6 +140,8 @@ internal sealed record EnrollmentRegistry(
 }
 
 /// <param name="SecretHash">The hex-encoded SHA-256 hash of the token secret.</param>
+/// <param name="Uses">The maximum number of times the token can be redeemed.</param>
+/// <param name="Used">The number of times the token has been redeemed.</param>
 internal sealed record TokenEntry(
     string Id,
     string SecretHash,
@@ -151,7 +153,9 @@ internal sealed record TokenEntry(
     int Used,
     DateTimeOffset? Revoked);
 
-/// <param name="Token">The ID of the token used to obtain the certificate, or an empty string for a local certificate.</param>
+/// <param name="Token">
+/// The ID of the token used to obtain the certificate, another source such as <c>renewal</c>, or an empty string for a local certificate.
+/// </param>
 /// <param name="NodeId">The node that the certificate is bound to, or an empty string if it is not bound.</param>
 internal sealed record CertificateEntry(
     string Serial,
@@ -176,7 +180,7 @@ internal enum Refusal
     ExhaustedToken,
     RevokedToken,
 
-    /// <summary>The name is invalid or does not match the token's name pattern.</summary>
+    /// <summary>The name is invalid, or the name or role does not match the token.</summary>
     InvalidName,
 
     /// <summary>An active certificate already exists for the name or node ID.</summary>

@@ -12,7 +12,7 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
         Path.Combine(folder.SeedDirectory, "enrolment.json"),
         EnrollmentJson.Default.EnrollmentDocument,
         EnrollmentDocument.FromRegistry(EnrollmentRegistry.Empty),
-        "restore it from a backup, otherwise revoked certificates will be accepted again")
+        "restore it from a backup; without this file, revoked certificates are accepted again")
     {
         LockFile = Path.Combine(folder.SeedDirectory, "enrolment.lock"),
     };

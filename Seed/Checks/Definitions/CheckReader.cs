@@ -84,7 +84,7 @@ internal static class CheckReader
     {
         check.Task.Revision = StableHash.Compute(check.Task.ToByteArray());
 
-        // These fields are excluded from the revision because seeds of different releases compare revisions.
+        // Set these fields after computing the revision, so that seeds running different releases compute the same revision.
         var usesDefault = !hasMinDaysValid && check.Task.Kind is CheckKind.Http or CheckKind.Tls;
         check.Task.DefaultExpiryDays = usesDefault ? DefaultExpiryDays : 0;
         check.Task.AllowWarnings = usesDefault || check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };

@@ -26,7 +26,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
     /// Removes a check by deleting its lines, provided that no other check is affected. A check that shares a line with another check or
     /// comes from an included file is set to null at the end of the file instead.
     /// </summary>
-    /// <returns>False if the check was not found. <paramref name="otherNames"/> contains the names of the other checks.</returns>
+    /// <param name="otherNames">The names of the other checks in the file.</param>
+    /// <returns>False if the check was not found.</returns>
     public static bool Remove(string path, string name, Func<string, string?> environment, out IReadOnlyList<string> otherNames)
     {
         IEnumerable<KeyValuePair<string, HoconValue>> ReadFields(string file) =>

@@ -75,7 +75,7 @@ internal static class ExpectationReader
             json.RejectUnknownKeys();
             if (http.JsonPath.Length == 0)
             {
-                throw json.CreateError("missing JSON path; set path = status or path = \"items.0.name\", for example");
+                throw json.CreateError("missing key \"path\"; expected a JSON path such as status or \"items.0.name\"");
             }
         }
     }

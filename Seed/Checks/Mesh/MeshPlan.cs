@@ -31,7 +31,10 @@ internal static class MeshPlan
             StringComparer.Ordinal);
     }
 
-    /// <summary>An agent on the seed's host has a loopback address, which is not reachable from other hosts.</summary>
+    /// <summary>
+    /// Returns false if the target has no address, or has a loopback address that is not reachable from the source. An agent on the seed's
+    /// host has a loopback address.
+    /// </summary>
     private static bool CanReach(ProbeLocation from, ProbeLocation to) => to.Host.Length > 0 && (IsLoopback(from) || !IsLoopback(to));
 
     private static bool IsLoopback(ProbeLocation location) =>

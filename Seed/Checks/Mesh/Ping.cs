@@ -14,7 +14,9 @@ internal sealed class Ping(ClockReading createdAt)
     /// <summary>An agent that reports no result within this time is assumed not to support pings.</summary>
     private const long ReportTimeoutMs = 40_000;
 
-    /// <summary>The prefix of ping task names. The character is invalid in check names, so the names cannot collide.</summary>
+    /// <summary>
+    /// The prefix of ping task names. The character is not allowed in check names, so ping tasks cannot collide with checks.
+    /// </summary>
     private const char TaskNamePrefix = '@';
 
     private CheckResult? _lastResult;

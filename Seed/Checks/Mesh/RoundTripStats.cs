@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Checks.Mesh;
 internal sealed class RoundTripStats
 {
     /// <summary>
-    /// A change by a factor of two is significant only beyond this tolerance, since CPU load alone can cause smaller differences.
+    /// The tolerance added to the factor-of-two change threshold, because CPU load alone can cause differences of this size.
     /// </summary>
     private const long NoiseToleranceUs = 1_000;
 

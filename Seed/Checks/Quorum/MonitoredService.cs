@@ -28,7 +28,9 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The version of the latest change visible to dashboards.</summary>
     public long Version { get; set; }
 
-    /// <summary>Returns the state and availability in the same format as for a node.</summary>
+    /// <summary>
+    /// Returns the check's state and availability as a node status, so that alerts and dashboards can handle checks and nodes uniformly.
+    /// </summary>
     public NodeStanding ToStatus(long nowMs) => new()
     {
         State = history.State,
@@ -41,7 +43,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         MaintenanceUntilMs = history.GetMaintenanceAt(nowMs)?.ToMs ?? 0,
     };
 
-    /// <summary>Returns the state at the given time in the same format as for a node.</summary>
+    /// <summary>Returns the check's state at the given time as a fleet node.</summary>
     public FleetNode ToNode(long timeMs) => new()
     {
         NodeId = Check.Name,

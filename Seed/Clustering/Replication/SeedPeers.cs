@@ -245,7 +245,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         foreach (var peer in _activePeers.Values.Where(predicate).ToList())
         {
             _activePeers.Remove(peer.Name);
-            _log.Warning("Lost seed {Seed}: {Reason}", peer.Name, reason);
+            _log.Warning("Disconnected from seed {Seed}: {Reason}", peer.Name, reason);
             NotifySubscribers(new PeerLost(peer.Name));
         }
     }

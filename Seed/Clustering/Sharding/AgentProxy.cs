@@ -10,7 +10,8 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 internal sealed class AgentProxy : ReceiveActor
 {
     /// <summary>
-    /// The number of blocks between redirect requests. An agent may not move if it runs an older version or cannot reach the other seed.
+    /// The number of blocks between redirect requests. Requests are repeated because the agent might run an older version or be unable to
+    /// reach the other seed.
     /// </summary>
     private const int MoveRequestIntervalBlocks = 30;
 
@@ -19,9 +20,7 @@ internal sealed class AgentProxy : ReceiveActor
     private SeedsKnown? _seeds;
     private bool _isAccepted;
 
-    /// <summary>
-    /// The HOST:PORT of the seed that acknowledged the last block, or null if that is this seed or the redirect has already been sent.
-    /// </summary>
+    /// <summary>The HOST:PORT of the seed to which the agent should be redirected, or null if no redirect is pending.</summary>
     private string? _redirectAddress;
     private long _remoteAckCount;
 

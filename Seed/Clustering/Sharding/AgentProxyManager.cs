@@ -13,7 +13,9 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Allows for two reconnects, because the seed that an agent moves to may fail at the same time.</summary>
+    /// <summary>
+    /// The time allowed for an agent to reconnect. Covers two attempts, because the seed that the agent moves to may also fail.
+    /// </summary>
     private static readonly TimeSpan ReconnectGracePeriod = TimeSpan.FromMilliseconds(2 * AvailabilityTiming.FailoverGraceMs);
 
     /// <summary>

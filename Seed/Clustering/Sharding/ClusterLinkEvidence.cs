@@ -180,7 +180,7 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
     {
         if (_links.TryGetValue(agent, out var link) && link.NodeId == nodeId)
         {
-            // Keep the entry because the seed has yet to remove the old member from its cluster.
+            // Keep the entry because the seed has not yet removed the old member from its cluster.
             _links[agent] = link with { IsClosed = true, IsReplaced = true };
             ExtendGaps(link.Seed);
         }
@@ -203,7 +203,8 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         clock.GetElapsedTime(gap.LastReportAt).TotalMilliseconds, clock.GetElapsedTime(gap.ExtendedAt).TotalMilliseconds);
 
     /// <summary>
-    /// Detects seeds whose reports are late. The local seed gets a gap when no remote seed reports, because it may be the partitioned one.
+    /// Records a gap for each seed whose report is late. If no remote seed reports, a gap is also recorded for the local seed, because the
+    /// local seed may be the one that is partitioned.
     /// </summary>
     private void DetectReportGaps()
     {
@@ -217,7 +218,7 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
                 _seeds[seed] = report with { Gaps = [.. report.Gaps.Where(IsGapActive), gap] };
             }
 
-            // The agents of this seed may have moved to the seed that is late.
+            // This seed's agents may have moved to a seed whose report is late.
             if (_seeds.Any(other => !other.Key.Equals(seed) && IsLate(other.Value.ReceivedAt)))
             {
                 ExtendGaps(seed);

@@ -10,7 +10,9 @@ internal sealed class DatabaseConnectivityMonitor
     /// </summary>
     public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(45);
 
-    /// <summary>Tracking restarts when two polls are further apart than this, because the state between them is unknown.</summary>
+    /// <summary>
+    /// Tracking restarts if the time between two polls exceeds this value, because the state between the polls is unknown.
+    /// </summary>
     private static readonly TimeSpan MaxPollGap = TimeSpan.FromSeconds(5);
 
     private Dictionary<StoredSeed, TimeSpan> _missingSince = [];

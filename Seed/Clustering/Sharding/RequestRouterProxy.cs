@@ -40,7 +40,7 @@ internal sealed class RequestRouterProxy : ReceiveActor
 /// <summary>Relays requests and responses between a dashboard and the singleton.</summary>
 internal sealed class DashboardProxy : ReceiveActor
 {
-    /// <summary>An active dashboard polls for changes at least every 10 seconds.</summary>
+    /// <summary>The idle time after which the proxy stops. An active dashboard polls for changes at least every 10 seconds.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
 
     public DashboardProxy(IActorRef dashboard, IActorRef singleton)

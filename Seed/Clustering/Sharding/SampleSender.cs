@@ -5,11 +5,15 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <summary>Sends the live samples and latency measurements of this seed's nodes to the singleton in batches.</summary>
 internal sealed class SampleSender : ReceiveActor, IWithTimers
 {
-    /// <summary>Agents sample at the start of each second, so a few batches carry most samples. Each batch wakes up two seeds.</summary>
+    /// <summary>
+    /// Agents sample at the start of each second, so this delay collects most samples into a few batches. Fewer batches mean fewer wakeups
+    /// on both seeds.
+    /// </summary>
     private static readonly TimeSpan BatchDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Akka copies a message several times, and copies larger than 85,000 bytes go to the large object heap and cause full collections.
+    /// Keeps batches off the large object heap. Akka copies each message several times, and copies larger than 85,000 bytes cause full
+    /// garbage collections.
     /// </summary>
     private const int MaxBatchBytes = 32_000;
 

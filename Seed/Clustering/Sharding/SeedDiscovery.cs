@@ -29,7 +29,10 @@ internal sealed record SeedDiscoveryDependencies(
 /// </summary>
 internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredSeed self, SeedDiscoveryDependencies dependencies, TimeProvider time)
 {
-    /// <summary>After a crash, the row of this seed's previous process still counts as alive for 4 seconds.</summary>
+    /// <summary>
+    /// The number of consecutive polls after which a duplicate name is reported. After a crash, the row of this seed's previous process
+    /// still counts as alive for 4 seconds.
+    /// </summary>
     private const int DuplicateNamePollThreshold = 6;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);

@@ -3,7 +3,9 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <summary>Tracks the health of the shared database and the singleton as observed by this seed. This type is thread-safe.</summary>
 internal sealed class SeedHealth(TimeProvider clock)
 {
-    /// <summary>The singleton normally responds every 500 ms.</summary>
+    /// <summary>
+    /// The time after which the singleton's last status is considered stale. The singleton normally responds every 500 ms.
+    /// </summary>
     private static readonly TimeSpan s_singletonTimeout = TimeSpan.FromSeconds(3);
 
     private volatile SingletonReply? _lastReply;

@@ -39,7 +39,7 @@ internal sealed class SeedTable(HistoryDatabase database)
 
     private const string LocksSeedTableCondition = "pid IN (SELECT pid FROM pg_locks WHERE relation = to_regclass('seed_member'))";
 
-    /// <summary>Creates the tables if needed and registers the seed after all existing seeds.</summary>
+    /// <summary>Creates the tables if needed and registers the seed as the newest member.</summary>
     /// <param name="serial">The serial number of the seed's certificate.</param>
     /// <exception cref="UserError">The certificate has been revoked.</exception>
     public void Register(StoredSeed seed, string serial = "") => RunInTransaction(connection =>

@@ -120,6 +120,6 @@ internal sealed class ShardedNode : ReceiveActor
             Sender,
             Self,
             response => new NodeNews { History = NodeMessageMapper.ToProto(request, response) },
-            e => new NodeNews { History = NodeMessageMapper.ToProto(request, new QueryRefused { Text = "no response: " + e.Message }) });
+            e => new NodeNews { History = NodeMessageMapper.ToProto(request, new QueryRefused { Text = "history request failed: " + e.Message }) });
     }
 }

@@ -11,10 +11,10 @@ internal static class ShardingConfig
 {
     private const string ClusterHocon = """
         akka {
-          # Akka's cluster waits for an actor of its own while it starts, and that one for the cluster: not on the same thread.
+          # During startup, the cluster extension and one of its actors wait for each other, so they must run on different threads.
           actor.internal-dispatcher.executor = thread-pool-executor
 
-          # A busy seed whose heartbeats wait for its actors would be removed by the others.
+          # Prevents busy actors from delaying heartbeats, which would cause the other seeds to remove this seed.
           scheduler.punctual = on
           cluster {
             gossip-interval = 0.5s
@@ -30,7 +30,7 @@ internal static class ShardingConfig
               monitored-by-nr-of-members = 9
             }
 
-            # The database refuses the second writer of a journal, so decisions may be quick.
+            # A short margin is safe because the database rejects a second writer to the same journal.
             down-removal-margin = 100ms
             run-coordinated-shutdown-when-down = on
             downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
@@ -51,12 +51,12 @@ internal static class ShardingConfig
               passivate-idle-entity-after = off
               retry-interval = 0.25s
 
-              # A seed that has just joined may miss what is written to it. It is written again then.
+              # A seed that has just joined may miss a write. The write is retried after this timeout.
               updating-state-timeout = 1s
               waiting-for-state-timeout = 1s
               rebalance-interval = 5s
 
-              # Three seeds are all that there may be: a majority is two.
+              # A cluster may have as few as three seeds, so a simple majority of two must be sufficient.
               coordinator-state.write-majority-plus = 0
               coordinator-state.read-majority-plus = 0
               distributed-data {
@@ -64,7 +64,7 @@ internal static class ShardingConfig
                 durable.keys = []
                 notify-subscribers-interval = 0.1s
 
-                # The coordinator reads and writes by majority. Gossip sends its whole state each time, changed or not.
+                # The coordinator uses majority reads and writes. Each gossip round sends the full state, even if it is unchanged.
                 gossip-interval = 10s
               }
             }
@@ -80,7 +80,7 @@ internal static class ShardingConfig
           coordinated-shutdown.phases.cluster-exiting.timeout = 10s
           persistence.max-concurrent-recoveries = 16
 
-          # Two seeds may write a journal in turns, when one was held up. The database gave each event its number, so all of them count.
+          # After a pause, two seeds may write to a journal alternately. The database orders the events, so all of them are valid.
           persistence.journal.sql.replay-filter.mode = off
         }
 

@@ -11,7 +11,6 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <param name="Region">The shard region that routes messages to node actors.</param>
 internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, string Name, IActorRef Region, ClusterLinkEvidence LinkEvidence)
 {
-    /// <summary>The actor name of the <see cref="SampleReceiver"/>.</summary>
     public const string SampleReceiverName = "samples";
 
     /// <summary>Gets the wall-clock time at which this seed joined the cluster, in milliseconds.</summary>
@@ -19,7 +18,7 @@ internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, stri
 
     public IPeerEvidence Evidence => LinkEvidence;
 
-    /// <summary>Requests that the seed leading an agent's cluster remove the agent.</summary>
+    /// <summary>Requests the removal of an agent from the seed that leads the agent's cluster.</summary>
     public void DownAgent(Address agent)
     {
         if (LinkEvidence.GetProxyManager(agent) is { } seed)

@@ -30,7 +30,7 @@ internal sealed class StartupGate(IActorRef target, IEnumerable<string> persiste
             sender.Tell(new QueryRefused
             {
                 Reason = QueryRefusal.Unavailable,
-                Text = "the monitor has not loaded its state from the database and is not evaluating alerts; see the seed log",
+                Text = "the seed has not yet loaded its state from the database and is not evaluating alerts; see the seed log",
             });
         }
     }

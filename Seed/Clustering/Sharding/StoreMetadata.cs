@@ -7,13 +7,13 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <summary>Provides access to the <c>history_meta</c> rows that identify the installation that owns a shared database.</summary>
 internal sealed class StoreMetadata(HistoryDatabase database)
 {
-    /// <summary>The key of the name that all seeds present to agents, which is the name of the first seed that started.</summary>
+    /// <summary>Stores the name that all seeds present to agents, which is the name of the first seed that started.</summary>
     public const string MonitorName = "seed_name";
 
-    /// <summary>The key of the CA public key fingerprint.</summary>
+    /// <summary>Stores the fingerprint of the CA public key.</summary>
     public const string CAFingerprint = "seed_authority";
 
-    /// <summary>The key of the name of the seed that most recently started with the CA private key.</summary>
+    /// <summary>Stores the name of the seed that most recently started with the CA private key.</summary>
     public const string Issuer = "seed_issuer";
 
     /// <returns>The stored value, or null if the row or the table does not exist.</returns>

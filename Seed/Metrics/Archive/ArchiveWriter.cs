@@ -24,8 +24,8 @@ internal sealed record ArchiveChange(string NodeId, long CompactedTo)
 internal sealed class ArchiveWriter(HistoryDatabase database)
 {
     /// <summary>
-    /// The amount of free space left in the file to avoid constantly shrinking and growing it. One percent of the file size is used if that
-    /// is larger.
+    /// The free space, in bytes, that is kept in the file so that it does not repeatedly shrink and grow. One percent of the file size is
+    /// used if that is larger.
     /// </summary>
     private const long MinFreeSpaceBytes = 1 << 18;
 

@@ -220,7 +220,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
             _fleet.Tell(new WarningRaised(SeedPaths.Archive, $"history compaction failed: {error}"), Self);
             if (exception is not (DbException or InvalidDataException))
             {
-                _log.Error(exception, "Compaction failed: {Error}", exception.Message);
+                _log.Error(exception, "Unexpected error during history compaction: {Error}", exception.Message);
             }
 
             _lastCompactedMs[result.NodeId] = NowMs;

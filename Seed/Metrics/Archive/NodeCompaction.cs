@@ -35,7 +35,9 @@ internal sealed record CompactionJob(string NodeId, long ToSequenceNr, IReadOnly
 /// <param name="logWarning">Receives a message for each piece of unreadable data.</param>
 internal sealed class NodeCompaction(IHistorySession session, CompactionJob job, ArchiveRetention retention, Action<string> logWarning)
 {
-    /// <summary>Equivalent to two hours of blocks. A larger backlog is processed in multiple batches.</summary>
+    /// <summary>
+    /// The maximum number of blocks per batch, which corresponds to two hours of data. A larger backlog is processed in multiple batches.
+    /// </summary>
     private const int MaxBlocksPerBatch = 720;
 
     private readonly Dictionary<ulong, RollupLayout> _layouts = [];
@@ -75,7 +77,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
             if (hour.Key < rawCutoffMs && IsRolledUpOnly(hour.Key))
             {
                 logWarning(
-                    $"dropping {hour.Sum(run => run.Count)} late samples from node {job.NodeId} because raw data has expired for "
+                    $"dropping {hour.Sum(run => run.Count)} late sample(s) from node {job.NodeId} because raw data has expired for the hour starting at "
                         + $"{DateTimeOffset.FromUnixTimeMilliseconds(hour.Key):yyyy-MM-dd HH}:00 UTC");
                 continue;
             }
@@ -254,7 +256,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         }
         catch (InvalidDataException e)
         {
-            logWarning($"discarding unreadable archived hour {hourMs} for node {job.NodeId}: {e.Message}");
+            logWarning($"discarding unreadable archived samples for node {job.NodeId} at timestamp {hourMs}: {e.Message}");
             isComplete = false;
             return [];
         }
@@ -282,7 +284,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         }
         catch (InvalidDataException e)
         {
-            logWarning($"cannot read the hour before {hourMs} for node {job.NodeId}; initial rates will be missing: {e.Message}");
+            logWarning($"cannot read archived samples for node {job.NodeId} before timestamp {hourMs}; initial rates will be missing: {e.Message}");
         }
 
         return lastSamples;

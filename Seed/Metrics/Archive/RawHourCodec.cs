@@ -9,7 +9,8 @@ internal static class RawHourCodec
     private const long SummaryChunkMs = 60_000;
 
     /// <summary>
-    /// Encodes the runs as a summary row and a row with all other columns. The summary row is null if there are no summary columns.
+    /// Encodes the runs as a summary row and a detail row that contains all other columns. The summary row is null if there are no summary
+    /// columns.
     /// </summary>
     public static (RawHour? Summary, RawHour Others) Encode(IReadOnlyList<SampleRun> runs)
     {
@@ -30,8 +31,8 @@ internal static class RawHourCodec
     }
 
     /// <summary>Decodes all runs of an hour.</summary>
-    /// <param name="summaryRow">The tier 0 row, or null if there is none.</param>
-    /// <param name="detailRow">The tier 1 row.</param>
+    /// <param name="summaryRow">The row with the summary columns, or null if there is none.</param>
+    /// <param name="detailRow">The row with all other columns.</param>
     /// <exception cref="InvalidDataException">A row is malformed or the rows do not match.</exception>
     public static List<SampleRun> Decode(RawHour? summaryRow, RawHour detailRow, Func<ulong, MetricSchema?> findSchema)
     {

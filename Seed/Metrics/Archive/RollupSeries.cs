@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Metrics.Archive;
 /// </summary>
 internal sealed class RollupLayout
 {
-    // A column with n attributes matches 2^n selectors. Few metrics have more than three attributes.
+    // Limits the number of selectors per column, which is 2^n for n attributes. Few metrics have more than three attributes.
     private const int MaxAttributes = 5;
 
     private ILookup<int, int>? _sumsByColumn;

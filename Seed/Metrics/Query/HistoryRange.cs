@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Metrics.Query;
 /// <param name="StepMs">The step size, which is at least one second.</param>
 internal readonly record struct HistoryRange(long FromMs, long ToMs, long StepMs)
 {
-    /// <summary>The maximum number of points across all series in a response, which is about 3 MB.</summary>
+    /// <summary>The maximum number of points across all series, which limits a response to about 3 MB.</summary>
     public const long MaxPoints = 100_000;
 
     /// <summary>The maximum number of series in a response.</summary>
@@ -28,7 +28,7 @@ internal readonly record struct HistoryRange(long FromMs, long ToMs, long StepMs
 
         if (query.StepMs < 0)
         {
-            throw QueryRefusedException.Create(QueryRefusal.BadRange, "step must be at least 1s");
+            throw QueryRefusedException.Create(QueryRefusal.BadRange, "step must not be negative");
         }
 
         if (query.FromMs > Math.Max(nowMs, newestMs))

@@ -13,7 +13,9 @@ internal sealed class InstantReader(Action<string> logWarning)
     /// <summary>Samples older than this are considered stale, and the node is treated as absent.</summary>
     public const long MaxSampleAgeMs = CounterRate.MaxGapMs;
 
-    /// <summary>Covers one minute of CPU history, which also includes the preceding sample needed to calculate rates.</summary>
+    /// <summary>
+    /// How far back samples are read. One minute covers the CPU history and the preceding sample that is needed to calculate rates.
+    /// </summary>
     public const long LookbackMs = CpuTrail.Minute * 1000;
 
     /// <summary>Returns the summary of the latest sample at or before the specified time, or null if there is no recent sample.</summary>

@@ -38,7 +38,8 @@ internal sealed class SampleReader(
     }
 
     /// <summary>
-    /// Avoids a database query for each empty hour. A node whose clock was once set to 1970 has about half a million of them.
+    /// Returns false if the range is known to be empty, which avoids a database query for each empty hour. A node whose clock was once set
+    /// to 1970 has about half a million empty hours.
     /// </summary>
     private bool MayContainSamples((long First, long Last)? archivedRange, long fromMs, long toMs) =>
         (archivedRange is { } span && toMs > span.First && fromMs < span.Last + ArchiveTimes.HourMs)
@@ -81,7 +82,7 @@ internal sealed class SampleReader(
     }
 
     /// <summary>
-    /// Reads samples from one archived hour. The large tier 1 row is only read if the summary row does not contain all requested data.
+    /// Reads samples from one archived hour. The large detail row is only read if the summary row does not contain all requested data.
     /// </summary>
     private List<SampleRun> ReadArchived(long fromMs, long toMs)
     {
@@ -93,7 +94,7 @@ internal sealed class SampleReader(
             RawHour? summaryRow = null;
             if (row is null || !row.Runs.All(r => GetColumnPresence(r).All(isPresent => isPresent)))
             {
-                // A run in the tier 1 row is a single chunk, so the summary row must be read in full to match it.
+                // A run in the detail row is a single chunk, so the summary row must be read in full to match it.
                 summaryRow = row?.Runs.Any(r => GetColumnPresence(r).Any(isPresent => isPresent)) == true
                     ? ReadRow(ArchiveTier.Lead, hour, long.MinValue, long.MaxValue)
                     : null;

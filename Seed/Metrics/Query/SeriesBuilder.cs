@@ -102,7 +102,7 @@ internal sealed class SeriesBuilder : IDisposable
         _count[i] += rollup.Count;
         if (_last is not null && rollup.Last != MetricValue.Missing)
         {
-            // Runs with different schemas can appear in any order within an hour.
+            // Keep the highest counter value, because runs with different schemas can appear in any order within an hour.
             _last[i] = double.MaxNumber(_last[i], metric.ToDouble(rollup.Last));
         }
     }

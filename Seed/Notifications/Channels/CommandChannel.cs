@@ -6,8 +6,9 @@ using SystemProcess = System.Diagnostics.Process;
 namespace ClusterMonitor.Seed.Notifications.Channels;
 
 /// <summary>
-/// Runs an executable with the notification as JSON on stdin and its key fields in a minimal environment. No shell is used, which prevents
-/// command injection. Exit code 0 means delivered, 65 (EX_DATAERR in sysexits.h) means rejected, and any other code causes a retry.
+/// Runs an executable with the notification as JSON on stdin and its main fields as variables in a minimal environment. No shell is used,
+/// which prevents command injection. Exit code 0 means delivered, 65 (EX_DATAERR in sysexits.h) means rejected, and any other code causes a
+/// retry.
 /// </summary>
 internal sealed record CommandChannel(
     ImmutableArray<string> Command,

@@ -179,7 +179,10 @@ internal static class HttpPost
                 : null;
     }
 
-    /// <summary>Ignores read errors, because the server has already accepted the message and a retry would duplicate it.</summary>
+    /// <summary>
+    /// Reads the body of a success response. Read errors are ignored, because the server has already accepted the message and a retry would
+    /// duplicate it.
+    /// </summary>
     private static async Task<string> TryReadBodyAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         try

@@ -53,7 +53,8 @@ internal sealed record HttpService(string Name, Func<HttpStatusCode, string, boo
     }
 
     /// <summary>
-    /// Web servers return 400 for plain HTTP requests to an HTTPS port, which is a configuration error rather than an invalid message.
+    /// Detects the 400 response to a plain HTTP request on an HTTPS port, which indicates a configuration error rather than an invalid
+    /// message.
     /// </summary>
     private static bool IsHttpsRequiredError(string responseBody) =>
         responseBody.Contains("HTTP request", StringComparison.OrdinalIgnoreCase) && responseBody.Contains("HTTPS", StringComparison.OrdinalIgnoreCase);

@@ -15,7 +15,8 @@ internal sealed record PushoverChannel(
     private const int MaxUrlLength = 512;
 
     /// <summary>
-    /// A 400 response lists the invalid fields as keys. All fields except the message are configuration errors and are retried.
+    /// A 400 response lists the invalid fields as keys. An error in any field other than the message is a configuration error and is
+    /// retried.
     /// </summary>
     private static readonly HttpService Service = new("Pushover", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge

@@ -44,7 +44,7 @@ internal sealed partial class SmtpSession : SmtpClient
     public async Task<DeliveryResult> DeliverAsync(
         EmailChannel channel, string? password, MimeMessage mail, IEnumerable<string> recipients, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var failureDescription = "refused the session";
+        var failureDescription = "refused the SMTP session";
         try
         {
             var socket = await OpenSocketAsync(channel.Server, channel.EgressPolicy, cancellationToken).ConfigureAwait(false);
@@ -87,7 +87,7 @@ internal sealed partial class SmtpSession : SmtpClient
         {
             // Only suggest tls = none here, because it is not valid with authentication or on an implicit TLS port.
             return DeliveryResult.Retry(
-                $"{_certificateError}; for a local relay with a self-signed certificate, set tls = none (Seed notify add: --tls none)");
+                $"{_certificateError}; for a local relay with a self-signed certificate, set tls = none or pass --tls none to Seed notify add");
         }
         catch (SslHandshakeException e)
         {
@@ -99,7 +99,7 @@ internal sealed partial class SmtpSession : SmtpClient
         {
             // Never fall back to plaintext, because a man-in-the-middle could have stripped the STARTTLS capability.
             return DeliveryResult.Retry(
-                "server does not support STARTTLS; for a local relay without encryption, set tls = none (Seed notify add: --tls none)");
+                "server does not support STARTTLS; for a local relay without encryption, set tls = none or pass --tls none to Seed notify add");
         }
 
         return GetDeliveryResult();
@@ -216,9 +216,9 @@ internal sealed partial class SmtpSession : SmtpClient
 
         var reason = string.Join("; ", _rejected.Select(r => $"{r.Recipient}: {(int)r.Reply.StatusCode} {r.Reply.Response}"));
         return _rejected.Any(r => !IsPermanentFailure(r.Reply.StatusCode, r.Reply.Response))
-            ? DeliveryResult.Retry($"server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} {reason}")
-            : _accepted.Count > 0 ? DeliveryResult.Delivered($"except to {reason}")
-            : DeliveryResult.Rejected($"server rejected {reason}");
+            ? DeliveryResult.Retry($"server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} recipient {reason}")
+            : _accepted.Count > 0 ? DeliveryResult.Delivered($"not delivered to {reason}")
+            : DeliveryResult.Rejected($"server rejected recipient {reason}");
     }
 
     [GeneratedRegex(@"(?<![.\d])5\.(\d{1,3})\.(\d{1,3})(?![.\d])")]

@@ -35,7 +35,7 @@ internal sealed class SmtpTimeouts : IProtocolLogger
     public CancellationToken Token => _timeoutCts.Token;
 
     public string TimeoutMessage =>
-        $"timed out after {_currentTimeout.TotalSeconds:0.#} s"
+        $"timed out after {_currentTimeout.TotalSeconds:0.#}s"
             + (_isSendingData ? "; the message data was already sent, so the email may be delivered twice" : "");
 
     public void LogConnect(Uri uri) => ResetTimeout();

@@ -42,7 +42,7 @@ internal sealed record WebhookChannel(
 
     private HttpService Service => Format switch { Slack => SlackService, Mattermost => MattermostService, _ => HttpService.Generic };
 
-    public string Destination => $"{Format} to {Address.DisplayText}";
+    public string Destination => $"{Format} webhook at {Address.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
         Read(fields, dependencies, fields.GetChoice("format", JsonFormat, JsonFormat, Slack, Mattermost));

@@ -15,7 +15,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     private readonly HashSet<string> _pendingKeys = new(StringComparer.Ordinal);
     private readonly Dictionary<string, NotificationEnded> _completed = new(StringComparer.Ordinal);
     private readonly Queue<string> _completionOrder = new();
-    private readonly Dictionary<string, string> _firstMessageIds = new(StringComparer.Ordinal); // Keyed by thread.
+    private readonly Dictionary<string, string> _firstMessageIds = new(StringComparer.Ordinal);
     private List<DeliveryEvent> _events = [];
     private ReceiverSet _receivers = ReceiverSet.Empty;
     private bool _isSending;

@@ -60,7 +60,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
         return InFlight = SelectNext()?.Notification;
     }
 
-    /// <param name="jitter">A random number between 0 and 1 used for jitter.</param>
+    /// <param name="jitter">A random number between 0 and 1 that varies the retry delay.</param>
     public AttemptResult CompleteAttempt(DeliveryResult delivery, TimeSpan now, DateTimeOffset utcNow, double jitter)
     {
         var index = _notifications.FindIndex(w => ReferenceEquals(w.Notification, InFlight));

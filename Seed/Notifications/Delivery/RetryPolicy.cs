@@ -18,6 +18,6 @@ internal sealed record RetryPolicy(TimeSpan InitialDelay, TimeSpan MaxDelay, int
     public static RetryPolicy Default { get; } = new(TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(10), 3, TimeSpan.FromDays(3));
 
     /// <summary>Returns a delay that doubles with each failure, with 20% jitter to prevent senders from retrying simultaneously.</summary>
-    /// <param name="jitter">A random number between 0 and 1 used for jitter.</param>
+    /// <param name="jitter">A random number between 0 and 1.</param>
     public TimeSpan GetDelay(int failures, double jitter) => new ExponentialBackoff(InitialDelay, MaxDelay).GetDelay(failures) * (1 + (JitterFactor * ((2 * jitter) - 1)));
 }

@@ -7,7 +7,7 @@ internal sealed record SendNotification(Notification Notification);
 /// <summary>Replaces the set of receivers. The sender does not deliver any notifications until it receives this message.</summary>
 internal sealed record UseReceivers(ReceiverSet Receivers);
 
-/// <summary>Stops delivery because another seed has taken over, including the notifications that are pending on this seed.</summary>
+/// <summary>Stops delivery and drops the pending notifications because another seed has taken over sending them.</summary>
 internal sealed record StopSending;
 
 /// <summary>The base type for notification and receiver events that the sender reports to the alerts actor.</summary>
@@ -17,7 +17,7 @@ internal abstract record DeliveryEvent;
 /// <param name="Detail">The failure reason or a warning from the remote server. May be empty.</param>
 internal sealed record NotificationEnded(string Key, string Receiver, bool Delivered, string Detail) : DeliveryEvent
 {
-    /// <summary>The message ID from <see cref="DeliveryResult.MessageId"/>.</summary>
+    /// <summary>The message ID assigned by the service, or an empty string if there is none.</summary>
     public string MessageId { get; init; } = "";
 }
 

@@ -14,7 +14,7 @@ internal enum MailSubject
 /// <summary>Builds a plain-text and HTML email from a notification. MimeKit encodes the headers, which prevents header injection.</summary>
 internal static class MailMessage
 {
-    /// <summary>Keeps emails readable. Additional alerts are reported only as a count.</summary>
+    /// <summary>The maximum number of alerts listed in an email. Additional alerts are reported only as a count.</summary>
     private const int MaxListedAlerts = 500;
 
     public static MimeMessage Create(Notification notification, string from, IEnumerable<string> to, MailSubject subject = MailSubject.Title)
@@ -90,7 +90,9 @@ internal static class MailMessage
     private static string GetAlertGroupId(Notification notification) =>
         notification.GroupId.Length > 0 ? notification.GroupId : notification.Alerts is [var firstAlert, ..] ? firstAlert.Id : notification.Key;
 
-    /// <summary>Uses the prefix of the notification key, because alert group IDs restart when the data directory is recreated.</summary>
+    /// <summary>
+    /// Derives the thread ID from the notification key, because alert group IDs are reused after the data directory is recreated.
+    /// </summary>
     private static string GetThreadId(Notification notification) =>
         notification.Key.IndexOf('/', StringComparison.Ordinal) is > 0 and var end ? notification.Key[..end] : GetAlertGroupId(notification);
 

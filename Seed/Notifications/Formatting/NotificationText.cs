@@ -96,7 +96,7 @@ internal static class NotificationText
     {
         var labels = FormatPairs(alert.Labels);
         var since = FormatTime(Common.TimestampFormat.ToDateTimeOffset(alert.SinceMs));
-        return $"{State(alert)}{(alert.State == AlertState.Resolved ? ", started" : " since")} {since}, "
+        return $"{FormatState(alert)}{(alert.State == AlertState.Resolved ? ", started" : " since")} {since}, "
             + $"rule {TextSanitizer.ToSingleLine(alert.Rule, MaxNameLength)}, alert {TextSanitizer.ToSingleLine(alert.Id, MaxNameLength)}"
             + (labels.Length == 0 ? "" : $", {labels}");
     }

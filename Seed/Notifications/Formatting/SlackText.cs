@@ -6,8 +6,9 @@ namespace ClusterMonitor.Seed.Notifications.Formatting;
 internal static partial class SlackText
 {
     /// <summary>
-    /// Returns text that Slack shows literally. Only <c>&amp;</c>, <c>&lt;</c> and <c>&gt;</c> have an escape, so other markup is broken up
-    /// with invisible characters. Formatting marks get soft hyphens, because a zero-width space counts as a word boundary there.
+    /// Escapes text so that Slack displays it literally. Only <c>&amp;</c>, <c>&lt;</c> and <c>&gt;</c> have escape sequences, so other
+    /// markup is disabled with invisible characters. Formatting marks use soft hyphens, because Slack treats a zero-width space as a word
+    /// boundary.
     /// </summary>
     public static string Escape(string text) => FormattingMarkRegex()
         .Replace(EmojiOrUrlColonRegex().Replace(text, ":\u200b"), "\u00ad$0\u00ad")

@@ -13,12 +13,12 @@ internal static class CertificateValidator
     {
         if (certificate is null || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
         {
-            return "the server did not present a certificate";
+            return "server did not present a certificate";
         }
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            return $"server certificate does not match the host name: {certificate.Subject}";
+            return $"server certificate ({certificate.Subject}) does not match the host name";
         }
 
         if (policy is null)

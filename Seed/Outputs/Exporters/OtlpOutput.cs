@@ -30,7 +30,7 @@ internal sealed record OtlpOutput(
         Unsupported,
     }
 
-    public string Description => $"OTLP to {Address.DisplayText}";
+    public string Description => $"OTLP endpoint at {Address.DisplayText}";
 
     public static IOutput FromConfig(ReceiverFields fields, ChannelDependencies dependencies)
     {
@@ -115,7 +115,7 @@ internal sealed record OtlpOutput(
 
         if (gzip == GzipSupport.Unknown)
         {
-            // OTLP forbids retrying these status codes, but receivers without gzip support return a variety of errors, so retry once
+            // OTLP forbids retrying any other status code, but receivers without gzip support return a variety of errors, so retry once
             // without compression.
             using var uncompressedResponse = await PostAsync(http, body, compress: false, run.Redactor, cancellationToken).ConfigureAwait(false);
             if (uncompressedResponse.IsSuccessStatusCode)

@@ -55,11 +55,11 @@ internal static class BackupFile
         }
         catch (SqliteException e) when (e.SqliteExtendedErrorCode == SQLitePCL.raw.SQLITE_IOERR_SHMSIZE)
         {
-            throw new UserError($"cannot read {database} because the disk is full; free at least 1 MiB and retry the backup", e);
+            throw new UserError($"cannot read {database} because the disk is full; free up at least 1 MiB and retry the backup", e);
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"failed to back up {database ?? folder.Path} to {file}: {e.Message}; free disk space or choose a different path", e);
+            throw new UserError($"failed to back up {database ?? folder.Path} to {file}: {e.Message}; free up disk space or choose a different path", e);
         }
         finally
         {
@@ -84,7 +84,8 @@ internal static class BackupFile
             // The backup contains private keys, so create the file with owner-only permissions before writing to it.
             FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
 
-            // The copy inherits this mode. Setting the mode when it is already enabled writes to the source, which fails on a full disk.
+            // The copy inherits the auto_vacuum mode. Set the mode only if it differs, because setting it again writes to the source
+            // database, which fails on a full disk.
             if (QueryScalar(connection, "PRAGMA auto_vacuum") != IncrementalVacuum)
             {
                 HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
@@ -204,7 +205,7 @@ internal static class BackupFile
     {
         if (!File.Exists(file))
         {
-            throw new UserError($"file {file} not found; specify a file created by \"Seed backup\"");
+            throw new UserError($"file {file} not found; specify a file created by `Seed backup`");
         }
 
         try
@@ -214,7 +215,7 @@ internal static class BackupFile
             var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
             if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
             {
-                throw new UserError($"{file} is not a valid backup; specify a file created by \"Seed backup\"");
+                throw new UserError($"{file} is not a valid backup; specify a file created by `Seed backup`");
             }
 
             if (QueryScalar(connection, "PRAGMA quick_check(1)") is var checkResult and not "ok")

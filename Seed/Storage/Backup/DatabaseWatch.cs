@@ -24,7 +24,7 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
         Receive<BackupSucceeded>(saved => ReportDatabaseLoss($"a backup was saved to {saved.File}. Stop the seed, {FormatRestoreHint(folder, saved.File)}"));
         Receive<BackupFailed>(failed =>
         {
-            ReportDatabaseLoss($"{failed.Error}. Free disk space or grant write permission; otherwise all data will be lost when the seed stops");
+            ReportDatabaseLoss($"{failed.Error}. Free up disk space or grant write permission; otherwise, all data will be lost when the seed stops");
             SchedulePoll(pollInterval);
         });
     }

@@ -28,7 +28,6 @@ internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyLi
         "*.new", "*.part", ".probe-*", // Partially written files.
     ];
 
-    /// <summary>The maximum size of a single user file.</summary>
     private const int MaxUserFileBytes = 1 << 20;
     private const int MaxTotalUserBytes = 16 << 20;
 

@@ -81,7 +81,7 @@ internal sealed class HistoryCheck(SqliteConnection connection)
         {
             if (_lastSequenceNr > 0 && sequenceNr != _lastSequenceNr + 1)
             {
-                AddMessage(_problems, $"journal of {id}: events {_lastSequenceNr + 1} to {sequenceNr - 1} are missing");
+                AddMessage(_problems, $"journal {id}: events {_lastSequenceNr + 1} to {sequenceNr - 1} are missing");
             }
 
             _lastSequenceNr = sequenceNr;
@@ -90,7 +90,7 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             {
                 var manifest = row.GetString(4);
                 var data = (byte[])row.GetValue(5);
-                EnqueueDecode($"event {sequenceNr} of {id}", () =>
+                EnqueueDecode($"journal {id}, event {sequenceNr}", () =>
                 {
                     var message = MonitorSerializer.ParserOf(manifest).ParseFrom(data);
                     var samples = message is BlockStored { Offered: { } block }
@@ -118,7 +118,7 @@ internal sealed class HistoryCheck(SqliteConnection connection)
                     {
                         AddMessage(
                             _notes,
-                            $"blocks {last + 1} to {offered.Sequence - 1} of {id} were dropped by the agent or stored out of order");
+                            $"journal {id}: blocks {last + 1} to {offered.Sequence - 1} were dropped by the agent or stored out of order");
                     }
 
                     _lastBlockSequences[key] = offered.Sequence;
@@ -166,7 +166,7 @@ internal sealed class HistoryCheck(SqliteConnection connection)
         var data = (byte[])row.GetValue(3);
         _rowCount++;
         EnqueueDecode(
-            $"archive of {id}, {FormatTier(tier)} from "
+            $"archive row for {id} ({FormatTier(tier)} tier) at "
                 + $"{DateTimeOffset.FromUnixTimeMilliseconds(start).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture)}",
             () =>
             {

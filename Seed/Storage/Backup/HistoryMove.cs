@@ -98,7 +98,7 @@ internal sealed class HistoryMove(HistoryDatabase sourceDatabase, HistoryDatabas
         using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
         var otherSeeds = seeds.Where(s => s.Name != CertificateNames.GetName(certificate)).Select(s => $"{s.Name} at {s.Addresses[^1]}");
         return $"The following seeds still use a local database: {string.Join(", ", otherSeeds)}. Set the same {SeedStorage.StoreKey} on each seed and "
-            + "restart it, or remove it with \"Seed cert revoke NAME\". Until then, these seeds exit with code 2 or, if they run an older "
+            + "restart it, or remove it with `Seed cert revoke NAME`. Until then, these seeds exit with code 2 or, if they run an older "
             + "release, send duplicate notifications";
     }
 

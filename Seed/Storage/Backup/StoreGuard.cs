@@ -8,8 +8,8 @@ using ClusterMonitor.Seed.Clustering.Sharding;
 namespace ClusterMonitor.Seed.Storage.Backup;
 
 /// <summary>
-/// Binds a data directory to a shared database by storing the CA fingerprint in both. The database copy rejects seeds from other clusters,
-/// and the directory copy prevents the seed from starting without the database.
+/// Binds a data directory to a shared database by storing the CA fingerprint in both. The fingerprint in the database is used to reject
+/// seeds from other clusters, and the fingerprint in the directory prevents the seed from starting without the database.
 /// </summary>
 internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, TimeProvider time)
 {
@@ -78,7 +78,7 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         {
             if (ReadMarker() != fingerprint)
             {
-                var text = $"# The history of this seed is in the database of {SeedStorage.StoreKey}. Fingerprint of the CA:\n{fingerprint}\n";
+                var text = $"# This seed stores its history in the database configured in {SeedStorage.StoreKey}. CA fingerprint:\n{fingerprint}\n";
                 FileModes.WriteAtomically(folder.StoreMarkerFile, Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
             }
         }
@@ -116,7 +116,7 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
 
     private UserError CreateClusterMismatchError() => new(
         $"the PostgreSQL database belongs to another cluster (its CA differs from the CA in {folder.Path}). To add this seed to that "
-            + "cluster, run \"Seed join\" with an empty data directory; "
+            + "cluster, run `Seed join` with an empty data directory; "
             + $"to create a separate cluster, set {SeedStorage.StoreKey} to an empty database")
     {
         ExitCode = ExitCodes.Usage,

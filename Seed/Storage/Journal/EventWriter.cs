@@ -29,7 +29,7 @@ internal sealed record WriteEvents(long FirstSequenceNr, IReadOnlyList<IMessage>
 internal sealed record WriteState(IMessage State, bool IsRequired);
 
 /// <summary>
-/// Persists events on behalf of a <see cref="WriteBehindActor{TBook}"/>. This actor stops on a journal failure. The parent keeps running,
+/// Persists events on behalf of a <see cref="WriteBehindActor{TState}"/>. This actor stops on a journal failure. The parent keeps running,
 /// starts a new writer, and resubmits the unwritten events.
 /// </summary>
 internal sealed class EventWriter<TState> : ReceivePersistentActor

@@ -62,7 +62,8 @@ internal abstract class WriteBehindActor<TState>(
     protected string? JournalError { get; private set; }
 
     /// <summary>
-    /// Gets a value indicating whether a writer is available. While <see cref="JournalError"/> is set, the writer has not yet completed a write.
+    /// Gets a value indicating whether a writer is available. A new writer can be available while <see cref="JournalError"/> is still set,
+    /// because the error is cleared only after a successful write.
     /// </summary>
     protected bool HasWriter => _writer is not null;
 

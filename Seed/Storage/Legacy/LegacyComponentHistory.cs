@@ -27,7 +27,7 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or ArgumentException)
         {
             throw new UserError(
-                $"{path} is corrupt: {e.Message}; remove the file to build the 90-day status page history from the seed's availability data only");
+                $"{path} is corrupt: {e.Message}; delete the file to rebuild the status page history from the seed's availability history");
         }
     }
 

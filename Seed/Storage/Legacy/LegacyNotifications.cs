@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Storage.Legacy;
 
-/// <summary>Carries the contents of the legacy outbox journal to the alerts actor.</summary>
+/// <summary>Carries the contents of the legacy notification journal to the alerts actor.</summary>
 /// <param name="Pending">The undelivered notifications, oldest first.</param>
 /// <param name="CompletedKeys">The keys of notifications that were delivered or abandoned.</param>
 internal sealed record LegacyNotificationsLoaded(IReadOnlyList<PagePlanned> Pending, IReadOnlySet<string> CompletedKeys)
@@ -15,7 +15,7 @@ internal sealed record LegacyNotificationsLoaded(IReadOnlyList<PagePlanned> Pend
     ];
 }
 
-/// <summary>Instructs the legacy outbox to delete its journal after the notifications have been migrated.</summary>
+/// <summary>Requests deletion of the legacy notification journal after its notifications have been migrated.</summary>
 internal sealed record DeleteLegacyNotifications;
 
 /// <summary>Notifies the alerts actor that deletion of the legacy journal has completed or failed.</summary>

@@ -13,21 +13,21 @@ internal static class ApiActions
             async request => new ActionsDto(await QueryAsOperatorAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
                 .ConfigureAwait(false)));
         routes.Post<RunActionRequest, OutputDto>(
-            "/nodes/{name}/actions", "Start an action or read a log. Requires a ticket from the action list, which is valid for 30 seconds", StartActionAsync);
+            "/nodes/{name}/actions", "Start an action or read a log. Requires a ticket from the action list. Tickets expire after 30 seconds", StartActionAsync);
         routes.Get(
             "/nodes/{name}/actions/{id}",
             "Get new output and the result of an action. Waits up to 2 seconds for output",
             async request => new OutputDto(await QueryAsOperatorAsync<ActionOutput>(
                 request, new ActionNext { Node = request.Name, Id = ParseUInt64OrZero(request.Id), After = (long)ParseUInt64OrZero(request.GetQueryValue("after")) })
                 .ConfigureAwait(false)),
-            ("after", "The next value from the previous response"));
+            ("after", "The value of \"next\" from the previous response"));
     }
 
     private static async Task<OutputDto> StartActionAsync(ApiRequest request, RunActionRequest body)
     {
         if (ParseUInt64OrZero(body.Ticket) is var ticket && (ticket == 0 || body.Verb is null))
         {
-            throw new UserError("ticket and verb are required; get them with a GET request to the same URL");
+            throw new UserError("\"ticket\" and \"verb\" are required; send a GET request to this URL to obtain them");
         }
 
         return new OutputDto(await QueryAsOperatorAsync<ActionOutput>(request, new DoAction

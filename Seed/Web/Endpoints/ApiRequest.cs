@@ -43,7 +43,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     {
         var since = GetQueryValue("since");
         var until = GetQueryValue("until");
-        return (ParseTimeMs("since and until", since.Length > 0 ? since : defaultSince), ParseTimeMs("since and until", until.Length > 0 ? until : "now"));
+        return (ParseTimeMs("since", since.Length > 0 ? since : defaultSince), ParseTimeMs("until", until.Length > 0 ? until : "now"));
     }
 
     public void SetNextLink(string url) => context.Response.Headers.Link = $"<{url}>; rel=\"next\"";
@@ -69,7 +69,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
     private long ParseTimeMs(string name, string text) => TimeParser.TryParse(text, time, out var timestamp)
         ? timestamp.ToUnixTimeMilliseconds()
-        : throw new UsageError($"{name} must be {TimeParser.Hint}");
+        : throw new UsageError($"\"{name}\" must be {TimeParser.Hint}");
 }
 
 internal static class SeedApiExtensions
@@ -82,7 +82,7 @@ internal static class SeedApiExtensions
     {
         var refused = new RefusedPeer { Name = viewer.Name, Who = "web UI viewer", Reason = "operator role required" };
         router.Tell(refused, ActorRefs.NoSender);
-        return "This request requires the operator role. To grant it, run Seed web invite NAME --role operator.";
+        return "This request requires the operator role. To grant it, run `Seed web invite NAME --role operator`.";
     }
 
     /// <exception cref="BadHttpRequestException">The seed rejected the query.</exception>

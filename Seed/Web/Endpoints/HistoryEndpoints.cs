@@ -29,7 +29,7 @@ internal sealed class HistoryEndpoints
         var metrics = request.GetMetricSelectors(MaxMetrics).ToList();
         if (metrics.Count == 0 || (request.GetQueryValue("step") is { Length: > 0 } text && !HoconUnits.TryDuration(text, out step)))
         {
-            throw new UsageError("metric is required, and step must be a duration such as 10s");
+            throw new UsageError("\"metric\" is required, and \"step\" must be a duration such as 10s");
         }
 
         var query = new HistoryQuery { Node = request.Name, FromMs = from, ToMs = to, StepMs = (long)step.TotalMilliseconds };

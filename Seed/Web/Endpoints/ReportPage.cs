@@ -61,7 +61,7 @@ internal sealed class ReportPage(IActorRef router, TimeProvider time)
         var next = ReportPeriod.FromTimestamp(period.Length, period.Zone, period.ToMs);
         var hasNext = next.FromMs < time.GetUtcNow().ToUnixTimeMilliseconds();
         var zone = Uri.EscapeDataString(period.Zone.Id);
-        var csvLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n), $"{n} as CSV"));
+        var csvLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n), $"{n} (CSV)"));
         var decimalCommaLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n) + "&amp;decimal=comma", n));
         return "<style>@media print{nav{display:none}}nav a{margin-right:14px;color:#2463a8}</style><nav style=\"margin:0 0 14px\">"
             + RenderLink("./", "All nodes") + RenderLink($"report?period={period.Previous.Id}&amp;zone={zone}", $"← {period.Previous.Id}")

@@ -47,7 +47,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             until,
             ("node", "Filter by node or check"));
         routes.Get(
-            "/deeds", "List the audit log of operator and rule actions in chronological order", history.GetAuditLogAsync, since, until, ("node", "Filter by node"));
+            "/deeds", "List audit log entries for operator and rule actions in chronological order", history.GetAuditLogAsync, since, until, ("node", "Filter by node"));
         routes.Get("/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
             new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
         routes.Get("/checks", "List checks with their state, reason and results per location", async request =>
@@ -63,7 +63,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
                 Node = body.Node ?? "",
                 Job = name,
                 Started = body.Started ?? false,
-                ExitCode = body.ExitCode ?? (body.Started is true ? 0 : throw new UserError("either exit_code or \"started\": true is required")),
+                ExitCode = body.ExitCode ?? (body.Started is true ? 0 : throw new UserError("either \"exit_code\" or \"started\": true is required")),
                 DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs(body.Duration),
                 Output = body.Output ?? "",
             });

@@ -5,7 +5,9 @@ namespace ClusterMonitor.Seed.Web.Live;
 /// <summary>Polls and serializes fleet changes once for all web clients. Polling stops while no client is connected.</summary>
 internal sealed class LiveFeed(IActorRef router, TimeProvider time)
 {
-    /// <summary>Agents sample at the start of each second, and most samples arrive within this time.</summary>
+    /// <summary>
+    /// The offset of the first poll within each second. Agents sample at the start of the second, and most samples arrive within this time.
+    /// </summary>
     private const int PollOffsetMs = 100;
 
     /// <summary>Additional polls pick up late samples. With clock skew, samples can arrive at any time.</summary>

@@ -16,7 +16,9 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
 {
     private const int MaxRequestBytes = 1_000;
 
-    /// <summary>A node without new samples is still sent about once per second. The extra 100 ms allows for a late sample.</summary>
+    /// <summary>
+    /// Node details are sent about once per second even if there are no new samples. The extra 100 ms allows for a late sample.
+    /// </summary>
     private const int MaxNodeUpdateIntervalMs = 1_100;
 
     /// <summary>Close code 1013 is not defined by RFC 6455, but is registered with IANA as "Try Again Later".</summary>

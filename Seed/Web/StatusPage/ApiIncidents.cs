@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 internal sealed class ApiIncidents(StatusPageService? statusPage, TimeProvider time)
 {
     private StatusPageService EnabledPage => statusPage ?? throw new BadHttpRequestException(
-        "the status page is disabled; set monitor.seed.web.status-page.enabled to enable it", StatusCodes.Status404NotFound);
+        "the status page is disabled; set monitor.seed.web.status-page.enabled = on to enable it", StatusCodes.Status404NotFound);
 
     /// <summary>Returns all incidents, newest first.</summary>
     public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request) =>

@@ -131,7 +131,7 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     private (StatusIncidents Book, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
     {
         var incident = Incidents.FirstOrDefault(i => i.Id == id && i.GetPhase(now) != IncidentPhase.Resolved)
-            ?? throw new UserError($"incident {id} not found or already resolved; see Seed web incident list");
+            ?? throw new UserError($"incident {id} not found or already resolved; run `Seed web incident list` to list incidents");
         var changed = modify(incident);
         return (this with { Incidents = Incidents.Replace(incident, changed) }, changed);
     }

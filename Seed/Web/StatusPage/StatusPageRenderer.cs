@@ -30,7 +30,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
                   <h1>{RenderIcon(worstState)}{state.GetHeadline(RenderName).Text}</h1>
                   <p class="quiet">As of {RenderTime(state.Now)} {zone}, {state.Now:dddd d MMMM}.</p>
                 </header>
-            {RenderEach(state.GetIncidents(IncidentPhase.RenderOpenIncident), RenderOpenIncident)}
+            {RenderEach(state.GetIncidents(IncidentPhase.Open), RenderOpenIncident)}
             {RenderEach(state.Settings.Groups, RenderGroup)}
             {RenderIncidentList("Upcoming", [.. state.GetIncidents(IncidentPhase.Scheduled).Reverse()])}
             {RenderIncidentList("Past incidents", [.. state.GetIncidents(IncidentPhase.Resolved)])}

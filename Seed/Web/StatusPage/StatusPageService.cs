@@ -136,7 +136,7 @@ internal sealed class StatusPageService : IAsyncDisposable
                 // Keep serving the last rendered page, with its original timestamp, until a refresh succeeds.
                 if (e.Message != lastError)
                 {
-                    _logWarning($"failed to refresh the status page: {e.Message}");
+                    _logWarning($"Failed to refresh the status page: {e.Message}");
                 }
 
                 lastError = e.Message;

@@ -26,7 +26,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         var groups = settings.GetObject(GroupsKey).Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(g.Key, g.Value))).ToList();
         var page = new StatusPageSettings(settings.GetString("monitor.seed.web.public.title"), groups);
         return page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate
-            ? throw new UserError($"duplicate component {duplicate.Key} in {GroupsKey}; component names must be unique") { ExitCode = ExitCodes.Usage }
+            ? throw new UserError($"duplicate component \"{duplicate.Key}\" in {GroupsKey}; component names must be unique") { ExitCode = ExitCodes.Usage }
             : page;
     }
 
@@ -46,7 +46,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
             throw CreateConfigError(
                 value,
                 name,
-                "a node filter such as \"role=web\", { nodes = \"role=web\", min-up = 2 }, { node = web-1 } or { check = shop }");
+                "a node filter such as \"role=web\", or an object such as { nodes = \"role=web\", min-up = 2 }, { node = web-1 } or { check = shop }");
         }
 
         var minUp = 1;
@@ -60,7 +60,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
                 Check = check is null ? "" : text,
                 Needs = minUp,
             })
-            : throw CreateConfigError(minUpValue, name + ".min-up", "the minimum number of nodes that must be up (at least 1)");
+            : throw CreateConfigError(minUpValue, name + ".min-up", "a positive integer (the number of nodes that must be up)");
     }
 
     private static UserError CreateConfigError(HoconValue value, string name, string expected) =>

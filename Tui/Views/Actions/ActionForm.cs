@@ -3,7 +3,7 @@ namespace ClusterMonitor.Tui.Views.Actions;
 /// <summary>Prompts for confirmation before an action runs on a node. Only the actions that the node allows are offered.</summary>
 internal sealed class ActionForm : Form
 {
-    private static readonly FormAction CancelAction = new("no", state => state.Form = null) { ShortcutKeys = "nN" };
+    private static readonly FormAction CancelAction = new("cancel", state => state.Form = null) { ShortcutKeys = "nN" };
 
     private readonly ActionTarget _target;
     private readonly bool _isLoading;
@@ -37,7 +37,7 @@ internal sealed class ActionForm : Form
         Message = new FormMessage(error, false);
     }
 
-    public override string Title => "run action";
+    public override string Title => "Run action";
 
     public override IReadOnlyList<FormField> Fields => [];
 

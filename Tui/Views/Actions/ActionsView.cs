@@ -59,7 +59,7 @@ internal sealed class ActionsView : IView
     {
         state.Node.Open(actionTarget.Node.Id);
         _alert = state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == actionTarget.AlertId);
-        _loadedNodeId = "?"; // Reload: order depends on the alert.
+        _loadedNodeId = "?"; // Force a reload to re-sort the rows.
         state.Show(this);
     }
 
@@ -92,7 +92,7 @@ internal sealed class ActionsView : IView
         var inner = Panel.Draw(screen, area, theme, title, _rows.Rows.Count > 0 && IsReady(state) ? $"{_rows.Rows.Count}" : "");
         if (_alert is { } alert)
         {
-            Panel.DrawFooter(screen, area, $"for {alert.Id}: {alert.Text}", theme.Muted, theme);
+            Panel.DrawFooter(screen, area, $"alert {alert.Id}: {alert.Text}", theme.Muted, theme);
         }
 
         if (IsReady(state) && _rows.Rows.Count > 0)

@@ -54,7 +54,7 @@ internal static class AlertDetail
         if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { } silence)
         {
             parts.Add(
-                $"silence {silence.Id} until {state.Clock.FormatShortTime(silence.UntilMs, buffer)} by "
+                $"silenced ({silence.Id}) until {state.Clock.FormatShortTime(silence.UntilMs, buffer)} by "
                     + $"{silence.Set?.Who}{(silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "")}");
         }
         else if (AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } suppression)

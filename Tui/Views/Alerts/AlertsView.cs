@@ -38,7 +38,7 @@ internal sealed class AlertsView : IView
                 new PageKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
             },
             {
-                "firing, acknowledged, silenced, history",
+                "switch list: firing, acknowledged, silenced, history",
                 new PageKey("←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
             {
@@ -55,7 +55,7 @@ internal sealed class AlertsView : IView
                 new(Key.Enter, "node", 5, state => OpenNode(state, atAlertTime: false)),
                 new('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
             },
-            { "sort, filter", new('s', "sort", 11, _ => _list.CycleSortOrder()), new('/', "filter", 10, BeginFilter) },
+            { "change the sort order; filter alerts", new('s', "sort", 11, _ => _list.CycleSortOrder()), new('/', "filter", 10, BeginFilter) },
             { "", new PageKey('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
             { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
             { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKey.ForRowSelection(_ => _list) },
@@ -163,7 +163,7 @@ internal sealed class AlertsView : IView
     {
         if (GetActiveSelection(state, "silence") is { } target)
         {
-            state.ShowPrompt(new Prompt("silence for", "duration and reason:  2h moving the rack") { OnSubmit = text => Silence(state, target.Id, text) });
+            state.ShowPrompt(new Prompt("silence for", "duration and reason, such as \"2h rack maintenance\"") { OnSubmit = text => Silence(state, target.Id, text) });
         }
     }
 
@@ -178,7 +178,7 @@ internal sealed class AlertsView : IView
 
         if (OptionValidators.ValidateDurationUnit(parts[0]) is { } unitError)
         {
-            return $"{parts[0]} {unitError}";
+            return $"duration {parts[0]} {unitError}";
         }
 
         state.SendCommand(new SetSilence { AlertId = alertId, ForMs = (long)duration.TotalMilliseconds, Why = parts.ElementAtOrDefault(1) ?? "" });
@@ -308,8 +308,8 @@ internal sealed class AlertsView : IView
         var (text, color) = alertState switch
         {
             _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.Done ? theme.Good : theme.Warn),
-            { RulesError.Length: > 0 } => ($"rules: {alertState.RulesError}", theme.Warn),
-            { ReceiverErrors.Count: > 0 } => ($"cannot reach receiver {alertState.ReceiverErrors[0].Receiver}: {alertState.ReceiverErrors[0].Error}", theme.Warn),
+            { RulesError.Length: > 0 } => ($"failed to load rules: {alertState.RulesError}", theme.Warn),
+            { ReceiverErrors.Count: > 0 } => ($"receiver {alertState.ReceiverErrors[0].Receiver} is unreachable: {alertState.ReceiverErrors[0].Error}", theme.Warn),
 
             // List the silences here, because a silence that matches no current alert has no row in the table.
             { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (

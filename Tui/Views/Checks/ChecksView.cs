@@ -48,7 +48,7 @@ internal sealed class ChecksView : IView
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
 
     public string? ApplyArgument(AppState state, string argument) =>
-        _list.Select(argument) ? null : $"unknown check {argument}{DidYouMean.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
+        _list.Select(argument) ? null : $"unknown check \"{argument}\"{DidYouMean.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
 
     public bool IsReady(AppState state) => _list.IsLoaded && (_list.Selected is not { } check || _chart.IsReady(check));
 
@@ -92,7 +92,7 @@ internal sealed class ChecksView : IView
                 { IsLoaded: false } => $"loading {theme.Ellipsis}",
                 { ConfigError.Length: > 0 } => _list.ConfigError,
                 { Filter.Length: > 0 } => "no checks match the filter",
-                _ => "no checks configured; add one with Seed checks add https://shop.example/",
+                _ => "no checks configured; add one with `Seed checks add https://shop.example/`",
             };
             Panel.DrawMessage(screen, inner, text, theme);
             return;

@@ -16,7 +16,7 @@ internal sealed class MeshView : IView
                 cell.DrawText(pair.SinceMs > 0 ? Durations.Write(state.Clock.GetAge(pair.SinceMs), cell.Buffer) : "", cell.MutedStyle)
         },
         {
-            new("BEFORE", 6, 7, 8, 2, RightAligned: true),
+            new("PREV", 6, 7, 8, 2, RightAligned: true),
             (cell, pair, _) => cell.DrawNumber(CheckTables.FormatLatency(pair.BeforeUs, cell.Buffer), cell.MutedStyle)
         },
         { new("REASON", 12, 40, 400, 3), (cell, pair, _) => cell.DrawText(pair.Reason, cell.MutedStyle) },
@@ -75,7 +75,7 @@ internal sealed class MeshView : IView
     private static void DrawRoundTrip(TableCell cell, MeshPair pair)
     {
         var isLost = pair is { RoundTripUs: 0, BeforeUs: > 0 };
-        cell.DrawNumber(isLost ? "none" : CheckTables.FormatLatency(pair.RoundTripUs, cell.Buffer), isLost ? cell.GetStyle(cell.Theme.Bad) : cell.DefaultStyle);
+        cell.DrawNumber(isLost ? "no reply" : CheckTables.FormatLatency(pair.RoundTripUs, cell.Buffer), isLost ? cell.GetStyle(cell.Theme.Bad) : cell.DefaultStyle);
     }
 
     private void OpenSourceNode(AppState state)

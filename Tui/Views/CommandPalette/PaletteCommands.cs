@@ -55,7 +55,7 @@ internal static class PaletteCommands
             "theme",
             "NAME",
             "change the color theme",
-            (state, name) => state.TrySetTheme(name) ? null : $"unknown theme {name}; expected one of: {string.Join(", ", state.Themes.Names)}")
+            (state, name) => state.TrySetTheme(name) ? null : $"unknown theme \"{name}\"; expected one of: {string.Join(", ", state.Themes.Names)}")
         {
             GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Themes.Names : [],
         },
@@ -169,7 +169,7 @@ internal static class PaletteCommands
         var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
         if (parts is [var nodes, "every", var rest])
         {
-            var error = $"expected: {nodes} {MaintenanceDraft.Example}";
+            var error = $"invalid schedule; expected a value such as \"{nodes} {MaintenanceDraft.Example}\"";
             if (MaintenanceDraft.Parse(nodes, rest, state.Clock.Zone.Id)?.ToCommand("", "", out error) is { } command)
             {
                 state.SendCommand(command);
@@ -181,18 +181,18 @@ internal static class PaletteCommands
 
         if (parts.Length < 2 || state.LiveFleet.FindByName(parts[0]) is not { } node)
         {
-            return parts.Length < 2 ? "expected a node, duration and reason, such as web-3 2h new disk" : $"unknown node {parts[0]}";
+            return parts.Length < 2 ? "expected a node, duration and reason, such as \"web-3 2h disk swap\"" : $"unknown node \"{parts[0]}\"";
         }
 
         var duration = TimeSpan.Zero;
         if (parts[1] != "off" && (!Hocon.HoconUnits.TryDuration(parts[1], out duration) || duration <= TimeSpan.Zero))
         {
-            return $"invalid duration {parts[1]}; expected a value such as 30m, 2h or 1d, or off";
+            return $"invalid duration \"{parts[1]}\"; expected off or a value such as 30m, 2h or 1d";
         }
 
         if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
         {
-            return $"{parts[1]} {unitError}";
+            return $"duration {parts[1]} {unitError}";
         }
 
         state.SendCommand(new SetMaintenance { Node = node.Id, ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" });

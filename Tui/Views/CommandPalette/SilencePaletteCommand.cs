@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui.Views.CommandPalette;
 
-/// <summary>Implements <c>:silence TARGET DURATION REASON</c>, for example <c>:silence web-3 2h moving the rack</c>.</summary>
+/// <summary>Implements <c>:silence TARGET DURATION REASON</c>, for example <c>:silence web-3 2h rack maintenance</c>.</summary>
 internal static class SilencePaletteCommand
 {
     public static IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length switch
@@ -19,23 +19,23 @@ internal static class SilencePaletteCommand
         var parts = text.Split(' ', 3, StringSplitOptions.RemoveEmptyEntries);
         if (parts.Length < 2)
         {
-            return "expected a target, duration and reason, such as web-3 2h moving the rack";
+            return "expected a target, duration and reason, such as \"web-3 2h disk swap\"";
         }
 
         if (!Hocon.HoconUnits.TryDuration(parts[1], out var duration) || duration <= TimeSpan.Zero)
         {
-            return $"invalid duration {parts[1]}; expected a value such as 30m, 2h or 1d";
+            return $"invalid duration \"{parts[1]}\"; expected a value such as 30m, 2h or 1d";
         }
 
         if (OptionValidators.ValidateDurationUnit(parts[1]) is { } unitError)
         {
-            return $"{parts[1]} {unitError}";
+            return $"duration {parts[1]} {unitError}";
         }
 
         var silence = new SetSilence { ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" };
         if (!TrySetTarget(state, parts[0], silence))
         {
-            return $"no node, rule or alert matches {parts[0]}; to match a label, use key=value";
+            return $"no node, rule or alert matches \"{parts[0]}\"; to match a label, use key=value";
         }
 
         state.SendCommand(silence);

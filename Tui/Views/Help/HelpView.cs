@@ -79,8 +79,8 @@ internal sealed class HelpView : IView
             .SelectMany(v => CreateSection(v.Name, v.Keys, theme)),
         new("history (nodes, node, top and map)"),
         new(theme.LeftRight, "step 1 second, or 1/10 of the chart range"),
-        new("[ ] { }", "10 seconds, 1 minute (Shift or Ctrl + arrow)"),
-        new("( ) < >", "10 minutes, 1 hour (Alt or Alt+Shift + arrow)"),
+        new("[ ] { }", "step 10 seconds or 1 minute (Shift/Ctrl+arrow)"),
+        new("( ) < >", "step 10 minutes or 1 hour (Alt/Alt+Shift+arrow)"),
         new("t", "go to time: 20:15, 2026-11-20 08:00, 10m (ago)"),
         new("n  Esc", "return to live data"),
     ];
@@ -101,7 +101,7 @@ internal sealed class HelpView : IView
             new("web", "match name, address or OS"),
             new("rack=a7", "match a label; rack=a* matches a prefix"),
             new("state:down", "match a state or state prefix"),
-            new("cpu>80 mem<20", "also swap, disk (percent) and load"),
+            new("cpu>80 mem<20", "compare cpu, mem, swap, disk (%) or load"),
             new("!word", "exclude matches"),
         ]);
         if (webUrl.Length > 0)

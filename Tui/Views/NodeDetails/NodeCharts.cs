@@ -8,7 +8,7 @@ internal sealed class NodeCharts
 {
     private const int MinChartHeight = 4;
 
-    // Each row lists indexes into ChartDefinition.For. Rows are in priority order.
+    // Each row contains indexes into the list returned by ChartDefinition.GetDefaults. Rows are in priority order.
     private static readonly int[][] ChartRows = [[0], [2, 3], [1], [4, 5], [6, 7]];
 
     private double[] _columns = [];

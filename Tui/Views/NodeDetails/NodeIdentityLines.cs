@@ -98,7 +98,7 @@ internal static class NodeIdentityLines
                 : "",
             state.Node.Metrics?.UpdateStatus ?? "",
             identity.FailedCollectors.Count > 0 ? "failed collectors: " + string.Join(", ", identity.FailedCollectors) : "",
-            state.Node.Detail is { SeedShedSamples: > 0 } detail ? $"{detail.SeedShedSamples} sample(s) dropped by the seed" : "",
+            state.Node.Detail is { SeedShedSamples: > 0 } detail ? $"{Quantity.Say(detail.SeedShedSamples, "{sample}")} dropped by the seed" : "",
         ];
         return Join(parts, theme);
     }

@@ -43,7 +43,7 @@ internal sealed class NodeView : IView
     {
         if (state.Fleet.FindByName(name) is not { } node)
         {
-            return $"unknown node {name}{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
+            return $"unknown node \"{name}\"{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
         }
 
         state.Nodes.Select(node.Id);

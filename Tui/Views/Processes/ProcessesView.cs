@@ -114,7 +114,7 @@ internal sealed class ProcessesView : IView
         var note = (isLoaded ? _list : null) switch
         {
             null => "",
-            { BusiestOnly: true, Total: var total } => $"top {total} at that time",
+            { BusiestOnly: true, Total: var total } => $"top {total} (historical)",
             { Total: var total } => _rows.Rows.Count == total ? $"{total}" : $"{_rows.Rows.Count} of {total}",
         };
         var inner = Panel.Draw(screen, area, theme, $"processes on {nodeName}{(_rows.Filter.Length > 0 ? $": {_rows.Filter}" : "")}", note);

@@ -26,10 +26,10 @@ internal sealed class TopView : IView
             new('s', "metric", 2, static state => state.Top.CycleMetric(1)),
             new('S', "", 0, static state => state.Top.CycleMetric(-1))
         },
-        { "time range, from 1m to 30d", PageKey.ForZoom(static (state, by) => state.Top.Zoom(by), 3, "range") },
+        { "change the time range (1m to 30d)", PageKey.ForZoom(static (state, by) => state.Top.Zoom(by), 3, "range") },
         {
-            "rank by mean, max, min or last; reverse",
-            new('b', "by", 7, static state => state.Top.CycleAggregation()),
+            "rank by mean, max, min or last; reverse the order",
+            new('b', "rank", 7, static state => state.Top.CycleAggregation()),
             new('r', "reverse", 8, static state => state.Top.Reverse())
         },
         { "", new(Key.Enter, "open", 1, OpenSelected), PageKeys.NewAlert.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
@@ -98,7 +98,7 @@ internal sealed class TopView : IView
 
         var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.History.AtMs) ? "" : "loading, ";
         var noDataSuffix = response.NodesWithout > 0 ? $", {response.NodesWithout} without data" : "";
-        return $"{loadingPrefix}{response.Nodes} node(s){noDataSuffix}";
+        return $"{loadingPrefix}{Quantity.Say(response.Nodes, "{node}")}{noDataSuffix}";
     }
 
     private static double GetRankedValue(TopEntry entry, TopBy aggregation) => aggregation switch

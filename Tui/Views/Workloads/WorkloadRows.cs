@@ -64,7 +64,7 @@ internal sealed class WorkloadRows : RowList<WorkloadLine>
         new[] { workload.Name, workload.Node, workload.Image, workload.State, workload.Health, workload.Engine }
             .Any(text => text.Contains(Filter, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>By default, numeric columns sort in descending order and text columns in ascending order.</summary>
+    /// <summary>By default, usage columns sort in descending order, and the age and text columns sort in ascending order.</summary>
     private int Compare(WorkloadLine a, WorkloadLine b)
     {
         var order = Order switch

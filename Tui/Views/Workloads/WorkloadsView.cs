@@ -57,7 +57,7 @@ internal abstract class WorkloadsView : IView
     {
         if (argument.Length > 0 && state.Fleet.FindByName(argument) is null)
         {
-            return $"unknown node {argument}{DidYouMean.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
+            return $"unknown node \"{argument}\"{DidYouMean.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
         }
 
         _nodeName = argument;

@@ -13,7 +13,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     // An exited container is often replaced immediately, and container engines respond within a second.
     private const int FastDiscoveryIntervalTicks = 5;
 
-    // Most shorter-lived containers are never reported, so their names are not resolved.
+    // Containers that exit sooner than this are rarely reported, so their names do not need to be resolved.
     private const int NameResolutionDelaySeconds = 40;
 
     // Alert rules can only detect a counter increase between two samples that contain the same series.

@@ -4,9 +4,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// The resource usage and limits of a cgroup, excluding CPU time. Values that the kernel does not track are
 /// <see cref="MetricValue.Missing"/>.
 /// </summary>
-/// <param name="ThrottledMicroseconds">The time spent throttled by the CPU quota, in microseconds.</param>
-/// <param name="WorkingSetBytes">The memory usage in bytes, excluding readily reclaimable cache, as shown by <c>docker stats</c>.</param>
-/// <param name="MemoryLimitBytes">The memory limit in bytes, or missing if unlimited.</param>
+/// <param name="ThrottledMicroseconds">The time spent throttled by the CPU quota.</param>
+/// <param name="WorkingSetBytes">The memory usage excluding readily reclaimable cache, as shown by <c>docker stats</c>.</param>
+/// <param name="MemoryLimitBytes">The memory limit, or <see cref="MetricValue.Missing"/> if there is no limit.</param>
 /// <param name="OomKills">The number of OOM-killed processes.</param>
 internal readonly record struct CgroupUsage(long ThrottledMicroseconds, long WorkingSetBytes, long MemoryLimitBytes, long BytesRead, long BytesWritten, long OomKills)
 {

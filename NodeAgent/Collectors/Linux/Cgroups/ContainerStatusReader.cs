@@ -14,7 +14,9 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
     /// <summary>Gets whether a poll has completed since the last call to <see cref="Apply"/>.</summary>
     public bool HasUpdate => !ReferenceEquals(_appliedSnapshot, engines.Latest);
 
-    /// <summary>Gets the faults for engines that are unreachable while their containers are running.</summary>
+    /// <summary>
+    /// Gets an error message if the container engine is unreachable while its containers are running; otherwise, an empty list.
+    /// </summary>
     public IReadOnlyList<string> Faults { get; private set; } = [];
 
     public void PollIfDue(long tick, List<TrackedContainer> containers)

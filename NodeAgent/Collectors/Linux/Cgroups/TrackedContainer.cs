@@ -25,7 +25,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     /// <summary>Gets the CPU time in microseconds, or <see cref="MetricValue.Missing"/> if the container is not running.</summary>
     public long CpuMicroseconds { get; private set; } = MetricValue.Missing;
 
-    /// <summary>Gets the CPU time used between the last two calls to <see cref="UpdateRecentCpu"/>.</summary>
+    /// <summary>Gets the CPU time in microseconds that was used between the last two calls to <see cref="UpdateRecentCpu"/>.</summary>
     public long RecentCpu { get; private set; }
 
     public CgroupUsage Usage { get; private set; } = CgroupUsage.None;

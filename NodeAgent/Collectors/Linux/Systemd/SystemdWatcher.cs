@@ -36,7 +36,8 @@ internal sealed class SystemdWatcher : IUnitSource
     }
 
     /// <summary>
-    /// Gets all units except those activated by timers. The list is empty if systemd is unavailable or has not responded yet.
+    /// Gets all units except timer-activated units and Podman health checks. The list is empty if systemd is unavailable or has not
+    /// responded yet.
     /// </summary>
     public IReadOnlyList<ServiceUnit> Units { get; private set; } = [];
 
