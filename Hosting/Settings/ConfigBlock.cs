@@ -118,7 +118,7 @@ public class ConfigBlock(HoconObject block, string path)
             if (!_knownKeys.Contains(key))
             {
                 throw new HoconException(
-                    value.Origin, $"unknown key \"{Join(key)}\"{DidYouMean.FormatHint(key, _knownKeys)} (valid keys: {string.Join(", ", _knownKeys)})");
+                    value.Origin, $"unknown key \"{GetFullPath(key)}\"{DidYouMean.FormatHint(key, _knownKeys)} (valid keys: {string.Join(", ", _knownKeys)})");
             }
         }
     }
