@@ -13,7 +13,7 @@ public sealed class ActionTickets(TimeProvider time)
 
     private const int MaxTickets = 1_000;
 
-    private readonly Dictionary<ulong, (DateTimeOffset Wall, long Steady)> _issued = [];
+    private readonly Dictionary<ulong, (DateTimeOffset UtcTime, long Timestamp)> _issued = [];
     private readonly Lock _lock = new();
 
     /// <summary>Issues a new ticket. The value is never 0.</summary>
@@ -28,7 +28,7 @@ public sealed class ActionTickets(TimeProvider time)
 
             if (_issued.Count >= MaxTickets)
             {
-                _issued.Remove(_issued.MinBy(t => t.Value.Steady).Key);
+                _issued.Remove(_issued.MinBy(t => t.Value.Timestamp).Key);
             }
 
             var ticket = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
@@ -47,6 +47,6 @@ public sealed class ActionTickets(TimeProvider time)
     }
 
     /// <summary>Checks both clocks, because the monotonic clock stops during suspend and the wall clock can be set back.</summary>
-    private bool IsValid((DateTimeOffset Wall, long Steady) issued) =>
-        time.GetElapsedTime(issued.Steady) <= Lifetime && time.GetUtcNow() - issued.Wall <= Lifetime;
+    private bool IsValid((DateTimeOffset UtcTime, long Timestamp) issued) =>
+        time.GetElapsedTime(issued.Timestamp) <= Lifetime && time.GetUtcNow() - issued.UtcTime <= Lifetime;
 }

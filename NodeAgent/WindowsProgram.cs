@@ -99,10 +99,10 @@ internal sealed class AgentService : ServiceBase
 {
     public const string Name = "ClusterMonitorAgent";
 
-    private static readonly TimeSpan s_serviceTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ServiceTimeout = TimeSpan.FromSeconds(20);
 
     // During shutdown, Windows terminates services after WaitToKillServiceTimeout, which defaults to 5 seconds.
-    private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(4);
 
     private readonly CancellationTokenSource _stopSource = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -148,11 +148,11 @@ internal sealed class AgentService : ServiceBase
             if (service.Status != ServiceControllerStatus.Stopped)
             {
                 service.Stop();
-                service.WaitForStatus(ServiceControllerStatus.Stopped, s_serviceTimeout);
+                service.WaitForStatus(ServiceControllerStatus.Stopped, ServiceTimeout);
             }
 
             service.Start();
-            service.WaitForStatus(ServiceControllerStatus.Running, s_serviceTimeout);
+            service.WaitForStatus(ServiceControllerStatus.Running, ServiceTimeout);
             return null;
         }
         catch (Exception e) when (e is InvalidOperationException or System.ServiceProcess.TimeoutException)
@@ -167,7 +167,7 @@ internal sealed class AgentService : ServiceBase
     /// </summary>
     protected override void OnStart(string[] args)
     {
-        RequestAdditionalTime(s_serviceTimeout);
+        RequestAdditionalTime(ServiceTimeout);
         _runTask = Task.Run(() => AgentCommand.Build(_context).RunAsync(_args));
         if (Task.WaitAny(_ready.Task, _runTask) == 1 && _runTask.Result == ExitCodes.Usage)
         {
@@ -188,16 +188,16 @@ internal sealed class AgentService : ServiceBase
 
     protected override void OnStop()
     {
-        RequestAdditionalTime(s_serviceTimeout);
+        RequestAdditionalTime(ServiceTimeout);
         _stopSource.Cancel();
-        _runTask.Wait(s_serviceTimeout);
+        _runTask.Wait(ServiceTimeout);
     }
 
     // RequestAdditionalTime would throw here because the service is still in the Running state.
     protected override void OnShutdown()
     {
         _stopSource.Cancel();
-        _runTask.Wait(s_shutdownTimeout);
+        _runTask.Wait(ShutdownTimeout);
     }
 
     protected override void Dispose(bool disposing)

@@ -46,10 +46,10 @@ internal sealed class SeedLink : IAsyncDisposable
 
     /// <summary>Opens a connection to the configured seed, with failover to other known seeds.</summary>
     /// <exception cref="UserError">The certificate is missing, or the seed's host name cannot be resolved.</exception>
-    public static SeedLink Open(ProgramRun run) => OpenAny(run, JoinedSeed.ResolveAddress(run.Settings));
+    public static SeedLink Open(ProgramRun run) => OpenWithFailover(run, JoinedSeed.ResolveAddress(run.Settings));
 
     /// <summary>Opens a connection to the specified seed, with failover to other known seeds.</summary>
-    public static SeedLink OpenAny(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride = null) =>
+    public static SeedLink OpenWithFailover(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride = null) =>
         Open(run, seed, certificateOverride, SeedList.Read(new DataFolder(run.Settings.GetString("monitor.data")).DashboardSeedListFile));
 
     /// <summary>Opens a connection to the specified seed without failover.</summary>
@@ -108,7 +108,7 @@ internal sealed class SeedLink : IAsyncDisposable
 
     /// <summary>Updates the fleet state. A fleet that exceeds the message size is read in multiple parts.</summary>
     /// <returns>False if the changes do not apply to the known state and the full state must be requested again.</returns>
-    public async Task<bool> ReadAsync(FleetState fleet, bool includeMembers = false)
+    public async Task<bool> UpdateFleetAsync(FleetState fleet, bool includeMembers = false)
     {
         do
         {

@@ -23,7 +23,7 @@ internal sealed record SeedRequest(string Key, object Request, Action<object> On
     /// </summary>
     public bool IsThrottled { get; init; }
 
-    public bool IsHeld { get; init; }
+    public bool IsPaused { get; init; }
 
     /// <summary>Gets a value indicating whether the seed is considered unavailable when this request fails.</summary>
     public bool IsRequired { get; init; }

@@ -28,8 +28,8 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public string Reason => _row.Standing.Reason;
     public DateTimeOffset? FirstSeen => Json.ToTimestamp(detail.FirstSeenMs);
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Standing.MaintenanceUntilMs);
-    [JsonPropertyName("availability_24h")] public double? AvailabilityOfDay => Json.FiniteOrNull(_row.Standing.Availability24H);
-    [JsonPropertyName("availability_30d")] public double? AvailabilityOfMonth => Json.FiniteOrNull(_row.Standing.Availability30D);
+    [JsonPropertyName("availability_24h")] public double? Availability24H => Json.FiniteOrNull(_row.Standing.Availability24H);
+    [JsonPropertyName("availability_30d")] public double? Availability30D => Json.FiniteOrNull(_row.Standing.Availability30D);
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
     public IEnumerable<MetricDto> Metrics => detail.Metrics

@@ -33,7 +33,7 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
             var (singular, plural) = input.IsHistorical ? ("was", "were") : ("is", "are");
             var subject = input.UnavailableNodeName.Length > 0 ? $"{input.UnavailableNodeName} {singular} down" : $"{input.Unavailable} of {input.Total} nodes {plural} down";
             var labelText = input.CommonLabel.Key is { } key ? $", all in {key} {input.CommonLabel.Value}" : "";
-            var acknowledgment = !input.HasAlerts ? "" : input.AcknowledgedBy.Length > 0 ? $"; acknowledged by {input.AcknowledgedBy}" : "; unacknowledged";
+            var acknowledgment = !input.AreAlertsLoaded ? "" : input.AcknowledgedBy.Length > 0 ? $"; acknowledged by {input.AcknowledgedBy}" : "; unacknowledged";
             var others = FormatCount(input.Firing, "more alert firing", "more alerts firing");
             return new(StatusLevel.Critical, $"{subject}{labelText}, since ", input.SinceMs, acknowledgment + others);
         }
@@ -71,7 +71,7 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
     /// </summary>
     private static string FormatAvailability(in StatusSummaryInput input)
     {
-        var isHealthy = input.HasAlerts && input.Acknowledged + input.Silenced == 0;
+        var isHealthy = input.AreAlertsLoaded && input.Acknowledged + input.Silenced == 0;
         var verb = input.IsHistorical ? "were" : "are";
         return input.Up < input.Total ? $"{input.Up} of {input.Total} nodes {verb} up"
             : input.Total == 1 ? isHealthy ? "1 node is healthy" : input.IsHistorical ? "1 node was up" : "1 node is up"
@@ -98,7 +98,7 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
     public bool IsHistorical { get; init; }
 
     /// <summary>Gets a value indicating whether alerts have been received from the seed.</summary>
-    public bool HasAlerts { get; init; }
+    public bool AreAlertsLoaded { get; init; }
 
     /// <summary>Gets the name of the unavailable node if there is exactly one.</summary>
     public string UnavailableNodeName { get; init; } = "";
@@ -131,7 +131,7 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
             fleetCounts.VersionMismatches)
         {
             IsHistorical = alerts is null,
-            HasAlerts = alerts is { IsLoaded: true },
+            AreAlertsLoaded = alerts is { IsLoaded: true },
             UnavailableNodeName = fleetCounts.UnavailableNodeName,
             CommonLabel = fleetCounts.CommonLabel,
             SinceMs = fleetCounts.SinceMs,

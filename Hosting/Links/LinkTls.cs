@@ -38,9 +38,9 @@ internal sealed class LinkTls
     /// Performs the server handshake. The handshake completes even for a rejected peer, so that the reason can be sent to the peer.
     /// </summary>
     /// <returns>The peer's certificate, if any, and the rejection reason, which is null if the peer is accepted.</returns>
-    public async Task<(X509Certificate2? Shown, string? Refusal)> AcceptAsync(SslStream tls, DateTimeOffset now, CancellationToken cancellationToken)
+    public async Task<(X509Certificate2? Certificate, string? RejectionReason)> AcceptAsync(SslStream tls, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was presented");
+        (X509Certificate2? Certificate, string? RejectionReason) peer = (null, "no certificate was presented");
         var options = new SslServerAuthenticationOptions
         {
             ServerCertificateContext = _client.ServerContext,
@@ -67,10 +67,10 @@ internal sealed class LinkTls
     /// The dialed host. It is not matched against the certificate, because certificates identify roles rather than hosts.
     /// </param>
     /// <exception cref="InvalidDataException">The peer is not a seed of this cluster.</exception>
-    public async Task<(Stream Stream, X509Certificate2 Shown)> ConnectAsync(
+    public async Task<(Stream Stream, X509Certificate2 Certificate)> ConnectAsync(
         Stream socket, string host, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        (X509Certificate2? Shown, string? Refusal) peer = (null, "no certificate was presented");
+        (X509Certificate2? Certificate, string? RejectionReason) peer = (null, "no certificate was presented");
         try
         {
             var tls = await _client.ConnectAsync(
@@ -80,23 +80,23 @@ internal sealed class LinkTls
                 (_, certificate, chain, errors) =>
                 {
                     peer = ValidateCertificate(certificate as X509Certificate2, chain, errors, now);
-                    if (peer.Refusal is null && CertificateNames.GetRole(peer.Shown!) is var role && role != AkkaConfig.SeedRole)
+                    if (peer.RejectionReason is null && CertificateNames.GetRole(peer.Certificate!) is var role && role != AkkaConfig.SeedRole)
                     {
-                        peer.Refusal = $"peer certificate has role '{role}', expected '{AkkaConfig.SeedRole}'";
+                        peer.RejectionReason = $"peer certificate has role '{role}', expected '{AkkaConfig.SeedRole}'";
                     }
 
-                    return peer.Refusal is null;
+                    return peer.RejectionReason is null;
                 },
                 cancellationToken).ConfigureAwait(false);
-            return (tls, peer.Shown!);
+            return (tls, peer.Certificate!);
         }
-        catch (AuthenticationException) when (peer.Refusal is not null)
+        catch (AuthenticationException) when (peer.RejectionReason is not null)
         {
-            throw new InvalidDataException($"TLS certificate verification failed: {peer.Refusal}");
+            throw new InvalidDataException($"TLS certificate verification failed: {peer.RejectionReason}");
         }
     }
 
-    private static (X509Certificate2? Shown, string? Refusal) ValidateCertificate(
+    private static (X509Certificate2? Certificate, string? RejectionReason) ValidateCertificate(
         X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, DateTimeOffset now)
     {
         if (certificate is null)

@@ -14,7 +14,7 @@ public sealed partial class PeerLinks
     private readonly ConcurrentDictionary<LinkAddress, Task> _pendingAccepts = new();
 
     /// <summary>Responds to a hello and registers a new link in place of any existing one.</summary>
-    private async Task<(Link Made, Link? Before)> AcceptLinkAsync(LinkStream stream, PeerIdentity peer, LinkAddress remoteAddress)
+    private async Task<(Link Link, Link? Previous)> AcceptLinkAsync(LinkStream stream, PeerIdentity peer, LinkAddress remoteAddress)
     {
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _pendingAccepts[remoteAddress] = completion.Task;

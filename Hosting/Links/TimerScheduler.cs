@@ -20,7 +20,7 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
     {
         if (scheduler?.GetBoolean("akka.scheduler.punctual") == true)
         {
-            s_timerThread.StopInlining();
+            s_timerThread.DisableInlining();
         }
     }
 

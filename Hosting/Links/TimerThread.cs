@@ -46,7 +46,7 @@ internal sealed class TimerThread(TimeProvider time)
     /// Forces continuations onto the thread pool. By default, Akka's channel executor runs actors inline on the timer thread, which halves
     /// the number of wake-ups but delays timers until the actors are idle.
     /// </summary>
-    public void StopInlining() =>
+    public void DisableInlining() =>
         Schedule(new TimerEntry(() => SynchronizationContext.SetSynchronizationContext(new NonInliningContext()), null, () => false), TimeSpan.Zero);
 
     /// <param name="interval">The repeat interval, or null for a one-shot timer, which is not aligned.</param>
@@ -94,7 +94,7 @@ internal sealed class TimerThread(TimeProvider time)
     }
 
     /// <summary>Blocks until the next timer is due or is found to be canceled.</summary>
-    private (TimerEntry Alarm, TimeSpan Due) WaitForNext()
+    private (TimerEntry Timer, TimeSpan Due) WaitForNext()
     {
         lock (_lock)
         {

@@ -60,24 +60,24 @@ public sealed class EgressPolicy
     /// <param name="port">The destination port, or 0 for protocols without ports, such as ICMP.</param>
     public string? GetDenialReason(string host, IPAddress address, int port) =>
         IsBlocked(address) ? $"{host} resolves to {address}, which is blocked: link-local addresses and cloud metadata endpoints are not allowed"
-        : _rules.Length == 0 || _rules.Any(p => p.Matches(host, address, port)) ? null
+        : _rules.Length == 0 || _rules.Any(rule => rule.Matches(host, address, port)) ? null
         : $"{(port == 0 ? host : new HostPort(host, port).ToString())} is not allowed by monitor.agent.checks on this node";
 
     /// <summary>Determines whether a DNS query for the name is allowed, regardless of what the name resolves to.</summary>
-    public bool AllowsName(string name) => _rules.Length == 0 || _rules.Any(p => p.MatchesName(name));
+    public bool AllowsName(string name) => _rules.Length == 0 || _rules.Any(rule => rule.MatchesName(name));
 
     /// <summary>
     /// Determines whether the address is link-local or a cloud metadata endpoint, including IPv4 addresses embedded in an IPv6 address.
     /// </summary>
     public static bool IsBlocked(IPAddress address)
     {
-        if (address.AddressFamily == AddressFamily.InterNetworkV6 && IPv4EmbeddingPrefixes.Any(c => c.Contains(address)))
+        if (address.AddressFamily == AddressFamily.InterNetworkV6 && IPv4EmbeddingPrefixes.Any(prefix => prefix.Contains(address)))
         {
             var embedded = new IPAddress(address.GetAddressBytes().AsSpan(12));
-            return BlockedNetworks.Any(f => f.Contains(embedded));
+            return BlockedNetworks.Any(blocked => blocked.Contains(embedded));
         }
 
-        return BlockedNetworks.Any(f => f.Contains(address));
+        return BlockedNetworks.Any(blocked => blocked.Contains(address));
     }
 
     private sealed record AllowRule(string Name, IPNetwork? Network, int Port)

@@ -77,10 +77,10 @@ internal sealed class IntegerColumn
             return;
         }
 
-        var header = reader.Read(2);
-        if (header != 0b11)
+        var tag = reader.Read(2);
+        if (tag != 0b11)
         {
-            ReadPresent(ref reader, (int)header, destination);
+            ReadPresent(ref reader, (int)tag, destination);
             return;
         }
 
@@ -97,14 +97,14 @@ internal sealed class IntegerColumn
             return;
         }
 
-        header = reader.Read(2);
-        if (header == 0b11)
+        tag = reader.Read(2);
+        if (tag == 0b11)
         {
             throw new InvalidDataException("column has a nested missing-value bitmap");
         }
 
         // Decode into the end of the span so that the values can be expanded in place.
-        ReadPresent(ref reader, (int)header, destination[^count..]);
+        ReadPresent(ref reader, (int)tag, destination[^count..]);
         ExpandMissingValues(ref reader, bitmapPosition, destination, count);
     }
 
@@ -117,8 +117,8 @@ internal sealed class IntegerColumn
             return;
         }
 
-        var header = reader.Read(2);
-        if (header == 0b11)
+        var tag = reader.Read(2);
+        if (tag == 0b11)
         {
             var presentCount = 0;
             for (var i = 0; i < count; i++)
@@ -132,15 +132,15 @@ internal sealed class IntegerColumn
             }
 
             count = presentCount;
-            header = reader.Read(2);
+            tag = reader.Read(2);
         }
 
-        if (header == 0b00)
+        if (tag == 0b00)
         {
             return;
         }
 
-        if (header == 0b01)
+        if (tag == 0b01)
         {
             reader.ReadNumber();
             return;
@@ -176,9 +176,9 @@ internal sealed class IntegerColumn
         reader.Seek(end);
     }
 
-    private static void ReadPresent(ref BitReader reader, int header, Span<long> destination)
+    private static void ReadPresent(ref BitReader reader, int tag, Span<long> destination)
     {
-        switch (header)
+        switch (tag)
         {
             case 0b00:
                 destination.Clear();

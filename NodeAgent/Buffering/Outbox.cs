@@ -79,9 +79,9 @@ internal sealed class Outbox(OutboxLimits limits)
     private enum LossLevel
     {
         None,
-        Seconds,
-        Means,
-        Samples,
+        Downsampled,
+        DownsampledFurther,
+        Dropped,
     }
 
     /// <summary>Gets the callback that logs a message each time the level of data loss increases.</summary>
@@ -124,7 +124,7 @@ internal sealed class Outbox(OutboxLimits limits)
         }
     }
 
-    private long MinAckedSequence => _cursors.Count == 0 ? 0 : _cursors.Values.Min(l => l.AckedSequence);
+    private long MinAckedSequence => _cursors.Count == 0 ? 0 : _cursors.Values.Min(c => c.AckedSequence);
 
     /// <summary>Returns the cursor for a seed. Once a cursor exists, blocks are retained until that seed acknowledges them.</summary>
     public OutboxCursor GetOrCreateCursor(string seed)
@@ -155,7 +155,7 @@ internal sealed class Outbox(OutboxLimits limits)
         Flush();
         lock (SyncRoot)
         {
-            return new OutboxState(_lastSequence, [.. _cursors.Values.Select(l => l.State)], _downsampledSamples, _droppedSamples, [.. Blocks]);
+            return new OutboxState(_lastSequence, [.. _cursors.Values.Select(c => c.State)], _downsampledSamples, _droppedSamples, [.. Blocks]);
         }
     }
 
@@ -254,17 +254,17 @@ internal sealed class Outbox(OutboxLimits limits)
     private LossLevel ReclaimSpace()
     {
         var isWithinRetention = Blocks[^1].LastMs - Blocks[0].FirstMs < limits.MinRetention.TotalMilliseconds;
-        return TryDownsampleOldest(requireFullBatch: isWithinRetention) ? LossLevel.Seconds
-            : isWithinRetention && TryDownsampleAggregates() ? LossLevel.Means
-            : TryDownsampleOldest(requireFullBatch: false) ? LossLevel.Seconds
-            : TryDropOldest() ? LossLevel.Samples
+        return TryDownsampleOldest(requireFullBatch: isWithinRetention) ? LossLevel.Downsampled
+            : isWithinRetention && TryDownsampleAggregates() ? LossLevel.DownsampledFurther
+            : TryDownsampleOldest(requireFullBatch: false) ? LossLevel.Downsampled
+            : TryDropOldest() ? LossLevel.Dropped
             : LossLevel.None;
     }
 
     private static string DescribeLoss(LossLevel loss) => loss switch
     {
-        LossLevel.Seconds => "downsampling the oldest samples to 10s averages",
-        LossLevel.Means => "downsampling the oldest averages further to retain one day",
+        LossLevel.Downsampled => "downsampling the oldest samples to 10s averages",
+        LossLevel.DownsampledFurther => "downsampling the oldest averages further to retain one day",
         _ => "dropping the oldest samples",
     };
 
@@ -272,12 +272,12 @@ internal sealed class Outbox(OutboxLimits limits)
     /// Determines whether a block was sent to a seed but not acknowledged. The seed may have committed it, so downsampling it could store
     /// both the raw samples and their averages.
     /// </summary>
-    private bool IsInDoubt(OutboxBlock block) => _cursors.Values.Any(l => l.IsInDoubt(block.Sequence));
+    private bool IsInDoubt(OutboxBlock block) => _cursors.Values.Any(c => c.IsInDoubt(block.Sequence));
 
     /// <summary>
     /// Determines whether at least one seed has acknowledged the block, in which case its samples are not counted as lost.
     /// </summary>
-    private bool IsAckedByAnySeed(OutboxBlock block) => _cursors.Values.Any(l => l.AckedSequence >= block.Sequence);
+    private bool IsAckedByAnySeed(OutboxBlock block) => _cursors.Values.Any(c => c.AckedSequence >= block.Sequence);
 
     /// <summary>
     /// Returns the exclusive end index of the blocks that can be merged with the first. The range excludes the newest block and never
@@ -288,7 +288,7 @@ internal sealed class Outbox(OutboxLimits limits)
         var end = first;
         while (end < Blocks.Count - 1 && end - first < maxBlocks && Blocks[end].IsDownsampled == isDownsampled && !IsInDoubt(Blocks[end])
             && (end == first || (Blocks[end].FirstMs > Blocks[end - 1].LastMs
-                && !_cursors.Values.Any(l => l.AckedSequence == Blocks[end - 1].Sequence))))
+                && !_cursors.Values.Any(c => c.AckedSequence == Blocks[end - 1].Sequence))))
         {
             end++;
         }

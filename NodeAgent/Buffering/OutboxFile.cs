@@ -24,8 +24,8 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     // Four times the default outbox capacity.
     private const long MaxFileBytes = 64L << 20;
 
-    private static readonly byte[] _magic = Encoding.ASCII.GetBytes("CMOUTBOX");
-    private static readonly byte[] _consumedMarker = Encoding.ASCII.GetBytes("--taken-");
+    private static readonly byte[] Magic = Encoding.ASCII.GetBytes("CMOUTBOX");
+    private static readonly byte[] ConsumedMarker = Encoding.ASCII.GetBytes("--taken-");
 
     private string FilePath => Path.Combine(folder, FileName);
 
@@ -63,7 +63,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
             {
                 saved = Decode(Read(file));
                 file.Position = 0;
-                file.Write(_consumedMarker);
+                file.Write(ConsumedMarker);
                 file.Flush(flushToDisk: true);
             }
 
@@ -98,7 +98,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     {
         using var content = new MemoryStream();
         using var writer = new BinaryWriter(content, Encoding.UTF8);
-        writer.Write(_magic);
+        writer.Write(Magic);
         writer.Write(Version);
         writer.Write(nodeId);
         writer.Write(incarnation);
@@ -141,17 +141,17 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     private SavedOutbox Decode(byte[] file)
     {
         var content = file.AsSpan(0, file.Length - HashBytes);
-        if (content.StartsWith(_consumedMarker))
+        if (content.StartsWith(ConsumedMarker))
         {
             throw new InvalidDataException("file was already restored");
         }
 
-        if (!content.StartsWith(_magic) || !SHA256.HashData(content).AsSpan().SequenceEqual(file.AsSpan(content.Length)))
+        if (!content.StartsWith(Magic) || !SHA256.HashData(content).AsSpan().SequenceEqual(file.AsSpan(content.Length)))
         {
             throw new InvalidDataException("checksum mismatch");
         }
 
-        using var reader = new BinaryReader(new MemoryStream(file, _magic.Length, content.Length - _magic.Length), Encoding.UTF8);
+        using var reader = new BinaryReader(new MemoryStream(file, Magic.Length, content.Length - Magic.Length), Encoding.UTF8);
         if (reader.ReadByte() is var version and not Version)
         {
             throw new InvalidDataException($"unsupported version {version}");

@@ -72,7 +72,7 @@ internal static partial class CharsetDetector
 
     /// <summary>Returns the encoding and the length of the byte order mark, or null if more data is needed.</summary>
     /// <param name="label">The charset from the Content-Type header, or null if there is none.</param>
-    public static (Encoding Encoding, int Mark)? Detect(string? label, ReadOnlySpan<byte> prefix, bool isComplete)
+    public static (Encoding Encoding, int BomLength)? Detect(string? label, ReadOnlySpan<byte> prefix, bool isComplete)
     {
         foreach (var codePage in new[] { Utf8CodePage, 1200, 1201 })
         {

@@ -5,7 +5,7 @@ internal sealed class HttpProber : IProber
 {
     private const int MaxRedirects = 10;
 
-    private static readonly HttpRequestOptionsKey<(ProbeContext Look, Uri Page, HostPort At)> ConnectionInfoKey = new("visit");
+    private static readonly HttpRequestOptionsKey<(ProbeContext Context, Uri Url, HostPort Endpoint)> ConnectionInfoKey = new("visit");
     private static readonly HttpExpected DefaultExpectations = new();
 
     private readonly ProbeDialer _dialer;
@@ -200,9 +200,9 @@ internal sealed class HttpProber : IProber
     private async Task ThrowIfTlsRequiredAsync(HttpRequestMessage request, ProbeContext context)
     {
         request.Options.TryGetValue(ConnectionInfoKey, out var connectionInfo);
-        if (connectionInfo.Page.Scheme == Uri.UriSchemeHttp && await _dialer.DetectTlsAsync(connectionInfo.At, connectionInfo.Page.IdnHost, context).ConfigureAwait(false))
+        if (connectionInfo.Url.Scheme == Uri.UriSchemeHttp && await _dialer.DetectTlsAsync(connectionInfo.Endpoint, connectionInfo.Url.IdnHost, context).ConfigureAwait(false))
         {
-            throw CheckException.Failed($"port {connectionInfo.At.Port} requires TLS; use an https:// URL");
+            throw CheckException.Failed($"port {connectionInfo.Endpoint.Port} requires TLS; use an https:// URL");
         }
     }
 
@@ -214,7 +214,7 @@ internal sealed class HttpProber : IProber
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         if (url.Scheme == Uri.UriSchemeHttps)
         {
-            stream = await _dialer.Handshake.AuthenticateAsync(stream, url.IdnHost, context).ConfigureAwait(false);
+            stream = await _dialer.TlsClient.AuthenticateAsync(stream, url.IdnHost, context).ConfigureAwait(false);
         }
 
         context.BeginStep("answer");

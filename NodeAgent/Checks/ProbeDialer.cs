@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Opens connections for checks and records the duration of each phase.</summary>
-internal sealed class ProbeDialer(EgressPolicy egressPolicy, SystemHostResolver resolver, ProbeTlsClient handshake, TimeProvider timeProvider)
+internal sealed class ProbeDialer(EgressPolicy egressPolicy, SystemHostResolver resolver, ProbeTlsClient tlsClient, TimeProvider timeProvider)
 {
     // Four addresses are enough to determine whether a host is reachable.
     private const int MaxAddresses = 4;
@@ -18,7 +18,7 @@ internal sealed class ProbeDialer(EgressPolicy egressPolicy, SystemHostResolver 
         SocketError.ConnectionReset, SocketError.ConnectionRefused,
     ];
 
-    public ProbeTlsClient Handshake => handshake;
+    public ProbeTlsClient TlsClient => tlsClient;
 
     /// <summary>
     /// Connects to the first address of a host that responds. The next attempt starts when one fails or after a short delay, and earlier

@@ -34,7 +34,7 @@ internal sealed class TextFinder(string searchText, string? charset)
             }
 
             _decoder = detected.Encoding.GetDecoder();
-            chunk = chunk[detected.Mark..];
+            chunk = chunk[detected.BomLength..];
         }
 
         var chars = ArrayPool<char>.Shared.Rent(_tail.Length + _decoder.GetCharCount(chunk, isFinal));

@@ -9,7 +9,7 @@ internal sealed class TlsProber(ProbeDialer dialer) : IProber
     {
         var (host, port) = TcpProber.ParseTarget(context, DefaultPort);
         var socket = await dialer.ConnectAsync(host, port, context).ConfigureAwait(false);
-        await using var stream = await dialer.Handshake.AuthenticateAsync(new NetworkStream(socket, ownsSocket: true), host, context)
+        await using var stream = await dialer.TlsClient.AuthenticateAsync(new NetworkStream(socket, ownsSocket: true), host, context)
             .ConfigureAwait(false);
         try
         {

@@ -57,20 +57,20 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
             }
         }
 
-        for (var i = 0; i < Math.Min(leftParts.Early.Length, rightParts.Early.Length); i++)
+        for (var i = 0; i < Math.Min(leftParts.Prerelease.Length, rightParts.Prerelease.Length); i++)
         {
-            if (CompareIdentifiers(leftParts.Early[i], rightParts.Early[i]) is not 0 and var order)
+            if (CompareIdentifiers(leftParts.Prerelease[i], rightParts.Prerelease[i]) is not 0 and var order)
             {
                 return order;
             }
         }
 
-        return leftParts.Early.Length == 0 || rightParts.Early.Length == 0
-            ? rightParts.Early.Length.CompareTo(leftParts.Early.Length)
-            : leftParts.Early.Length.CompareTo(rightParts.Early.Length);
+        return leftParts.Prerelease.Length == 0 || rightParts.Prerelease.Length == 0
+            ? rightParts.Prerelease.Length.CompareTo(leftParts.Prerelease.Length)
+            : leftParts.Prerelease.Length.CompareTo(rightParts.Prerelease.Length);
     }
 
-    private static bool IsPrerelease(string version) => ParseVersion(version).Early.Length > 0;
+    private static bool IsPrerelease(string version) => ParseVersion(version).Prerelease.Length > 0;
 
     private static int CompareIdentifiers(string left, string right) => (IsNumber(left, out var leftNumber), IsNumber(right, out var rightNumber)) switch
     {
@@ -83,7 +83,7 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
         long.TryParse(identifier, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
     /// <summary>Splits a version into numeric components and prerelease identifiers. For example, "rc10" becomes "rc" and "10".</summary>
-    private static (long[] Numbers, string[] Early) ParseVersion(string version)
+    private static (long[] Numbers, string[] Prerelease) ParseVersion(string version)
     {
         var numbers = NumericPrefixRegex().Match(version).Value;
         var prerelease = version[numbers.Length..].Split('+')[0];

@@ -190,7 +190,7 @@ internal sealed class JobCommand(ProgramContext context)
             try
             {
                 var environment = variables.Where(v => names.Contains(v.Key) || !v.Key.StartsWith("MONITOR_", StringComparison.Ordinal));
-                return await Task.Run(() => Connect(SettingsLoader.Load(environment.ToDictionary(), HoconObject.Empty)))
+                return await Task.Run(() => CreateClient(SettingsLoader.Load(environment.ToDictionary(), HoconObject.Empty)))
                     .WaitAsync(ConfigTimeout, context.Time)
                     .ConfigureAwait(false);
             }
@@ -205,7 +205,7 @@ internal sealed class JobCommand(ProgramContext context)
 
         return null;
 
-        (JobReportSocket, string)? Connect(MonitorSettings settings) => settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } socket
+        (JobReportSocket, string)? CreateClient(MonitorSettings settings) => settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } socket
             ? (new JobReportSocket(AgentCommand.CreateLocalMachine(settings, context.Time).Programs, socket), socket)
             : null;
     }

@@ -252,13 +252,13 @@ internal sealed class Interpreter
     private static Dictionary<string, OptionKind> CreateOptionTable(
         string flags = "", string values = "", string code = "", string program = "", string input = "")
     {
-        (string Words, OptionKind Kind)[] groups =
+        (string Options, OptionKind Kind)[] groups =
         [
             (flags, OptionKind.Flag), (values, OptionKind.Value), (code, OptionKind.Code), (program, OptionKind.Program),
             (input, OptionKind.StandardInput),
         ];
         return groups
-            .SelectMany(a => a.Words.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(argument => (argument, a.Kind)))
+            .SelectMany(a => a.Options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(argument => (argument, a.Kind)))
             .ToDictionary(StringComparer.Ordinal);
     }
 }

@@ -4,16 +4,16 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <param name="exited">A task that completes with the exit code.</param>
 /// <param name="kill">Kills the process and its descendants.</param>
 /// <param name="process">The underlying process, which this instance disposes.</param>
-internal sealed class RunningProgram(ProgramOutput output, ProgramOutput errors, Task<int> exited, Action kill, IDisposable process)
+internal sealed class RunningProgram(ProgramOutput standardOutput, ProgramOutput standardError, Task<int> exited, Action kill, IDisposable process)
     : IDisposable
 {
     private CancellationToken _cancellationToken;
     private CancellationTokenRegistration _registration;
     private int _killed;
 
-    public ProgramOutput StandardOutput => output;
+    public ProgramOutput StandardOutput => standardOutput;
 
-    public ProgramOutput StandardError => errors;
+    public ProgramOutput StandardError => standardError;
 
     public Task<int> Exited => exited;
 

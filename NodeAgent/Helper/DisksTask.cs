@@ -134,11 +134,11 @@ internal static class DisksTask
     private static DiskHealth? ParseFromExitStatus(string disk, JsonElement root, bool isRemovable)
     {
         // smartctl reports any failure of the power mode command as SLEEP. The command fails on USB bridges while the disk is spun down.
-        var hasFailedCheck = GetArray(root, "smartctl", "messages")
+        var powerModeCheckFailed = GetArray(root, "smartctl", "messages")
             .Exists(m => GetString(m, "string")?.Contains("SLEEP mode", StringComparison.Ordinal) ?? false);
         return GetInt64(root, "smartctl", "exit_status") switch
         {
-            LowPowerExitCode => hasFailedCheck && !isRemovable ? DiskHealth.CreateUnresponsive(disk) : new DiskHealth(disk, null, null, null),
+            LowPowerExitCode => powerModeCheckFailed && !isRemovable ? DiskHealth.CreateUnresponsive(disk) : new DiskHealth(disk, null, null, null),
 
             // Empty card readers and RAID controller volumes also return this status, but they either use SCSI or cannot be opened.
             NoResponseExitCode when GetString(root, "device", "protocol") is "ATA" or "NVMe" => DiskHealth.CreateUnresponsive(disk),

@@ -11,7 +11,7 @@ internal sealed record SystemTool(string Path)
     /// <summary>Searches the system directories for a program. Returns null if the program is not installed.</summary>
     /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
     public static SystemTool? Find(string root, string name) =>
-        SearchDirectories.Select(f => $"{root}{f}/{name}").FirstOrDefault(File.Exists) is { } path ? new SystemTool(path) : null;
+        SearchDirectories.Select(directory => $"{root}{directory}/{name}").FirstOrDefault(File.Exists) is { } path ? new SystemTool(path) : null;
 
     /// <summary>Runs the program in the C locale and returns its exit code and standard output.</summary>
     /// <exception cref="OperationCanceledException">The operation timed out or was canceled. The process is killed.</exception>

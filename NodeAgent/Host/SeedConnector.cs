@@ -88,7 +88,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     private int GetSortKey(HostPort address) =>
         !HasPeerSeeds ? 0 : address == _lastAddress ? int.MinValue : HashCode.Combine(state.Profile.NodeId, address);
 
-    private async Task<T> RetryAsync<T>(Func<Task<(T? Found, string Problem)>> attempt, CancellationToken cancellationToken)
+    private async Task<T> RetryAsync<T>(Func<Task<(T? Found, string Error)>> attempt, CancellationToken cancellationToken)
         where T : class
     {
         for (var lastLoggedError = ""; ;)

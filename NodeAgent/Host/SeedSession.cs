@@ -12,7 +12,7 @@ namespace ClusterMonitor.NodeAgent.Host;
 /// </summary>
 internal sealed class SeedSession
 {
-    private readonly string _seed;
+    private readonly string _seedKey;
     private readonly AgentOptions _options;
     private readonly AgentState _state;
     private readonly AgentEnvironment _environment;
@@ -23,7 +23,7 @@ internal sealed class SeedSession
     /// <param name="state">The state shared with the sessions of other seeds.</param>
     public SeedSession(string seed, AgentOptions options, AgentState state, AgentEnvironment environment)
     {
-        _seed = seed;
+        _seedKey = seed;
         _options = options;
         _state = state;
         _environment = environment;
@@ -34,7 +34,7 @@ internal sealed class SeedSession
     public Action OnCertificateRenewed { get; init; } = () => { };
 
     /// <summary>The seed's current addresses, which can change during the session.</summary>
-    private IReadOnlyList<HostPort> Addresses => _state.Seeds.Current.GetAddresses(_seed);
+    private IReadOnlyList<HostPort> Addresses => _state.Seeds.Current.GetAddresses(_seedKey);
 
     /// <summary>Runs until cancellation is requested, then leaves the cluster gracefully.</summary>
     /// <param name="leaveToken">Signals that the agent should leave this seed. Other sessions are unaffected.</param>
@@ -80,7 +80,7 @@ internal sealed class SeedSession
     public void Restart(string reason) => _requestRestart?.Invoke(reason);
 
     // Runs one actor system to completion and returns its uptime and whether the seed terminated.
-    private async Task<(TimeSpan Life, bool ClusterIsGone)> RunActorSystemAsync(
+    private async Task<(TimeSpan Uptime, bool IsClusterTerminated)> RunActorSystemAsync(
         Config config, CertificateFiles certificate, CancellationToken leaveToken, CancellationToken stoppingToken)
     {
         var startTimestamp = _environment.Time.GetTimestamp();
@@ -101,18 +101,18 @@ internal sealed class SeedSession
             _requestRestart = requestRestart;
             system.ActorOf(Props.Create(() => new QuarantineWatcher(seed, requestRestart)), "system-watch");
             var policy = reconnectPolicy = new ReconnectPolicy(_environment.Time, requestRestart) { OnSeedUnresponsive = _connector.MarkUnresponsive };
-            var uplink = new UplinkSettings([$"{seed}{AgentActors.LocalRegistryPath}"], self.ToString())
+            var uplinkSettings = new UplinkSettings([$"{seed}{AgentActors.LocalRegistryPath}"], self.ToString())
             {
-                Seed = _seed,
+                Seed = _seedKey,
                 HasPeerSeeds = _connector.HasPeerSeeds,
                 PingSeed = () => PeerLinks.Get(system).ProbeIfIdle(seed),
                 Redirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),
                 Join = () => cluster.JoinSeedNodes([seed]),
-                RoundTripUs = () => PeerLinks.Get(system).RoundTrips.FirstOrDefault().Microseconds,
+                GetRoundTripUs = () => PeerLinks.Get(system).RoundTrips.FirstOrDefault().Microseconds,
             };
             Action<UplinkReport> onReport = report => _connector.HasPeerSeeds |= report == UplinkReport.HasPeerSeeds;
-            var sender = AgentActors.Start(system, _state, uplink, _environment.Time, CreateRandom(), onReport + reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport);
-            _environment.OnSystemStarted?.Invoke(system, sender);
+            var uplinkActor = AgentActors.Start(system, _state, uplinkSettings, _environment.Time, CreateRandom(), onReport + reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport);
+            _environment.OnSystemStarted?.Invoke(system, uplinkActor);
             if (certificate != _options.Data.LocalAgentCertificate)
             {
                 // The local agent certificate is renewed by the seed that issued it.
@@ -127,7 +127,7 @@ internal sealed class SeedSession
                 var reason = await restartRequested.Task.ConfigureAwait(false);
                 if (reason.Length > 0)
                 {
-                    _environment.LogInfo($"Rejoining the cluster of seed {_seed}: {reason}");
+                    _environment.LogInfo($"Rejoining the cluster of seed {_seedKey}: {reason}");
                 }
             }
         }

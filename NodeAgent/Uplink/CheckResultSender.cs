@@ -18,7 +18,7 @@ internal sealed class CheckResultSender(AgentState state, UplinkSettings setting
     public ChecksSeen? GetNextBatch()
     {
         var results = state.Checks?.GetUnsentResults(settings.Seed, ref _sentCursor) ?? [];
-        var roundTripUs = settings.RoundTripUs();
+        var roundTripUs = settings.GetRoundTripUs();
         if (results.Count == 0 && roundTripUs == _lastSentRoundTripUs)
         {
             return null;

@@ -18,10 +18,10 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private readonly CheckResultSender _checks;
     private readonly TimeProvider _time;
     private readonly Random _random;
-    private readonly Action<UplinkReport> _report;
+    private readonly Action<UplinkReport> _onReport;
     private readonly UplinkLog _log = new(Context.GetLogger());
     private readonly HashSet<ulong> _announcedSchemas = [];
-    private readonly List<(IActorRef Asker, long Until)> _pendingFlushes = [];
+    private readonly List<(IActorRef Requester, long Until)> _pendingFlushes = [];
     private AgentProfile? _lastSentProfile;
     private IActorRef? _seed;
     private ulong _seedIncarnation;
@@ -34,8 +34,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private long? _lastAckTimeoutTimestamp;
 
     /// <param name="random">The source of jitter, which prevents agents from reconnecting simultaneously after a seed failure.</param>
-    /// <param name="report">A callback invoked on the actor's thread.</param>
-    public UplinkActor(AgentState state, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> report)
+    /// <param name="onReport">A callback invoked on the actor's thread.</param>
+    public UplinkActor(AgentState state, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> onReport)
     {
         _state = state;
         _outbox = state.Outbox.GetOrCreateCursor(settings.Seed);
@@ -43,7 +43,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         _checks = new CheckResultSender(state, settings);
         _time = time;
         _random = random;
-        _report = report;
+        _onReport = onReport;
         _sendBudget = settings.BacklogBatchSize;
         _hasPeerSeeds = settings.HasPeerSeeds;
         Receive<CollectedSample>(SendLiveSample);
@@ -59,7 +59,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _hasPeerSeeds = known.Together;
             if (_hasPeerSeeds)
             {
-                _report(UplinkReport.HasPeerSeeds);
+                _onReport(UplinkReport.HasPeerSeeds);
             }
 
             if (HostPort.TryParse(known.MoveTo, null, out var address, out _))
@@ -121,7 +121,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             // If the link is alive, the seed is only busy. Failing over would add load, because all seeds depend on the same cluster
             // singleton.
-            _report(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.Unanswered);
+            _onReport(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.Unanswered);
             _log.LogOnce($"No response from {CurrentRegistry}; retrying");
             _registryIndex++;
             _helloAttempts = 1;
@@ -158,7 +158,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         if (_seedIncarnation != 0 && accepted.SeedIncarnation != _seedIncarnation)
         {
-            _report(UplinkReport.SeedReplaced);
+            _onReport(UplinkReport.SeedReplaced);
             return;
         }
 
@@ -169,7 +169,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Timers.Cancel(TimerKind.Hello);
         _log.Reset();
         _log.LogOnce($"Connected to {accepted.SeedName} at {CurrentRegistry}");
-        _report(UplinkReport.Accepted);
+        _onReport(UplinkReport.Accepted);
         _state.Seeds.Update(seeds => seeds.WithName(_settings.Seed, accepted.SeedName));
 
         if (!_isJoinScheduled)
@@ -206,7 +206,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         _log.LogOnce($"Rejected by {CurrentRegistry}: {refused.Text}", isWarning: true);
         Disconnect(null);
-        _report(UplinkReport.Refused);
+        _onReport(UplinkReport.Refused);
         _registryIndex++;
         _helloAttempts = 0;
         ScheduleHello(_settings.RefusedRetryDelay);
@@ -218,7 +218,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             Context.Unwatch(_seed);
             _seed = null;
-            _report(UplinkReport.Lost);
+            _onReport(UplinkReport.Lost);
             if (reason is not null)
             {
                 _log.LogOnce($"Lost connection to {CurrentRegistry}: {reason}");
@@ -246,11 +246,11 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         if (_seedIncarnation != 0 && cause is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
-            _report(UplinkReport.SeedTerminated);
+            _onReport(UplinkReport.SeedTerminated);
         }
         else if (_seedIncarnation == 0 && _hasPeerSeeds)
         {
-            _report(UplinkReport.SeedUnresponsive);
+            _onReport(UplinkReport.SeedUnresponsive);
         }
     }
 
@@ -258,7 +258,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         if (_hasPeerSeeds && _settings.PingSeed() > _settings.FailoverTimeout.TotalMilliseconds)
         {
-            _report(UplinkReport.SeedUnresponsive);
+            _onReport(UplinkReport.SeedUnresponsive);
         }
     }
 

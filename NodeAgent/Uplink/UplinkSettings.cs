@@ -9,7 +9,7 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     public string Seed { get; init; } = "";
 
     /// <summary>Returns the last measured round-trip time to the seed in microseconds, or 0 if it has not been measured.</summary>
-    public Func<long> RoundTripUs { get; init; } = () => 0;
+    public Func<long> GetRoundTripUs { get; init; } = () => 0;
 
     /// <summary>
     /// Requests a heartbeat from the seed if the link is idle. Returns the milliseconds since the last received frame, or null if there is

@@ -19,7 +19,7 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
 
     private readonly ILiveTable _table;
     private readonly TimeProvider _time;
-    private readonly List<(ulong Ask, IActorRef Seed)> _pendingRequests = [];
+    private readonly List<(ulong RequestId, IActorRef Seed)> _pendingRequests = [];
 
     /// <param name="createResponse">Creates the response from the request ID and the polled list.</param>
     public WorkloadLister(ILiveTable table, Func<ulong, object, object> createResponse, TimeProvider time)
@@ -63,7 +63,7 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
 
     private static ILiveTable CreateTable(WorkloadKind kind, AgentState state) => kind switch
     {
-        WorkloadKind.WorkloadJobs => new RunningJobs(state.Jobs!),
+        WorkloadKind.WorkloadJobs => new LiveJobTable(state.Jobs!),
         WorkloadKind.WorkloadUnits => state.Machine!.CreateUnitTable(),
         _ => state.Machine!.CreateContainerTable(),
     };

@@ -234,7 +234,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     {
         try
         {
-            var request = new AgentRequest(nodeId, ask => new ActionAsked(message) { Ask = ask }) { IsSupported = AgentRequest.SupportsActions };
+            var request = new AgentRequest(nodeId, requestId => new ActionAsked(message) { Ask = requestId }) { IsSupported = AgentRequest.SupportsActions };
             return await _dependencies.Nodes.Ask<IMessage>(request, RequestTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)

@@ -93,12 +93,12 @@ internal sealed class AlertEngine
         }
     }
 
-    public void Apply(ServiceStatusChanged change, ClockReading now) => _hasChanges |= Evaluator.UpdateCheckStatus(change, now);
+    public void Apply(CheckStatusChanged change, ClockReading now) => _hasChanges |= Evaluator.UpdateCheckStatus(change, now);
 
     /// <summary>Removes all checks that are not in the given list and resolves their alerts.</summary>
-    public void Apply(ServicesKnown known, ClockReading now)
+    public void Apply(ChecksConfigured knownChecks, ClockReading now)
     {
-        var ids = known.Names.Select(n => AlertSubject.CheckPrefix + n).ToHashSet(StringComparer.Ordinal);
+        var ids = knownChecks.Names.Select(n => AlertSubject.CheckPrefix + n).ToHashSet(StringComparer.Ordinal);
         foreach (var removedId in Evaluator.CheckIds.Where(id => !ids.Contains(id)).ToList())
         {
             Evaluator.RemoveNode(removedId);

@@ -173,7 +173,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<PeerAppeared>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
         Receive<AlertsPull>(pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
-        Receive<LongPollExpired>(ended => _subscribers.Respond(ended.Subscriber));
+        Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
         Receive<MaintenanceQuery>(_ => Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs)));
         Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Execute(query, _engine.Suppressions)));
     }
@@ -231,8 +231,8 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         RegisterCommonHandlers();
         Receive<NodeSampled>(sampled => _engine.Apply(sampled, Now));
         Receive<NodeStatusChanged>(changed => _engine.Apply(changed, Now));
-        Receive<ServiceStatusChanged>(service => _engine.Apply(service, Now));
-        Receive<ServicesKnown>(known => _engine.Apply(known, Now));
+        Receive<CheckStatusChanged>(checkStatus => _engine.Apply(checkStatus, Now));
+        Receive<ChecksConfigured>(known => _engine.Apply(known, Now));
         Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId, Now));
         Receive<AckAlert>(ack => ReplyAfterCommit(_engine.ExecuteCommand(ack, Now)));
         Receive<SetSilence>(set => ReplyAfterCommit(_engine.ExecuteCommand(set, Now)));

@@ -14,7 +14,7 @@ internal sealed class FileChangeDetector(string path)
     public bool Exists => _lastStamp != default;
 
     /// <summary>Whether a change has been observed but not reported yet.</summary>
-    public bool IsBeingWritten => _acceptedStamp != _lastStamp;
+    public bool HasPendingChange => _acceptedStamp != _lastStamp;
 
     /// <summary>Polls the file. Returns true on the first call and once for each subsequent change.</summary>
     public bool HasChanged()

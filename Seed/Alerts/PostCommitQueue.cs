@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerts;
 /// </summary>
 internal sealed class PostCommitQueue(long timeoutMs)
 {
-    private readonly Queue<(Action Do, long DueMs)> _pending = [];
+    private readonly Queue<(Action Callback, long DueMs)> _pending = [];
     private long _completedCount;
 
     /// <returns>The sequence number to pass to <see cref="OnCommitted"/>.</returns>
@@ -27,7 +27,7 @@ internal sealed class PostCommitQueue(long timeoutMs)
         {
             _pending.Dequeue();
             _completedCount++;
-            next.Do();
+            next.Callback();
         }
     }
 }

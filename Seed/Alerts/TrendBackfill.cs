@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Alerts;
 /// <param name="Error">The read error, or null on success.</param>
 internal sealed record TrendHistory(
     string NodeId,
-    IReadOnlyList<(MetricDescriptor Column, IReadOnlyList<(long TimeMs, double Value)> Past)> Series,
+    IReadOnlyList<(MetricDescriptor Column, IReadOnlyList<(long TimeMs, double Value)> Points)> Series,
     string? Error);
 
 /// <summary>
@@ -45,9 +45,9 @@ internal sealed class TrendBackfill(INodeHistory? history)
     public void Apply(TrendHistory result, Evaluator evaluator)
     {
         _isReading = false;
-        foreach (var (column, points) in result.Series)
+        foreach (var (metric, points) in result.Series)
         {
-            evaluator.ApplyBackfill(result.NodeId, column, points);
+            evaluator.ApplyBackfill(result.NodeId, metric, points);
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class TrendBackfill(INodeHistory? history)
         }
 
         return new TrendHistory(
-            request.NodeId, [.. request.Series.Zip(series, (column, points) => (column, (IReadOnlyList<(long, double)>)points))], null);
+            request.NodeId, [.. request.Series.Zip(series, (metric, points) => (metric, (IReadOnlyList<(long, double)>)points))], null);
     }
 
     private static MetricSelector CreateSelector(MetricDescriptor metric)

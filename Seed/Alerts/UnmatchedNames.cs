@@ -21,7 +21,7 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> 
     public static async Task<UnmatchedNames> ReadAsync(SeedLink link, RuleSet rules)
     {
         var fleet = new FleetState();
-        await link.ReadAsync(fleet).ConfigureAwait(false);
+        await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
         var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
         return new UnmatchedNames(
             rules,

@@ -179,22 +179,22 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private void HandleAllEventsQuery(EventsQuery query)
     {
         RecordViewerActivity();
-        if (_dependencies.Checks is not { } services)
+        if (_dependencies.Checks is not { } checksActor)
         {
             _dependencies.Membership.Forward(query);
             return;
         }
 
-        QueryAllEventsAsync(query, _dependencies.Membership, services).PipeTo(
+        QueryAllEventsAsync(query, _dependencies.Membership, checksActor).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"failed to read events: {e.Message}" });
 
         static async Task<object> QueryAllEventsAsync(EventsQuery query, ICanTell membership, ICanTell checks)
         {
             var checkEventsTask = checks.Ask<object>(query, RequestTimeout);
             var response = await membership.Ask<object>(query, RequestTimeout).ConfigureAwait(false);
-            if (response is EventsAnswer events && await checkEventsTask.ConfigureAwait(false) is EventsAnswer services)
+            if (response is EventsAnswer events && await checkEventsTask.ConfigureAwait(false) is EventsAnswer checkEvents)
             {
-                events.Services.Add(services.Services);
+                events.Services.Add(checkEvents.Services);
             }
 
             return response;
@@ -226,21 +226,21 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private static async Task<object> GetNodeDetailAsync(string node, RequestRouterDependencies dependencies)
     {
         var lookupResult = await dependencies.Fleet.Ask<object>(new FleetNodeQuery(node), RequestTimeout).ConfigureAwait(false);
-        if (lookupResult is not FleetNode row)
+        if (lookupResult is not FleetNode fleetNode)
         {
             return lookupResult;
         }
 
-        var availabilityTask = dependencies.Membership.Ask<object>(new AvailabilityQuery(row.NodeId), RequestTimeout);
-        var aggregateTask = dependencies.Nodes.Ask<object>(new AggregateQuery(row.NodeId), RequestTimeout);
+        var availabilityTask = dependencies.Membership.Ask<object>(new AvailabilityQuery(fleetNode.NodeId), RequestTimeout);
+        var aggregateTask = dependencies.Nodes.Ask<object>(new AggregateQuery(fleetNode.NodeId), RequestTimeout);
         if (await availabilityTask.ConfigureAwait(false) is not AvailabilityResponse availability)
         {
             return await availabilityTask.ConfigureAwait(false);
         }
 
         // A node that has never sent a sample has a status and availability history but no metric values.
-        var detail = await aggregateTask.ConfigureAwait(false) is NodeDetail values ? values.Clone() : new NodeDetail();
-        detail.Node = row;
+        var detail = await aggregateTask.ConfigureAwait(false) is NodeDetail aggregate ? aggregate.Clone() : new NodeDetail();
+        detail.Node = fleetNode;
         detail.Evidence = availability.Evidence;
         detail.FirstSeenMs = availability.FirstSeenMs;
         detail.TimeMs = dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();

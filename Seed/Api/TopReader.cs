@@ -115,11 +115,11 @@ internal sealed class TopReader(INodeHistory history)
     /// <summary>
     /// Returns one entry for the node, or one entry per instance if the selector matches multiple series that cannot be summed.
     /// </summary>
-    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Refused)> ReadNodeAsync(
+    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Rejection)> ReadNodeAsync(
         TopQuery query, string nodeId, long step, CancellationToken cancellationToken)
     {
         var response = await ReadAsync(query, [query.Selector], nodeId, step, cancellationToken).ConfigureAwait(false);
-        if (response.Refused is not { Reason: QueryRefusal.Ambiguous, Choices.Count: > 0 } rejection)
+        if (response.Rejection is not { Reason: QueryRefusal.Ambiguous, Choices.Count: > 0 } rejection)
         {
             return response;
         }
@@ -128,7 +128,7 @@ internal sealed class TopReader(INodeHistory history)
         foreach (var batch in GetInstanceSelectors(rejection.Choices).Chunk(HistoryRange.MaxSeries))
         {
             response = await ReadAsync(query, batch, nodeId, step, cancellationToken).ConfigureAwait(false);
-            if (response.Refused is not null)
+            if (response.Rejection is not null)
             {
                 return response;
             }
@@ -149,7 +149,7 @@ internal sealed class TopReader(INodeHistory history)
         })
         .Distinct();
 
-    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Refused)> ReadAsync(
+    private async Task<(List<TopEntry> Entries, string Unit, QueryRefused? Rejection)> ReadAsync(
         TopQuery query, IReadOnlyList<MetricSelector> selectors, string nodeId, long step, CancellationToken cancellationToken)
     {
         var historyQuery = new HistoryQuery { Node = nodeId, FromMs = query.FromMs, ToMs = query.ToMs, StepMs = step };

@@ -45,7 +45,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     {
         var name = report.Node.Length > 0 ? report.Node : localNodeName;
         return FindNode(await GetNodesAsync().ConfigureAwait(false), name) is { } node
-            ? await SendToAgentAsync(node, ask => new JobReported { Ask = ask, Run = report }).ConfigureAwait(false)
+            ? await SendToAgentAsync(node, requestId => new JobReported { Ask = requestId, Run = report }).ConfigureAwait(false)
             : CreateNodeNotFound(name);
     }
 
@@ -86,7 +86,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
 
     private async Task<IMessage> QueryNodeAsync(FleetNode node, WorkloadKind kind)
     {
-        var response = await SendToAgentAsync(node, ask => new WorkloadsWanted { Ask = ask, Kind = kind }).ConfigureAwait(false);
+        var response = await SendToAgentAsync(node, requestId => new WorkloadsWanted { Ask = requestId, Kind = kind }).ConfigureAwait(false);
         if (response is not WorkloadList received)
         {
             return response;

@@ -34,7 +34,7 @@ internal sealed record WebUsers(ImmutableArray<WebUser> Guests) : IVersionedDocu
 
     /// <summary>Redeems a single-use invitation and starts a session.</summary>
     /// <returns>The updated list and the user. The user is null if the invitation is unknown or expired.</returns>
-    public (WebUsers Book, WebUser? Guest) SignIn(string invitationSecret, string sessionSecret, DateTimeOffset now)
+    public (WebUsers Document, WebUser? User) SignIn(string invitationSecret, string sessionSecret, DateTimeOffset now)
     {
         var hash = Hash(invitationSecret);
         var user = Guests.FirstOrDefault(entry => entry.Invitation == hash && entry.Until > now);
@@ -74,7 +74,7 @@ internal sealed class WebUserStore(DataFolder folder, TimeProvider time)
     public void Add(WebUser user) => Update(users => (users.Add(user), true));
 
     /// <summary>Applies an update and removes expired users.</summary>
-    public T Update<T>(Func<WebUsers, (WebUsers Book, T Result)> update) => _file.Update(users =>
+    public T Update<T>(Func<WebUsers, (WebUsers Document, T Result)> update) => _file.Update(users =>
     {
         var (updated, result) = update(users);
         return (updated.Prune(time.GetUtcNow()), result);

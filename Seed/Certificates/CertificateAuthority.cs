@@ -43,7 +43,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     /// <exception cref="CryptographicException">
     /// The key does not match the certificate, or the certificate is not a CA certificate.
     /// </exception>
-    public static CertificateAuthority From(X509Certificate2 certificate, ECDsa key, TimeProvider time)
+    public static CertificateAuthority FromCertificate(X509Certificate2 certificate, ECDsa key, TimeProvider time)
     {
         if (!certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(b => b.CertificateAuthority))
         {

@@ -44,7 +44,7 @@ internal static class CertificateAuthorityStore
         }
 
         var authority = KeyFiles.Read(certificateFile, "restore it from a backup", path =>
-            CertificateAuthority.From(X509Certificate2.CreateFromPem(File.ReadAllText(path)), key, time));
+            CertificateAuthority.FromCertificate(X509Certificate2.CreateFromPem(File.ReadAllText(path)), key, time));
         EnsureValidAt(authority, certificateFile, time.GetUtcNow());
         return authority;
     }

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Certificates;
 internal static class SeedAddress
 {
     /// <summary>Returns the address to use in a join command, and a warning if other hosts cannot reach it.</summary>
-    public static (HostPort Address, string? Remark) GetJoinAddress(MonitorSettings settings, HostPort? lastBoundAddress)
+    public static (HostPort Address, string? Warning) GetJoinAddress(MonitorSettings settings, HostPort? lastBoundAddress)
     {
         var hostKey = settings.GetOptionalString("monitor.seed.public-host") is null ? "monitor.seed.host" : "monitor.seed.public-host";
         var configuredAddress = new HostPort(settings.GetHost(hostKey), settings.GetPort("monitor.seed.port"));
@@ -24,6 +24,6 @@ internal static class SeedAddress
         return (new HostPort(localAddress ?? Environment.MachineName, address.Port), warning);
     }
 
-    private static bool IsLoopback(string hostKey) =>
-        hostKey == "localhost" || (IPAddress.TryParse(hostKey, out var ip) && IPAddress.IsLoopback(ip));
+    private static bool IsLoopback(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip));
 }

@@ -19,8 +19,8 @@ internal sealed partial class SeedTrust : ICanTell
     {
         switch (message)
         {
-            case SeedsGoneQuery:
-                sender!.Tell(new SeedsGone([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
+            case GetRevokedSeeds:
+                sender!.Tell(new RevokedSeeds([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
                 break;
             case PeerAppeared peer:
                 Tell(_registry.Certificates.Values, peer.Name);
@@ -53,7 +53,7 @@ internal sealed partial class SeedTrust : ICanTell
         Tell(_registry.Certificates.Values.Where(c => previous.Certificates.GetValueOrDefault(c.Serial) != c), peerName: null);
         if (!previous.RevokedSeedNames.SequenceEqual(_registry.RevokedSeedNames))
         {
-            Peers.Tell(new SeedsGone([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
+            Peers.Tell(new RevokedSeeds([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
         }
     }
 

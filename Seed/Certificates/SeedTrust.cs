@@ -34,7 +34,7 @@ internal sealed partial class SeedTrust : IDisposable
     private (string Name, string NodeId)? _embeddedAgent;
 
     /// <summary>Installs authorization on a newly started actor system. Must be called before application actors are created.</summary>
-    /// <param name="store">The address of the shared database, or an empty string if each seed has its own database.</param>
+    /// <param name="databaseAddress">The address of the shared database, or an empty string if each seed has its own database.</param>
     public SeedTrust(
         ActorSystem system,
         DataFolder folder,
@@ -43,7 +43,7 @@ internal sealed partial class SeedTrust : IDisposable
         ICanTell membership,
         Action<string> log,
         TimeSpan? renewalInterval = null,
-        string store = "")
+        string databaseAddress = "")
     {
         _system = system;
         _folder = folder;
@@ -61,7 +61,7 @@ internal sealed partial class SeedTrust : IDisposable
             ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
             : new EnrollmentHandler(_authority, _store, time, log, OnEnrollmentRejected);
         PeerLinks.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer));
-        system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, store)), RenewalOptions.EnrollmentActorName);
+        system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
         _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);
         _renewalTimer = time.CreateTimer(_ => _ = RenewLocalCertificatesAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
     }

@@ -16,7 +16,7 @@ internal sealed class CheckTrials
     private int _lastTrialId;
 
     /// <summary>Gets the pending tasks and the locations that run them.</summary>
-    public IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> Tasks => _trials.Values.Select(t => (t.Task, t.Locations));
+    public IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Locations)> Tasks => _trials.Values.Select(t => (t.Task, t.Locations));
 
     public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTried> onCompleted, ClockReading now)
     {

@@ -22,7 +22,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private long _publishedVersion;
     private string _configError = "";
     private IReadOnlyList<string> _seedsWithDifferentConfig = [];
-    private ServicesKnown? _configuredChecks;
+    private ChecksConfigured? _configuredChecks;
 
     public ChecksActor(ChecksSettings settings, ChecksDependencies dependencies)
         : base(SeedPaths.Checks, settings.Persistence, dependencies.Clock)
@@ -101,16 +101,16 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             _seedsWithDifferentConfig = mismatch.Seeds;
             _engine.IncrementVersion();
         });
-        Receive<TimerEvent>(time =>
+        Receive<TimerEvent>(timerEvent =>
         {
-            switch (time)
+            switch (timerEvent)
             {
                 case TimerEvent.Tick:
                     OnTick();
                     break;
                 case TimerEvent.ReloadConfig:
                     ReloadConfig();
-                    _dependencies.Peers.Tell(new ChecksRead(_engine.Hash), Self);
+                    _dependencies.Peers.Tell(new ChecksHashReported(_engine.Hash), Self);
                     break;
                 default:
                     RecordLiveness();
@@ -207,7 +207,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
             _configError = "";
             _engine.UpdateChecks(checks, Now);
-            _configuredChecks = new ServicesKnown([.. checks.Select(c => c.Name)]);
+            _configuredChecks = new ChecksConfigured([.. checks.Select(c => c.Name)]);
             _dependencies.Alerts.Tell(_configuredChecks, Self);
         }
         catch (HoconException e)
@@ -242,7 +242,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         foreach (var service in services)
         {
             var status = service.ToStatus(Now.WallMs);
-            var statusChanged = new ServiceStatusChanged(service.Check.Name, service.Check.Labels, service.HostNode?.NodeId ?? "", status);
+            var statusChanged = new CheckStatusChanged(service.Check.Name, service.Check.Labels, service.HostNode?.NodeId ?? "", status);
             _dependencies.Alerts.Tell(statusChanged with { Warning = service.Warning }, Self);
         }
     }

@@ -186,11 +186,11 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     /// <summary>Returns the check assignments of each agent, keyed by node ID.</summary>
     /// <param name="trials">The on-demand runs and the locations that run them.</param>
-    public IReadOnlyDictionary<string, ChecksAssigned> GetAssignments(IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Places)> trials)
+    public IReadOnlyDictionary<string, ChecksAssigned> GetAssignments(IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Locations)> trials)
     {
         var tasks = _checks
             .SelectMany(check => CheckPlan.CreateTasks(check, _assignments[check.Name]).Concat(CheckPlan.CreateTasks(check, GetRetryingLocations(check))))
-            .Concat(trials.SelectMany(trial => trial.Places.Select(location => (location.NodeId, trial.Task))))
+            .Concat(trials.SelectMany(trial => trial.Locations.Select(location => (location.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);
         return _locations.All.ToDictionary(
             location => location.NodeId,

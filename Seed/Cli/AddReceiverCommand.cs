@@ -18,7 +18,7 @@ internal sealed class AddReceiverCommand
     private readonly string _name;
     private readonly ChannelDependencies _dependencies;
     private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
-    private readonly List<(ChannelField Question, string Answer)> _fieldValues = [];
+    private readonly List<(ChannelField Field, string Value)> _fieldValues = [];
 
     private AddReceiverCommand(ProgramRun run, string type, string name)
     {
@@ -30,7 +30,7 @@ internal sealed class AddReceiverCommand
         _dependencies = new ChannelDependencies(run.Context.Time, ResolveVariable).WithSettings(run.Settings);
     }
 
-    public static void Register(ProgramCommand notify)
+    public static void AddTo(ProgramCommand notify)
     {
         var add = notify.AddCommand("add", "Add a receiver to the rules file after sending a test notification");
         foreach (var (type, channel) in ChannelCatalog.Types.OrderBy(t => t.Key, StringComparer.Ordinal))
@@ -42,10 +42,10 @@ internal sealed class AddReceiverCommand
                 Description = "Receiver name",
                 DefaultValueFactory = _ => type,
             }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.Hint}");
-            var options = channel.Fields.ToDictionary(q => q, q => new Option<string?>($"--{q.Key}")
+            var options = channel.Fields.ToDictionary(channelField => channelField, channelField => new Option<string?>($"--{channelField.Key}")
             {
-                HelpName = q.IsSecret ? "SECRET" : "TEXT",
-                Description = q.IsSecret ? $"{q.Description}, or a secret reference: env:NAME or file:/PATH" : q.Description,
+                HelpName = channelField.IsSecret ? "SECRET" : "TEXT",
+                Description = channelField.IsSecret ? $"{channelField.Description}, or a secret reference: env:NAME or file:/PATH" : channelField.Description,
             });
             command.Add([name, .. options.Values]);
             command.SetHandler(run => new AddReceiverCommand(run, type, run.Arguments.GetValue(name)!)
@@ -104,8 +104,8 @@ internal sealed class AddReceiverCommand
         [
             new("type", new HoconScalar(_type, quoted: true, CreateOrigin("type"))),
             .. from entry in _fieldValues
-            let key = entry.Question.Key
-            let text = _secrets.ContainsKey(key) ? getSecretReference(key) : entry.Answer
+            let key = entry.Field.Key
+            let text = _secrets.ContainsKey(key) ? getSecretReference(key) : entry.Value
             select KeyValuePair.Create<string, HoconValue>(key, new HoconScalar(text, quoted: true, CreateOrigin(key))),
         ],
         CreateOrigin("type"));
@@ -128,7 +128,7 @@ internal sealed class AddReceiverCommand
 
     private async Task<string> FindChatAsync(ChannelField field)
     {
-        var values = _fieldValues.ToDictionary(a => a.Question.Key, a => a.Answer, StringComparer.Ordinal);
+        var values = _fieldValues.ToDictionary(a => a.Field.Key, a => a.Value, StringComparer.Ordinal);
         var server = WebAddress.TryParse(values.GetValueOrDefault("url", TelegramChannel.DefaultApiUrl))
             ?? throw new UsageError($"--url must be {WebAddress.Hint}");
         var redactor = new SecretRedactor(_dependencies.GetEnvironmentVariable);

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class IncidentCommand
 {
-    public static void Register(ProgramCommand web)
+    public static void AddTo(ProgramCommand web)
     {
         var command = web.AddCommand("incident", "Manage status page incidents and maintenance");
         ConfigureOpenCommand(command.AddCommand("open", "Create an incident and print its ID"));

@@ -21,7 +21,7 @@ internal static class JoinSeedCommand
         "monitor.name", "monitor.seed.host", "monitor.seed.port", "monitor.seed.public-host", "monitor.seed.agent", SeedStorage.StoreKey,
     ];
 
-    public static void Register(ProgramCommand root, Action<ProgramCommand> addOptions, Func<ProgramRun, Task<int>> run)
+    public static void AddTo(ProgramCommand root, Action<ProgramCommand> addOptions, Func<ProgramRun, Task<int>> runSeed)
     {
         var command = root.AddCommand(
             "join",
@@ -53,7 +53,7 @@ internal static class JoinSeedCommand
             }
 
             await JoinAsync(joinRun, seedAddress, joinToken).ConfigureAwait(false);
-            return joinRun.Arguments.GetValue(noRun) ? ExitCodes.Success : await run(joinRun).ConfigureAwait(false);
+            return joinRun.Arguments.GetValue(noRun) ? ExitCodes.Success : await runSeed(joinRun).ConfigureAwait(false);
         });
     }
 

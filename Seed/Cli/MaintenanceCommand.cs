@@ -135,7 +135,7 @@ internal static class MaintenanceCommand
     private static async Task<ILookup<long, string>> ReadActiveAsync(SeedLink link, long nowMs)
     {
         var fleet = new FleetState();
-        await link.ReadAsync(fleet).ConfigureAwait(false);
+        await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
         var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
         return fleet.Rows.Select(n => (n.Name, UntilMs: n.Standing.MaintenanceUntilMs))
             .Concat(checks.Services.Select(s => (s.Name, UntilMs: s.Standing.MaintenanceUntilMs)))

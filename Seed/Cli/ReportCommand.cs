@@ -42,9 +42,9 @@ internal static class ReportCommand
             }
 
             var table = isCsv ? arguments.GetValue(csv) ?? ReportCsvWriter.Nodes : null;
-            if (table is not null && !ReportCsvWriter.SheetNames.Contains(table))
+            if (table is not null && !ReportCsvWriter.TableNames.Contains(table))
             {
-                throw new UsageError($"invalid value \"{table}\" for --csv; expected one of {string.Join(", ", ReportCsvWriter.SheetNames)}");
+                throw new UsageError($"invalid value \"{table}\" for --csv; expected one of {string.Join(", ", ReportCsvWriter.TableNames)}");
             }
 
             var schedule = GetDefaultSchedule(run, arguments.GetValue(to));

@@ -11,11 +11,11 @@ internal static class SeedCommand
         root.AddOption("--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionValidators.ValidatePort, recursive: true);
         AddRunOptions(root, "127.0.0.1");
         root.SetHandler(SeedRun.RunAsync);
-        JoinSeedCommand.Register(root, command => AddRunOptions(command, "0.0.0.0"), SeedRun.RunAsync);
+        JoinSeedCommand.AddTo(root, command => AddRunOptions(command, "0.0.0.0"), SeedRun.RunAsync);
         MaintenanceCommand.AddTo(root);
-        TrustCommand.Register(root);
-        WebCommand.Register(root);
-        AddReceiverCommand.Register(NotifyCommand.AddTo(root));
+        TrustCommand.AddTo(root);
+        WebCommand.AddTo(root);
+        AddReceiverCommand.AddTo(NotifyCommand.AddTo(root));
         RulesCommand.AddTo(root);
         ChecksFileCommand.AddTo(root);
         ReportCommand.AddTo(root);

@@ -12,7 +12,7 @@ internal static class TrustCommand
 {
     private const string TimeFormat = "yyyy-MM-dd HH:mm:ss'Z'";
 
-    public static void Register(ProgramCommand root)
+    public static void AddTo(ProgramCommand root)
     {
         var token = root.AddCommand("token", "Manage join tokens");
         ConfigureCreateCommand(token.AddCommand("create", "Create a join token and print the join command"));

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class WebCommand
 {
-    public static void Register(ProgramCommand root)
+    public static void AddTo(ProgramCommand root)
     {
         var web = root.AddCommand("web", "Manage web UI access and status page incidents");
         ConfigureCredentialCommand(web.AddCommand("invite", "Create a single-use sign-in link"), isApiToken: false);
@@ -19,7 +19,7 @@ internal static class WebCommand
         var name = new Argument<string>("NAME") { Description = "Name, as shown by Seed web list" };
         revoke.Add(name);
         revoke.SetHandler(run => RevokeAsync(run, run.Arguments.GetValue(name)!));
-        IncidentCommand.Register(web);
+        IncidentCommand.AddTo(web);
     }
 
     private static void ConfigureCredentialCommand(ProgramCommand command, bool isApiToken)

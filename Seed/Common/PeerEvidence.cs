@@ -6,7 +6,7 @@ internal interface IPeerEvidence
     /// <summary>
     /// Gets a value indicating whether another seed has recently been unresponsive, so reconnecting agents need more time.
     /// </summary>
-    bool AgentsAreDelayed => false;
+    bool AreAgentsDelayed => false;
 
     /// <summary>
     /// Returns the milliseconds since data was last received from the address, or null if there is no link. Data is expected every 500 ms.

@@ -15,16 +15,16 @@ internal sealed record PeerLost(string Name);
 internal sealed record PeerMessage(string Name, IMessage Message);
 
 /// <summary>Reports the hash of the local check configuration. Sent each time the checks file is polled.</summary>
-internal sealed record ChecksRead(ulong Hash);
+internal sealed record ChecksHashReported(ulong Hash);
 
 /// <summary>Lists the seeds whose check configuration differs from the local one. Sent whenever the list changes.</summary>
 internal sealed record ChecksDiffer(IReadOnlyList<string> Seeds);
 
-/// <summary>Requests the revoked seeds from the trust actor. The response is <see cref="SeedsGone"/>.</summary>
-internal sealed record SeedsGoneQuery;
+/// <summary>Requests the revoked seeds from the trust actor. The response is <see cref="RevokedSeeds"/>.</summary>
+internal sealed record GetRevokedSeeds;
 
 /// <summary>Lists the seeds whose certificates have all been revoked. Sent on request and whenever the list changes.</summary>
-internal sealed record SeedsGone(IReadOnlyList<string> Names);
+internal sealed record RevokedSeeds(IReadOnlyList<string> Names);
 
 /// <summary>Identifies the seed that is responsible for sending notifications.</summary>
 /// <param name="Name">The leader's name, or empty if no leader has been elected.</param>

@@ -43,13 +43,13 @@ internal sealed record NodesKnown(IReadOnlyList<NodeHello> Nodes);
 /// <summary>
 /// Indicates that an agent is down, has left or was replaced by a newer incarnation. The remaining live samples must be sealed.
 /// </summary>
-internal sealed record AgentGone(string NodeId, ulong Incarnation);
+internal sealed record AgentTerminated(string NodeId, ulong Incarnation);
 
 /// <summary>
 /// Indicates that the connection to an agent was lost. The latest live samples are sealed immediately so that they survive a seed shutdown.
 /// If the agent reconnects, its own blocks replace them.
 /// </summary>
-internal sealed record AgentCutOff(string NodeId, ulong Incarnation);
+internal sealed record AgentDisconnected(string NodeId, ulong Incarnation);
 
 /// <summary>Indicates whether the membership journal is writable. Sent on every change so that nodes can retry failed writes.</summary>
 internal sealed record JournalWritable(bool IsWritable);
@@ -170,11 +170,11 @@ internal sealed record MaintenanceDue(
 }
 
 /// <summary>Lists all configured checks. Alerts for any other check are resolved.</summary>
-internal sealed record ServicesKnown(IReadOnlyCollection<string> Names);
+internal sealed record ChecksConfigured(IReadOnlyCollection<string> Names);
 
 /// <summary>Published whenever the state of a check changes.</summary>
 /// <param name="HostNodeId">The ID of the node that hosts the target, or empty if unknown.</param>
-internal sealed record ServiceStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string HostNodeId, NodeStanding Status)
+internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string HostNodeId, NodeStanding Status)
 {
     /// <summary>The check's current warning, an empty warning if there is none, or null if unknown.</summary>
     public CheckWarning? Warning { get; init; }

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Configuration;
 
-internal sealed record SetupDependencies(
+internal sealed record ConfigCommandDependencies(
     DataFolder Folder,
     MonitorSettings Settings,
     string RulesFile,
@@ -20,14 +20,14 @@ internal sealed class ConfigCommandHandler : ReceiveActor
 {
     private static readonly TimeSpan MaxTokenLifetime = TimeSpan.FromDays(30);
 
-    private readonly SetupDependencies _dependencies;
+    private readonly ConfigCommandDependencies _dependencies;
     private readonly ChannelDependencies _channelDependencies;
     private readonly RulesFileWriter _rulesWriter;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SortedSet<string> _reachablePeers = new(StringComparer.Ordinal);
     private IReadOnlyList<string> _knownPeers = [];
 
-    public ConfigCommandHandler(SetupDependencies dependencies)
+    public ConfigCommandHandler(ConfigCommandDependencies dependencies)
     {
         _dependencies = dependencies;
         _channelDependencies = new ChannelDependencies(dependencies.Time, dependencies.GetEnvironmentVariable).WithSettings(dependencies.Settings);

@@ -30,15 +30,15 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     /// The source of the last minute of CPU usage at startup, or null to start CPU trails with the first live sample.
     /// </param>
     public FleetProjection(SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history)
-        : this(seed, membership, clock, history, members: null)
+        : this(seed, membership, clock, history, getMembers: null)
     {
     }
 
-    /// <param name="members">Lists the cluster members of all seeds, or null if all members are connected to this seed.</param>
+    /// <param name="getMembers">Lists the cluster members of all seeds, or null if all members are connected to this seed.</param>
     public FleetProjection(
-        SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? members)
+        SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? getMembers)
     {
-        _getMembers = members;
+        _getMembers = getMembers;
         _trailReader = history is null ? null : new TrailReader(history);
         _seed = seed;
         _membership = membership;
@@ -88,7 +88,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
         Receive<ViewersCounted>(v => _viewerCount = v.Count);
         Receive<WarningRaised>(HandleWarning);
-        Receive<HistorySizeReport>(sized => _historySize = sized);
+        Receive<HistorySizeReport>(report => _historySize = report);
         Receive<Flush>(_ => _subscribers.RespondToAll());
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
     }

@@ -78,7 +78,7 @@ internal sealed class AvailabilityHistory
     public static IEnumerable<StateChanged> Find(EventsQuery query, IEnumerable<AvailabilityHistory> histories)
     {
         var matches = histories
-            .SelectMany(l => l.Transitions)
+            .SelectMany(history => history.Transitions)
             .Where(t => t.TimeMs >= query.FromMs && t.TimeMs < query.ToMs)
             .OrderBy(t => t.TimeMs)
             .ToList();

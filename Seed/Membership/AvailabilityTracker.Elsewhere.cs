@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Membership;
 // wins.
 internal sealed partial class AvailabilityTracker
 {
-    private readonly SortedDictionary<string, Dictionary<string, (NodeSight Sight, ulong Incarnation)>> _peerObservations = new(
+    private readonly SortedDictionary<string, Dictionary<string, (NodeSight Observation, ulong Incarnation)>> _peerObservations = new(
         StringComparer.Ordinal);
     private readonly Dictionary<string, NodeSight> _publishedObservations = new(StringComparer.Ordinal);
 
@@ -52,8 +52,8 @@ internal sealed partial class AvailabilityTracker
 
     /// <summary>Applies operator commands that were issued on a peer seed.</summary>
     /// <param name="commands">The maintenance windows and node removals.</param>
-    /// <param name="forgotten">The IDs of the nodes that were removed.</param>
-    public MembershipEffects ApplyPeerCommands(OperatorsSaid commands, ClockReading now, out IReadOnlyList<string> forgotten)
+    /// <param name="removedIds">The IDs of the nodes that were removed.</param>
+    public MembershipEffects ApplyPeerCommands(OperatorsSaid commands, ClockReading now, out IReadOnlyList<string> removedIds)
     {
         var effects = BeginUpdate(now);
         foreach (var maintenance in commands.Maintenance)
@@ -76,7 +76,7 @@ internal sealed partial class AvailabilityTracker
             }
         }
 
-        forgotten = removedNodeIds;
+        removedIds = removedNodeIds;
         return effects;
     }
 
@@ -117,11 +117,11 @@ internal sealed partial class AvailabilityTracker
     {
         if (state.Find(nodeId) is { } node)
         {
-            var observingSeed = _peerObservations.FirstOrDefault(s => s.Value.GetValueOrDefault(nodeId).Sight == NodeSight.Alive).Key;
+            var observingSeed = _peerObservations.FirstOrDefault(s => s.Value.GetValueOrDefault(nodeId).Observation == NodeSight.Alive).Key;
 
             // Ignore shutdowns of earlier incarnations because they do not apply to the current agent process.
             var currentIncarnation = node.Observations.Incarnation;
-            var hasLeft = _peerObservations.Values.Any(s => s.TryGetValue(nodeId, out var report) && report.Sight == NodeSight.Left
+            var hasLeft = _peerObservations.Values.Any(s => s.TryGetValue(nodeId, out var report) && report.Observation == NodeSight.Left
                 && (currentIncarnation == 0 || report.Incarnation == currentIncarnation));
             if (observingSeed != node.Observations.ObservingSeed || hasLeft)
             {

@@ -133,7 +133,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     public MembershipEffects Tick(IPeerEvidence evidence, ClockReading now)
     {
         var effects = BeginUpdate(now);
-        if (evidence.AgentsAreDelayed)
+        if (evidence.AreAgentsDelayed)
         {
             _lastReconnectMonoMs = now.MonoMs;
         }
@@ -301,7 +301,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         if (_members.ShouldRequestRemoval(address, node, now.MonoMs, stateMachine.Timing))
         {
-            effects.DownMember(address);
+            effects.AddMemberToDown(address);
         }
     }
 
@@ -324,7 +324,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         if (previousHello.Address != hello.Address && previousAddress is { } oldAddress && _members.IsAgent(oldAddress) && _members.GetNodeId(oldAddress) == hello.NodeId)
         {
             // The old process will not reconnect, and its member would block the cluster until it is removed.
-            effects.DownMember(oldAddress);
+            effects.AddMemberToDown(oldAddress);
         }
     }
 
@@ -380,6 +380,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private void RaiseEvent(IMessage e, MembershipEffects effects)
     {
         state.Apply(e);
-        effects.Persist(e);
+        effects.AddEvent(e);
     }
 }

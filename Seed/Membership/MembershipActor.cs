@@ -74,7 +74,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         Refresh,
     }
 
-    private (AvailabilityTracker Watch, MembershipQueries Queries) CreateTracker(MembershipState state)
+    private (AvailabilityTracker Tracker, MembershipQueries Queries) CreateTracker(MembershipState state)
     {
         var tracker = new AvailabilityTracker(state, new NodeStateMachine(_settings.SeedName, _settings.Timing));
         return (tracker, new MembershipQueries(tracker));

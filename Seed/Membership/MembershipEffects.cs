@@ -5,8 +5,8 @@ internal sealed class MembershipEffects
 {
     private readonly List<IMessage> _events = [];
     private readonly List<Address> _membersToDown = [];
-    private readonly List<AgentGone> _terminatedAgents = [];
-    private readonly List<AgentCutOff> _disconnectedAgents = [];
+    private readonly List<AgentTerminated> _terminatedAgents = [];
+    private readonly List<AgentDisconnected> _disconnectedAgents = [];
     private readonly HashSet<string> _statusChanges = new(StringComparer.Ordinal);
     private readonly HashSet<string> _identityChanges = new(StringComparer.Ordinal);
 
@@ -17,10 +17,10 @@ internal sealed class MembershipEffects
     public IReadOnlyList<Address> MembersToDown => _membersToDown;
 
     /// <summary>The agents whose remaining live samples must be sealed into a block.</summary>
-    public IReadOnlyList<AgentGone> TerminatedAgents => _terminatedAgents;
+    public IReadOnlyList<AgentTerminated> TerminatedAgents => _terminatedAgents;
 
     /// <summary>The agents that disconnected but may reconnect shortly. The samples received so far must be stored.</summary>
-    public IReadOnlyList<AgentCutOff> DisconnectedAgents => _disconnectedAgents;
+    public IReadOnlyList<AgentDisconnected> DisconnectedAgents => _disconnectedAgents;
 
     /// <summary>The IDs of the nodes whose state changed.</summary>
     public IReadOnlyCollection<string> StatusChanges => _statusChanges;
@@ -31,7 +31,7 @@ internal sealed class MembershipEffects
     public bool IsEmpty =>
         _events.Count == 0 && _membersToDown.Count == 0 && _terminatedAgents.Count == 0 && _disconnectedAgents.Count == 0 && _statusChanges.Count == 0 && _identityChanges.Count == 0;
 
-    public void Persist(IMessage e)
+    public void AddEvent(IMessage e)
     {
         _events.Add(e);
         if (e is StateChanged change)
@@ -40,7 +40,7 @@ internal sealed class MembershipEffects
         }
     }
 
-    public void DownMember(Address address)
+    public void AddMemberToDown(Address address)
     {
         if (!_membersToDown.Contains(address))
         {
@@ -48,9 +48,9 @@ internal sealed class MembershipEffects
         }
     }
 
-    public void AddTerminatedAgent(string nodeId, ulong incarnation) => _terminatedAgents.Add(new AgentGone(nodeId, incarnation));
+    public void AddTerminatedAgent(string nodeId, ulong incarnation) => _terminatedAgents.Add(new AgentTerminated(nodeId, incarnation));
 
-    public void AddDisconnectedAgent(string nodeId, ulong incarnation) => _disconnectedAgents.Add(new AgentCutOff(nodeId, incarnation));
+    public void AddDisconnectedAgent(string nodeId, ulong incarnation) => _disconnectedAgents.Add(new AgentDisconnected(nodeId, incarnation));
 
     public void MarkIdentityChanged(string nodeId) => _identityChanges.Add(nodeId);
 }

@@ -8,14 +8,14 @@ internal static class CounterRate
     /// <summary>
     /// Returns the per-second rate between two readings. Returns NaN across a gap, counter reset or overflow to avoid false spikes.
     /// </summary>
-    public static double PerSecond(MetricDescriptor metric, long earlier, long later, long elapsedMs)
+    public static double PerSecond(MetricDescriptor metric, long previousValue, long currentValue, long elapsedMs)
     {
-        if (earlier == MetricValue.Missing || later == MetricValue.Missing || elapsedMs is <= 0 or > MaxGapMs || later < earlier)
+        if (previousValue == MetricValue.Missing || currentValue == MetricValue.Missing || elapsedMs is <= 0 or > MaxGapMs || currentValue < previousValue)
         {
             return double.NaN;
         }
 
-        var delta = unchecked(later - earlier);
+        var delta = unchecked(currentValue - previousValue);
         return delta < 0 ? double.NaN : metric.ToDouble(delta) * 1000 / elapsedMs;
     }
 

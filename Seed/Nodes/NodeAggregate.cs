@@ -72,8 +72,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             response.Allowed ?? response.Output ?? (IMessage)new QueryRefused { Text = response.Refused },
             Self));
         Receive<ChecksSeen>(_stream.ForwardCheckResults);
-        Receive<AgentGone>(gone => _stream.OnAgentTerminated(gone.Incarnation));
-        Receive<AgentCutOff>(cutOff => _stream.SealTail(cutOff.Incarnation));
+        Receive<AgentTerminated>(gone => _stream.OnAgentTerminated(gone.Incarnation));
+        Receive<AgentDisconnected>(cutOff => _stream.SealTail(cutOff.Incarnation));
     }
 
     private void RegisterStorageHandlers()
@@ -149,7 +149,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         {
             action();
         }
-        else if (_store.Phase == StorePhase.Reading)
+        else if (_store.Phase == StorePhase.Recovering)
         {
             Stash.Stash();
         }

@@ -20,7 +20,7 @@ internal sealed class NodeRegistry : ReceiveActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _warning = "";
     private ProcessesWatched _processWatches = new(_ => new WatchProcesses());
-    private JournalWritable _writable = new(true);
+    private JournalWritable _storageStatus = new(true);
     private SeedsKnown? _seeds;
     private ChecksPlanned? _checks;
 
@@ -124,12 +124,12 @@ internal sealed class NodeRegistry : ReceiveActor
         Receive<AggregateQuery>(q => Forward(q.NodeId, q));
         Receive<HistoryQuery>(q => Forward(q.Node, q));
         Receive<AgentRequest>(q => Forward(q.NodeId, q));
-        Receive<GetHistoryContext>(w => Forward(w.NodeId, w));
+        Receive<GetHistoryContext>(request => Forward(request.NodeId, request));
         Receive<GetNodeIds>(_ => Sender.Tell(
             new NodeIds([.. _nodes.Where(n => n.Value.Aggregate is not null).Select(n => n.Key)]), Self));
-        Receive<GetCompactionLimit>(w => FindAggregate(w.NodeId)?.Forward(w));
+        Receive<GetCompactionLimit>(request => FindAggregate(request.NodeId)?.Forward(request));
         Receive<CompactionCompleted>(c => FindAggregate(c.NodeId)?.Forward(c));
-        Receive<AgentGone>(gone =>
+        Receive<AgentTerminated>(gone =>
         {
             if (_nodes.TryGetValue(gone.NodeId, out var node))
             {
@@ -137,7 +137,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 node.Aggregate?.Tell(gone, Self);
             }
         });
-        Receive<AgentCutOff>(cutOff =>
+        Receive<AgentDisconnected>(cutOff =>
         {
             if (_nodes.TryGetValue(cutOff.NodeId, out var node))
             {
@@ -198,7 +198,7 @@ internal sealed class NodeRegistry : ReceiveActor
         });
         Receive<JournalWritable>(writable =>
         {
-            _writable = writable;
+            _storageStatus = writable;
             foreach (var node in _nodes.Values)
             {
                 // Another writer succeeded, so a successful read is enough for nodes that have nothing to write.
@@ -298,9 +298,9 @@ internal sealed class NodeRegistry : ReceiveActor
         node.Aggregate = Context.ActorOf(aggregate, nodeId);
         Context.Watch(node.Aggregate);
         node.Aggregate.Tell(new SetNodeName(node.Name), Self);
-        if (!_writable.IsWritable)
+        if (!_storageStatus.IsWritable)
         {
-            node.Aggregate.Tell(_writable, Self);
+            node.Aggregate.Tell(_storageStatus, Self);
         }
 
         if (node.Admission is { } admission)

@@ -57,7 +57,7 @@ internal sealed class NodeStore(
     {
         if (_journal is null)
         {
-            Phase = StorePhase.Reading;
+            Phase = StorePhase.Recovering;
 
             // Skip a corrupt snapshot. The agent resends any data that was only in the snapshot.
             StartJournal(_lastFailure is { IsCorrupt: true } ? new Recovery(SnapshotSelectionCriteria.None) : Recovery.Default);
@@ -66,7 +66,7 @@ internal sealed class NodeStore(
 
     public void OnRecovered(NodeRecovered recovered)
     {
-        if (Phase != StorePhase.Reading)
+        if (Phase != StorePhase.Recovering)
         {
             return;
         }
@@ -135,15 +135,15 @@ internal sealed class NodeStore(
     }
 
     /// <summary>Updates the storage status reported by the membership actor, which writes to the same disk.</summary>
-    public void SetStorageWritable(bool canWrite)
+    public void SetStorageWritable(bool isWritable)
     {
-        _isStorageWritable = canWrite;
-        if (canWrite && _journal is null)
+        _isStorageWritable = isWritable;
+        if (isWritable && _journal is null)
         {
             _failureCount = 0;
             Open();
         }
-        else if (canWrite && IsOpen)
+        else if (isWritable && IsOpen)
         {
             // The journal was already reopened and may have nothing to write, so report the recovery explicitly.
             context.Parent.Tell(new NodeReady(nodeId, HasWritten: false), context.Self);
@@ -279,8 +279,8 @@ internal sealed class NodeStore(
         _compactor = compactor;
 
         // A block far in the future comes from an incorrect clock and does not belong to the current hour.
-        var isOnlyOpenHour = Index.FirstMs >= boundaryMs && (Index.BlockCount == 0 || Index.FirstMs < NowMs + ArchiveTimes.HourMs);
-        if (!IsOpen || isOnlyOpenHour || _snapshotPolicy.IsArchived(boundaryMs))
+        var hasOnlyCurrentHour = Index.FirstMs >= boundaryMs && (Index.BlockCount == 0 || Index.FirstMs < NowMs + ArchiveTimes.HourMs);
+        if (!IsOpen || hasOnlyCurrentHour || _snapshotPolicy.IsArchived(boundaryMs))
         {
             SendCompactionLimit(0);
             return;
@@ -342,19 +342,19 @@ internal sealed class NodeStore(
         _journal!.Tell(new NodeRemoved(nodeId), context.Self);
     }
 
-    private void Write(IMessage e)
+    private void Write(IMessage journalEvent)
     {
         _pendingWrites++;
-        _journal!.Tell(new WriteEvent(e), context.Self);
+        _journal!.Tell(new WriteEvent(journalEvent), context.Self);
     }
 
     /// <summary>
     /// Echoes the message as <see cref="EventWritten"/> after all preceding writes have been committed, without persisting it.
     /// </summary>
-    private void EnqueueBarrier(IMessage e)
+    private void EnqueueBarrier(IMessage message)
     {
         _pendingWrites++;
-        _journal!.Tell(new Barrier(e), context.Self);
+        _journal!.Tell(new Barrier(message), context.Self);
     }
 
     private void OnWriteSucceeded()

@@ -51,7 +51,7 @@ internal sealed class NodeStream(
             store.AddSchema(hello.Schema);
         }
 
-        if (store.Phase == StorePhase.Reading)
+        if (store.Phase == StorePhase.Recovering)
         {
             // Wait briefly for recovery to find the last stored block, but do not block live samples for longer than the timeout.
             timers.Timers.StartSingleTimer(nameof(HandshakeTimerElapsed), default(HandshakeTimerElapsed), settings.MaxHandshakeDelay);

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Nodes;
 internal enum StorePhase
 {
     /// <summary>Recovery is in progress.</summary>
-    Reading,
+    Recovering,
 
     /// <summary>Recovery has completed, but no write has succeeded yet.</summary>
     Ready,

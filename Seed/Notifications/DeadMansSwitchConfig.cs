@@ -26,7 +26,7 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
 
         var fields = new ReceiverFields(Key, keys, Key);
         var config = new DeadMansSwitchConfig(
-            fields.Address("url"),
+            fields.GetUrl("url"),
             fields.GetDuration("every", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(5), TimeSpan.FromDays(1)),
             TlsTrust.Read(fields),
             dependencies);

@@ -16,11 +16,11 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
     public ImmutableArray<string> SecretFiles => [.. _secretFiles];
 
     /// <param name="validate">Returns an error fragment such as "must be ...", or null if the value is valid.</param>
-    public string Text(string key, Func<string, string?> validate) =>
+    public string GetValidatedString(string key, Func<string, string?> validate) =>
         GetString(key) is var text && validate(text) is { } error ? throw CreateError(key, $"has invalid value \"{text}\": {error}") : text;
 
     /// <summary>Reads a string or a non-empty list of strings, validates each item and removes duplicates.</summary>
-    public ImmutableArray<string> Texts(string key, Func<string, string?> validate)
+    public ImmutableArray<string> GetValidatedStrings(string key, Func<string, string?> validate)
     {
         foreach (var item in GetScalars(key))
         {
@@ -30,24 +30,24 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
             }
         }
 
-        return [.. List(key).Distinct(StringComparer.Ordinal)];
+        return [.. GetRequiredStrings(key).Distinct(StringComparer.Ordinal)];
     }
 
     /// <summary>Reads a string or a non-empty list of strings.</summary>
-    public ImmutableArray<string> List(string key) => !Contains(key) ? throw MissingKeyError(key)
+    public ImmutableArray<string> GetRequiredStrings(string key) => !Contains(key) ? throw MissingKeyError(key)
         : GetStrings(key) is { IsEmpty: false } texts ? texts
         : throw InvalidValueError(key, "a non-empty list");
 
-    public Secret Secret(string key) => OptionalSecret(key) ?? throw MissingKeyError(key, Outbound.Secret.Hint);
+    public Secret GetSecret(string key) => GetOptionalSecret(key) ?? throw MissingKeyError(key, Outbound.Secret.Hint);
 
     /// <summary>
     /// Reads a secret reference, or returns null if the key is absent. A literal secret is rejected without being echoed in the error.
     /// </summary>
-    public Secret? OptionalSecret(string key) => GetOptionalString(key) is not { } text ? null
+    public Secret? GetOptionalSecret(string key) => GetOptionalString(key) is not { } text ? null
         : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Outbound.Secret.Hint}");
 
     /// <summary>Reads a URL. Because URLs often contain secrets, <c>env:</c> and <c>file:</c> references are also accepted.</summary>
-    public WebAddress Address(string key, string? defaultValue = null)
+    public WebAddress GetUrl(string key, string? defaultValue = null)
     {
         var text = GetOptionalString(key) ?? defaultValue ?? throw MissingKeyError(key);
         return ParseSecretReference(text) is { } secret ? new WebAddress(null, secret)
@@ -56,7 +56,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
                 key, $"has invalid value \"{RedactPath(text)}\": must be {WebAddress.Hint}; use env:NAME or file:/PATH if the URL contains a secret");
     }
 
-    public string? OptionalPath(string key) => GetOptionalString(key) is not { } path ? null
+    public string? GetOptionalPath(string key) => GetOptionalString(key) is not { } path ? null
         : Path.IsPathFullyQualified(path) ? path
         : throw InvalidValueError(key, "an absolute path");
 

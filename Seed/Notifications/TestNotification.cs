@@ -2,9 +2,9 @@ namespace ClusterMonitor.Seed.Notifications;
 
 internal static class TestNotification
 {
-    public static Notification Create(string receiver, TimeProvider time, Random random, string externalUrl = "")
+    public static Notification Create(string receiver, TimeProvider clock, Random random, string externalUrl = "")
     {
-        var now = time.GetUtcNow();
+        var now = clock.GetUtcNow();
         var alert = new AlertInfo
         {
             Id = "test",

@@ -22,10 +22,10 @@ internal sealed record Secret(string Reference)
 
     /// <summary>Resolves the secret and trims trailing line breaks.</summary>
     /// <exception cref="SecretException">The secret is missing, empty or unreadable.</exception>
-    public string Read(Func<string, string?> environment)
+    public string Read(Func<string, string?> getEnvironmentVariable)
     {
         var value = FilePath is { } path ? ReadFile(path)
-            : environment(Reference.StartsWith(EnvPrefix, StringComparison.Ordinal) ? Reference[EnvPrefix.Length..] : Reference);
+            : getEnvironmentVariable(Reference.StartsWith(EnvPrefix, StringComparison.Ordinal) ? Reference[EnvPrefix.Length..] : Reference);
         value = value?.TrimEnd('\r', '\n');
         return string.IsNullOrEmpty(value)
             ? throw new SecretException($"secret {Reference} is empty or not set; set it on the seed host")

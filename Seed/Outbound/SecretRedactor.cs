@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Notifications;
 namespace ClusterMonitor.Seed.Outbound;
 
 /// <summary>Resolves the secrets for one delivery attempt and redacts them from error messages.</summary>
-internal sealed partial class SecretRedactor(Func<string, string?> environment)
+internal sealed partial class SecretRedactor(Func<string, string?> getEnvironmentVariable)
 {
     private const string Mask = "***";
 
@@ -19,7 +19,7 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
         Uri.UnescapeDataString,
         text => WebUtility.UrlDecode(text),
         text => WebUtility.HtmlDecode(text),
-        text => JsonEscape().Replace(text, escape => Regex.Unescape(escape.Value)),
+        text => JsonEscapeRegex().Replace(text, escape => Regex.Unescape(escape.Value)),
     ];
 
     private readonly HashSet<string> _secrets = new(StringComparer.Ordinal);
@@ -27,7 +27,7 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
     /// <exception cref="SecretException">The secret is missing or unreadable.</exception>
     public string Resolve(Secret secret)
     {
-        var value = secret.Read(environment);
+        var value = secret.Read(getEnvironmentVariable);
         Register(value);
         return value;
     }
@@ -39,7 +39,7 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
         foreach (var line in value.Split(['\r', '\n'], StringSplitOptions.TrimEntries))
         {
             Add(line);
-            if (Authorization().Match(line) is { Success: true, Groups: [_, var scheme, var credentials] })
+            if (AuthorizationRegex().Match(line) is { Success: true, Groups: [_, var scheme, var credentials] })
             {
                 Add(credentials.Value);
                 if (scheme.Value.Equals("Basic", StringComparison.OrdinalIgnoreCase))
@@ -70,11 +70,11 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
 
     private void RegisterBasicPassword(string credentials)
     {
-        var login = new byte[credentials.Length];
-        if (Convert.TryFromBase64String(credentials, login, out var length))
+        var decodedBytes = new byte[credentials.Length];
+        if (Convert.TryFromBase64String(credentials, decodedBytes, out var length))
         {
             // Some APIs take the key as the user name, with an empty password.
-            Add(Encoding.UTF8.GetString(login, 0, length).Split(':', 2, StringSplitOptions.RemoveEmptyEntries).LastOrDefault(""));
+            Add(Encoding.UTF8.GetString(decodedBytes, 0, length).Split(':', 2, StringSplitOptions.RemoveEmptyEntries).LastOrDefault(""));
         }
     }
 
@@ -88,8 +88,8 @@ internal sealed partial class SecretRedactor(Func<string, string?> environment)
 
     /// <summary>Matches an authentication scheme and its credentials (RFC 9110, section 11.4).</summary>
     [GeneratedRegex(@"^([A-Za-z][A-Za-z0-9-]*) +(\S+)$")]
-    private static partial Regex Authorization();
+    private static partial Regex AuthorizationRegex();
 
     [GeneratedRegex("""\\(u[0-9A-Fa-f]{4}|["\\/nrt])""")]
-    private static partial Regex JsonEscape();
+    private static partial Regex JsonEscapeRegex();
 }

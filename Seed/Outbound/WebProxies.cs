@@ -4,9 +4,9 @@ namespace ClusterMonitor.Seed.Outbound;
 /// Uses the default .NET proxy from <c>http_proxy</c>, <c>https_proxy</c> and <c>all_proxy</c>, but evaluates <c>no_proxy</c> like curl and
 /// Go, because .NET does not support CIDR ranges or <c>*</c> in that variable.
 /// </summary>
-internal sealed class WebProxies(Func<string, string?> environment) : IWebProxy
+internal sealed class WebProxies(Func<string, string?> getEnvironmentVariable) : IWebProxy
 {
-    private readonly string _noProxy = environment("no_proxy") ?? environment("NO_PROXY") ?? "";
+    private readonly string _noProxy = getEnvironmentVariable("no_proxy") ?? getEnvironmentVariable("NO_PROXY") ?? "";
 
     public ICredentials? Credentials
     {

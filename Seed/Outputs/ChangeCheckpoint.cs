@@ -9,7 +9,7 @@ internal sealed record ChangeCheckpoint(long TimeMs, int Count)
 {
     /// <summary>Returns the changes after this checkpoint, each with the checkpoint to store once it is confirmed.</summary>
     /// <param name="history">The changes of one node, oldest first, including all changes since <see cref="TimeMs"/>.</param>
-    public IEnumerable<(StateChanged Change, ChangeCheckpoint Mark)> GetUnconfirmed(IEnumerable<StateChanged> history)
+    public IEnumerable<(StateChanged Change, ChangeCheckpoint Checkpoint)> GetUnconfirmed(IEnumerable<StateChanged> history)
     {
         var checkpoint = this;
         var remainingToSkip = Count;
@@ -38,7 +38,7 @@ internal sealed record AlertCheckpoint(long FiredMs, string State, int Count)
     /// two states.
     /// </summary>
     /// <param name="checkpoint">The last checkpoint, or null if no state has been confirmed.</param>
-    public static IEnumerable<(AlertInfo Alert, AlertCheckpoint Mark)> GetUnconfirmed(AlertCheckpoint? checkpoint, AlertInfo alert)
+    public static IEnumerable<(AlertInfo Alert, AlertCheckpoint Checkpoint)> GetUnconfirmed(AlertCheckpoint? checkpoint, AlertInfo alert)
     {
         if (checkpoint?.FiredMs != alert.FiredMs)
         {
@@ -58,6 +58,6 @@ internal sealed record AlertCheckpoint(long FiredMs, string State, int Count)
             yield return (alert, Advance(alert));
         }
 
-        AlertCheckpoint Advance(AlertInfo to) => checkpoint with { State = to.State.Word(), Count = checkpoint.Count + 1 };
+        AlertCheckpoint Advance(AlertInfo current) => checkpoint with { State = current.State.Word(), Count = checkpoint.Count + 1 };
     }
 }

@@ -88,7 +88,7 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
             // Checks and nodes report their changes in different fields of the response.
             var isCheck = response.Services.Count > 0;
             var changes = isCheck ? response.Services : response.Transitions;
-            events.AddRange(checkpoint.GetUnconfirmed(changes).Select(c => OutputEvent.Create(subject, c.Change, c.Mark, isCheck)));
+            events.AddRange(checkpoint.GetUnconfirmed(changes).Select(c => OutputEvent.Create(subject, c.Change, c.Checkpoint, isCheck)));
             _lastSeenStatus[subject] = (status.SinceMs, status.State);
         }
     }
@@ -116,7 +116,7 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
         var alertEvents = response.Alerts
             .Where(a => a.FiredMs >= Progress.SinceMs)
             .SelectMany(a => AlertCheckpoint.GetUnconfirmed(Progress.Alerts.GetValueOrDefault(a.Id), a))
-            .Select(n => OutputEvent.Create(n.Alert, n.Mark))
+            .Select(n => OutputEvent.Create(n.Alert, n.Checkpoint))
             .ToList();
         events.AddRange(alertEvents);
         if (alertEvents.Count == 0)

@@ -79,7 +79,7 @@ internal sealed class OutputRunner
     {
         var collectTask = _output.Destination.SampleInterval is null
             ? Task.CompletedTask
-            : Task.WhenAll(Samples.CollectAsync(stoppingToken), SaveDroppedAsync(stoppingToken));
+            : Task.WhenAll(Samples.CollectAsync(stoppingToken), SaveDroppedCountAsync(stoppingToken));
         while (!stoppingToken.IsCancellationRequested)
         {
             await RunAttemptAsync(stoppingToken).ConfigureAwait(false);
@@ -104,7 +104,7 @@ internal sealed class OutputRunner
         _error = text;
         _errorChangedMs = NowMs;
         var isFailing = text.Length > 0;
-        var droppedSuffix = Samples.Dropped > 0 ? $"; {Samples.Dropped} sample(s) dropped since the seed started" : "";
+        var droppedSuffix = Samples.DroppedCount > 0 ? $"; {Samples.DroppedCount} sample(s) dropped since the seed started" : "";
         _dependencies.Log(isFailing, $"{_output.Name}: {(isFailing ? text : $"{_output.Destination.Description} recovered{droppedSuffix}")}");
         var source = $"output {_output.Name}";
         _dependencies.Fleet.Tell(new WarningRaised(source, isFailing ? $"{source}: {text}" : ""), ActorRefs.NoSender);
@@ -118,7 +118,7 @@ internal sealed class OutputRunner
     {
         lock (_lock)
         {
-            _savedDroppedCount = Samples.Dropped;
+            _savedDroppedCount = Samples.DroppedCount;
             var progress = Events.Progress with { Trouble = _error, TroubleMs = _errorChangedMs, Dropped = _savedDroppedCount };
             try
             {
@@ -132,12 +132,12 @@ internal sealed class OutputRunner
     }
 
     /// <summary>Periodically saves the dropped sample count so that <c>Seed output list</c> stays current during an outage.</summary>
-    private async Task SaveDroppedAsync(CancellationToken stoppingToken)
+    private async Task SaveDroppedCountAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(s_droppedSaveInterval, Time);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
-            if (Samples.Dropped != Interlocked.Read(ref _savedDroppedCount))
+            if (Samples.DroppedCount != Interlocked.Read(ref _savedDroppedCount))
             {
                 SaveProgress();
             }

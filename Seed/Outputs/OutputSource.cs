@@ -39,7 +39,7 @@ internal sealed class OutputSource : ICanTell
             case NodeRemoved removed:
                 _nodes.TryRemove(removed.NodeId, out _);
                 break;
-            case ServiceStatusChanged check:
+            case CheckStatusChanged check:
                 _checks[check.Name] = check.Status;
                 break;
         }

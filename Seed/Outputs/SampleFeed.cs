@@ -50,7 +50,7 @@ internal sealed class SampleFeed
     private readonly Channel<IReadOnlyList<OutputSample>> _pendingBatches;
     private readonly Dictionary<string, NodeSampled> _lastCollected = new(StringComparer.Ordinal);
     private IReadOnlyList<OutputSample>? _currentBatch;
-    private long _dropped;
+    private long _droppedCount;
 
     public SampleFeed(OutputSource source, TimeSpan interval, TimeProvider time)
     {
@@ -62,7 +62,7 @@ internal sealed class SampleFeed
     }
 
     /// <summary>The number of samples dropped since the seed started.</summary>
-    public long Dropped => Interlocked.Read(ref _dropped);
+    public long DroppedCount => Interlocked.Read(ref _droppedCount);
 
     /// <summary>Collects a batch at each interval until cancellation is requested.</summary>
     public async Task CollectAsync(CancellationToken stoppingToken)
@@ -117,5 +117,5 @@ internal sealed class SampleFeed
         _currentBatch = null;
     }
 
-    private void RecordDropped(IReadOnlyList<OutputSample> batch) => Interlocked.Add(ref _dropped, batch.Count);
+    private void RecordDropped(IReadOnlyList<OutputSample> batch) => Interlocked.Add(ref _droppedCount, batch.Count);
 }

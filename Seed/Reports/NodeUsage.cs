@@ -27,12 +27,12 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     /// <summary>Calculates the disk usage and network traffic of a node from its hourly rollups.</summary>
     public static NodeUsage FromHistory(NodeHistoryReader history, long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        var columns = history.Schemas
+        var metrics = history.Schemas
             .SelectMany(s => s.Descriptors)
             .Where(d => d.Name == NetworkIoMetric || (d.Name == DiskUsageMetric && SummaryColumn.Disk.Counts(d)))
             .DistinctBy(GetSeriesKey)
             .ToList();
-        if (columns.Count == 0)
+        if (metrics.Count == 0)
         {
             return new NodeUsage([], double.NaN, double.NaN);
         }
@@ -40,9 +40,9 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         // Read one extra hour before the range to get the baseline for counters.
         var alignedFromMs = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
         var alignedToMs = ArchiveTimes.Floor(toMs + ArchiveTimes.HourMs - 1, ArchiveTimes.HourMs);
-        var series = columns.ConvertAll(c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = c.Kind == MetricKind.Counter });
+        var series = metrics.ConvertAll(c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = c.Kind == MetricKind.Counter });
         var points = history.Read(series, alignedFromMs - ArchiveTimes.HourMs, alignedToMs, ArchiveTimes.HourMs, cancellationToken);
-        var seriesPoints = columns.Zip(points).ToList();
+        var seriesPoints = metrics.Zip(points).ToList();
         return new NodeUsage(
             [.. seriesPoints.Where(r => r.First.Name == DiskUsageMetric).Select(r => CreateDiskForecast(r.First, r.Second, fromMs, toMs)).OfType<ReportedDisk>()],
             SumTraffic("receive"),
@@ -112,7 +112,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
             trend.Add(hour.TimeMs, hour.Mean);
         }
 
-        var secondsUntilFull = trend.SpanMs >= MinTrendDurationMs ? trend.SecondsTo(1, hoursInRange[^1].Mean) : double.NaN;
+        var secondsUntilFull = trend.SpanMs >= MinTrendDurationMs ? trend.EstimateSecondsTo(1, hoursInRange[^1].Mean) : double.NaN;
         return new ReportedDisk
         {
             Mountpoint = metric.Attribute(MountpointAttribute) ?? "",

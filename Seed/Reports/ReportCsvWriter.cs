@@ -16,7 +16,7 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
 
     private const long MillisecondsPerMinute = 60_000;
 
-    public static IReadOnlyList<string> SheetNames { get; } = [Nodes, Outages, Disks];
+    public static IReadOnlyList<string> TableNames { get; } = [Nodes, Outages, Disks];
 
     public string Write(string name) => FormatRows(name switch
     {
@@ -29,7 +29,7 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
     public string WriteWithBom(string name) => "\uFEFF" + Write(name);
 
     public ImmutableArray<CsvAttachment> CreateAttachments() =>
-        [.. SheetNames.Select(name => new CsvAttachment($"{name}-{report.Period}.csv", Encoding.UTF8.GetBytes(WriteWithBom(name))))];
+        [.. TableNames.Select(name => new CsvAttachment($"{name}-{report.Period}.csv", Encoding.UTF8.GetBytes(WriteWithBom(name))))];
 
     private IEnumerable<object[]> GetNodeRows()
     {
@@ -38,14 +38,14 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
             "name", "kind", "availability %", "up min", "down min", "maintenance min", "switched off min", "not watched min", "outages",
             "longest outage min", "alerts", "received GB", "sent GB", "quota GB", "counted GB",
         ];
-        foreach (var (target, kind) in report.Nodes.Select(n => (n, "node")).Concat(report.Services.Select(s => (s, "service"))))
+        foreach (var (subject, kind) in report.Nodes.Select(n => (n, "node")).Concat(report.Services.Select(s => (s, "service"))))
         {
             yield return
             [
-                target.Name, kind, Round(ReportFormatter.GetAvailability(target) * 100, 4), ToMinutes(target.UpMs), ToMinutes(target.DownMs),
-                ToMinutes(target.MaintenanceMs), ToMinutes(target.OffMs), ToMinutes(target.UnwatchedMs), target.Outages, ToMinutes(target.LongestMs),
-                target.Alerts, ToGigabytes(target.ReceivedBytes), ToGigabytes(target.SentBytes),
-                target.QuotaBytes == 0 ? "" : ToGigabytes(target.QuotaBytes), target.QuotaBytes == 0 ? "" : ToGigabytes(target.CountedBytes),
+                subject.Name, kind, Round(ReportFormatter.GetAvailability(subject) * 100, 4), ToMinutes(subject.UpMs), ToMinutes(subject.DownMs),
+                ToMinutes(subject.MaintenanceMs), ToMinutes(subject.OffMs), ToMinutes(subject.UnwatchedMs), subject.Outages, ToMinutes(subject.LongestMs),
+                subject.Alerts, ToGigabytes(subject.ReceivedBytes), ToGigabytes(subject.SentBytes),
+                subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.QuotaBytes), subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.CountedBytes),
             ];
         }
     }

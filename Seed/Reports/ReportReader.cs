@@ -67,7 +67,7 @@ internal sealed class ReportReader(ReportSources sources)
         return ComponentUptime.Calculate(query, nodes.Timelines, checks.Timelines, nowMs);
     }
 
-    private async Task<(StateTimelines Nodes, StateTimelines Services)> GetTimelinesAsync(StateTimelinesQuery query) => (
+    private async Task<(StateTimelines Nodes, StateTimelines Checks)> GetTimelinesAsync(StateTimelinesQuery query) => (
         await AskAsync<StateTimelines>(sources.Membership, query).ConfigureAwait(false),
         await AskAsync<StateTimelines>(sources.Checks, query).ConfigureAwait(false));
 

@@ -8,21 +8,21 @@ internal sealed class ReportSections(ReportAnswer report, int maxRows)
     private const int MaxTopTrafficRows = 10;
 
     /// <summary>The nodes and checks that had downtime, longest first.</summary>
-    public (IReadOnlyList<ReportedThing> Rows, int More) Downtime { get; } = Truncate(
+    public (IReadOnlyList<ReportedThing> Rows, int OmittedCount) Downtime { get; } = Truncate(
         report.Services.Concat(report.Nodes).Where(t => t.DownMs > 0).OrderByDescending(t => t.DownMs), maxRows);
 
-    public (IReadOnlyList<ReportedOutage> Rows, int More) Outages { get; } = Truncate(report.Outages, maxRows, report.OutagesLeftOut);
+    public (IReadOnlyList<ReportedOutage> Rows, int OmittedCount) Outages { get; } = Truncate(report.Outages, maxRows, report.OutagesLeftOut);
 
-    public (IReadOnlyList<ReportedRule> Rows, int More) Rules { get; } = Truncate(report.Rules, maxRows);
+    public (IReadOnlyList<ReportedRule> Rows, int OmittedCount) Rules { get; } = Truncate(report.Rules, maxRows);
 
     /// <summary>The disks that are nearly full or are projected to fill up within a year.</summary>
-    public (IReadOnlyList<ReportedDisk> Rows, int More) Disks { get; } = Truncate(
+    public (IReadOnlyList<ReportedDisk> Rows, int OmittedCount) Disks { get; } = Truncate(
         report.Disks.Where(d => d.FullMs > 0 || d.Used >= NearlyFullThreshold), maxRows);
 
     public bool HasQuotas { get; } = report.Nodes.Any(n => n.QuotaBytes > 0);
 
     /// <summary>The nodes closest to their quota, or the nodes with the most traffic if no quotas are configured.</summary>
-    public (IReadOnlyList<ReportedThing> Rows, int More) Traffic { get; } = report.Nodes.Any(n => n.QuotaBytes > 0)
+    public (IReadOnlyList<ReportedThing> Rows, int OmittedCount) Traffic { get; } = report.Nodes.Any(n => n.QuotaBytes > 0)
         ? Truncate(
             report.Nodes.Where(n => n.QuotaBytes > 0)
                 .OrderByDescending(n => double.IsNaN(n.CountedBytes) ? -1 : n.CountedBytes / n.QuotaBytes), maxRows)
@@ -71,7 +71,7 @@ internal sealed class ReportSections(ReportAnswer report, int maxRows)
             .DefaultIfEmpty(double.NaN)
             .Average())];
 
-    private static (IReadOnlyList<T> Rows, int More) Truncate<T>(IEnumerable<T> items, int maxRows, int omittedCount = 0)
+    private static (IReadOnlyList<T> Rows, int OmittedCount) Truncate<T>(IEnumerable<T> items, int maxRows, int omittedCount = 0)
     {
         var rows = items.ToList();
         return (rows.Take(maxRows).ToList(), Math.Max(0, rows.Count - maxRows) + omittedCount);

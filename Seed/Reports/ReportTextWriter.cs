@@ -54,11 +54,11 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         return _builder.ToString();
     }
 
-    private void AppendSummary(string noun, IReadOnlyList<ReportedThing> targets)
+    private void AppendSummary(string singularNoun, IReadOnlyList<ReportedThing> subjects)
     {
-        if (targets.Count > 0)
+        if (subjects.Count > 0)
         {
-            _builder.Append($"{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(targets))} available: {ReportFormatter.FormatTotals(targets, noun)}\n");
+            _builder.Append($"{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(subjects))} available: {ReportFormatter.FormatTotals(subjects, singularNoun)}\n");
         }
     }
 

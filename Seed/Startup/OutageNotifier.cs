@@ -48,7 +48,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
         var receivers = AlertRouter.GetDestinations(alert, rules)
             .SelectMany(destination => destination.Steps[0].Receivers)
             .Except(outage.Notified)
-            .Where(name => rules.Quiet.GetValueOrDefault(name)?.ShouldHold(alert.Severity, NowMs) != true);
+            .Where(name => rules.QuietHoursByReceiver.GetValueOrDefault(name)?.ShouldHold(alert.Severity, NowMs) != true);
         var completed = await SendAsync(NotificationKind.Firing, alert, receivers, rules).ConfigureAwait(false);
         Save(outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = [.. outage.Notified, .. completed] });
     }

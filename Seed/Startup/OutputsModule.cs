@@ -15,8 +15,8 @@ internal sealed class OutputsModule(ActorSystem system, SeedOptions options, IDo
     private readonly CancellationTokenSource _stoppingSource = new();
     private Task _runTask = Task.CompletedTask;
 
-    /// <summary>Wraps <paramref name="receiver"/> so that each message is also sent to the outputs.</summary>
-    public ICanTell Tee(ICanTell receiver) => options.Outputs.IsEmpty ? receiver : new Broadcast(receiver, _source);
+    /// <summary>Wraps <paramref name="target"/> so that each message is also sent to the outputs.</summary>
+    public ICanTell Tee(ICanTell target) => options.Outputs.IsEmpty ? target : new Broadcast(target, _source);
 
     /// <summary>Starts the outputs in the background.</summary>
     public void Start(IActorRef requestRouter, ICanTell membership, ICanTell checks, ICanTell alerts, ICanTell fleet)

@@ -83,21 +83,21 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         var nodesSettings = new NodesSettings(options.Name, incarnation) { RawRetention = options.RawRetention, MaxArchiveLag = TimeSpan.FromHours(6) };
         var nodes = actorFactory.ActorOf(Props.Create(() => new NodeRegistry(nodesSettings, nodesDependencies)), SeedPaths.Nodes);
 
-        var listener = singleton is null ? Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)) : null;
+        var listenerProps = singleton is null ? Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)) : null;
         var statusSubscribers = outputs.Tee(new Broadcast(fleet, new Broadcast(alerts, actorRefs.Checks)));
         var membershipDependencies = new MembershipDependencies(
             nodes,
             statusSubscribers,
             singleton?.Evidence ?? new LinkEvidence(system),
             singleton is null ? address => AgentClusters.Get(system).Down(address) : singleton.DownAgent,
-            listener,
+            listenerProps,
             clock)
         {
             Peers = actorRefs.Peers,
         };
         var settings = new MembershipSettings(options.Name, incarnation, options.Timing) { SharedDatabaseSinceMs = singleton?.JoinedAtMs };
-        var report = journal.Report + onRecoveryCompleted;
-        var membership = actorFactory.ActorOf(Props.Create(() => new MembershipActor(settings, membershipDependencies, report)), SeedPaths.Membership);
+        var onJournalStatus = journal.Report + onRecoveryCompleted;
+        var membership = actorFactory.ActorOf(Props.Create(() => new MembershipActor(settings, membershipDependencies, onJournalStatus)), SeedPaths.Membership);
 
         // The checks actor requests node statuses on startup because they may already have been published.
         var localNodeName = options.IsEmbeddedAgentEnabled ? options.Name : "";

@@ -90,7 +90,7 @@ internal sealed class SeedHost
                 options.Time,
                 membership,
                 text => log.Info("trust", text),
-                store: options.Settings.GetString(SeedStorage.StoreKey));
+                databaseAddress: options.Settings.GetString(SeedStorage.StoreKey));
             system.RegisterOnTermination(trust.Dispose);
             var cluster = Cluster.Get(system);
             if (isShared)
@@ -141,7 +141,7 @@ internal sealed class SeedHost
         using var database = DatabaseRecovery;
         if (database is { IsDeletedOrMoved: false } && database.Checkpoint() is { } error)
         {
-            _log.Warning("seed", $"Failed to checkpoint the database; copy {database.File}-wal together with the database to include the latest data: {error}");
+            _log.Warning("seed", $"Failed to checkpoint the database; copy {database.FilePath}-wal together with the database to include the latest data: {error}");
         }
 
         return database?.SaveBackupIfDeleted();
@@ -158,7 +158,7 @@ internal sealed class SeedHost
         var started = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var history = new SqlHistory(HistoryDatabase.FromConfig(system.Settings.Config), text => system.Log.Warning("{Text}", text));
         using var tableLock = isShared ? null : ClaimDatabase(history.Database, text => system.Log.Info("{Text}", text));
-        var setup = new SetupDependencies(
+        var setup = new ConfigCommandDependencies(
             options.Folder, options.Settings, options.RulesFile, options.GetEnvironmentVariable, options.Time, new Random(options.Random.Next()))
         {
             Peers = new SeedActorRefs(system).Peers,

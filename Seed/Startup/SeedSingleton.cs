@@ -27,20 +27,20 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private readonly SeedList _seeds;
     private readonly StartupGate _gate;
     private SeedsKnown _knownSeeds = new();
-    private HistorySizeReport _history = new(0, 0);
+    private HistorySizeReport _historySize = new(0, 0);
     private string _warnings = "";
     private string _fileMismatchWarning = "";
 
     /// <param name="name">The name that identifies the group of seeds to agents.</param>
-    /// <param name="sinceMs">The time at which this seed joined the group, in Unix milliseconds.</param>
+    /// <param name="joinedAtMs">The time at which this seed joined the group, in Unix milliseconds.</param>
     public SeedSingleton(
-        SeedOptions options, string name, long sinceMs, HostPort address, SqlHistory database, IActorRef region, IActorRef configHandler)
+        SeedOptions options, string name, long joinedAtMs, HostPort address, SqlHistory database, IActorRef region, IActorRef configHandler)
     {
         var log = Context.GetLogger();
         var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
         _name = name;
         _linkEvidence = new ClusterLinkEvidence(options.Time);
-        var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), name, region, _linkEvidence) { JoinedAtMs = sinceMs };
+        var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), name, region, _linkEvidence) { JoinedAtMs = joinedAtMs };
         _seeds = options.Seeds;
 
         // Subscribe before starting the actors that publish this event.
@@ -163,9 +163,9 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             _actors.Fleet.Tell(new WarningRaised("seeds", warnings), Self);
         }
 
-        if (_linkEvidence.History is var history && history != _history)
+        if (_linkEvidence.HistorySize is var history && history != _historySize)
         {
-            _history = history;
+            _historySize = history;
             _actors.Fleet.Tell(history, Self);
         }
     }
@@ -175,7 +175,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     {
         var mismatches = _linkEvidence.GetConfigMismatches(localAddress);
         var text = mismatches.Count == 0 ? ""
-            : string.Join("; ", mismatches.Select(u => $"{u.File} differs on seed {u.Place}"))
+            : string.Join("; ", mismatches.Select(u => $"{u.File} differs on seed {u.SeedAddress}"))
                 + $"; copy the active version from {localAddress}, or a failover may change the configuration";
         if (text != _fileMismatchWarning)
         {

@@ -35,7 +35,7 @@ internal static class ShardedTopology
     /// <summary>Starts the seed's actors. Agents and dashboards can connect when the task completes.</summary>
     /// <returns>The request router, and the outage monitor task, which must be awaited after shutdown.</returns>
     /// <exception cref="UserError">The database is unusable.</exception>
-    public static async Task<(IActorRef Door, Task OutageWatch)> StartAsync(
+    public static async Task<(IActorRef RequestRouter, Task OutageMonitorTask)> StartAsync(
         ActorSystem system, HostPort address, SeedOptions options, SqlHistory database, IActorRef configHandler, SeedTrust trust)
     {
         var clock = options.Time;
@@ -68,16 +68,16 @@ internal static class ShardedTopology
                 ClusterSingletonManagerSettings.Create(system)),
             SingletonPath[6..]);
 
-        var listener = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole));
+        var listenerProps = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole));
         var localName = options.Name;
         var files = new SeedConfigHashes(new Dictionary<string, string>
         {
             ["rules.conf"] = options.RulesFile,
             ["checks.conf"] = options.Folder.ChecksFile,
         });
-        var (links, down) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Get(system).Down));
+        var (links, downAgent) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Get(system).Down));
         var agents = system.ActorOf(
-            Props.Create(() => new AgentProxyManager(identity, singleton, region, listener, down, links, files, localName, health, clock)),
+            Props.Create(() => new AgentProxyManager(identity, singleton, region, listenerProps, downAgent, links, files, localName, health, clock)),
             SeedPaths.Nodes);
         var jobNode = options.IsEmbeddedAgentEnabled ? localName : name;
         var requestRouter = system.ActorOf(Props.Create(() => new RequestRouterProxy(singleton, agents, configHandler, jobNode)), SeedPaths.Dashboards);
@@ -119,7 +119,7 @@ internal static class ShardedTopology
 
             new StoreGuard(options.Settings, folder, clock).Register(database, text => system.Log.Warning("{Text}", text));
             var metadata = new StoreMetadata(database);
-            var name = metadata.GetOrAdd(StoreMetadata.MonitorName, self.Name);
+            var name = metadata.GetOrAdd(StoreMetadata.SharedSeedNameKey, self.Name);
             if (File.Exists(file))
             {
                 system.Log.Warning("Ignoring the history in {File} because this seed uses the shared database", file);
@@ -131,7 +131,7 @@ internal static class ShardedTopology
             if (folder.HasCaKey)
             {
                 // The retention must be stored first, because other seeds apply the defaults to unset values once the issuer is recorded.
-                metadata.Set(StoreMetadata.Issuer, self.Name);
+                metadata.Set(StoreMetadata.IssuerKey, self.Name);
             }
 
             _ = new SeedDiscovery(system, table, self, dependencies, clock).RunAsync();
@@ -164,18 +164,18 @@ internal static class ShardedTopology
         var archiveSettings = options.Archive with { SharedRetention = () => retention.Current };
         var nodeHistory = new NodeHistory(system.ActorSelection(LocalNodeRegistry.Path), database, text => log.Warning("{Text}", text));
         var archiveActor = new SeedActorRefs(system).Archive;
-        var reports = new SeedActorRefs(system).Nodes;
-        var local = system.ActorOf(Props.Create(() => new LocalNodeRegistry(archiveActor, nodeHistory)), LocalNodeRegistry.Name);
+        var statusTarget = new SeedActorRefs(system).Nodes;
+        var localRegistry = system.ActorOf(Props.Create(() => new LocalNodeRegistry(archiveActor, nodeHistory)), LocalNodeRegistry.Name);
         var maxBytes = FleetParts.GetMaxPageBytes(system.Settings.Config);
         var random = options.Random;
         var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random)), "samples");
-        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, local, reports, database, clock)), SeedPaths.Archive);
+        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, localRegistry, statusTarget, database, clock)), SeedPaths.Archive);
         var settings = new NodesSettings(options.Name, incarnation)
         {
             SharedRawRetention = () => retention.Current.Raw,
             MaxArchiveLag = TimeSpan.FromHours(6),
         };
-        var nodeDependencies = new ShardedNodeDependencies(settings, database, local, samples, clock) { IsPing = r => Ping.GetPeerId(r) is not null };
+        var nodeDependencies = new ShardedNodeDependencies(settings, database, localRegistry, samples, clock) { IsPing = r => Ping.GetPeerId(r) is not null };
         var history = new HistoryReader(database, text => log.Warning("{Text}", text));
         var sharding = ClusterSharding.Get(system);
         var shardingSettings = ClusterShardingSettings.Create(system);

@@ -40,11 +40,11 @@ internal sealed class HistoryDatabase
         """;
 
     // The columns required by the journal plugin, as defined in its journal.sql.default configuration.
-    private static readonly string[] _journalColumns =
+    private static readonly string[] JournalColumns =
         ["ordering", "created", "deleted", "persistence_id", "sequence_number", "message", "manifest", "identifier", "writer_uuid"];
 
     // The plugin creates each table separately, so these tables may exist without the journal if the first startup was interrupted.
-    private static readonly string[] _auxiliaryTables = ["snapshot", "tags", "sqlite_sequence"];
+    private static readonly string[] AuxiliaryTables = ["snapshot", "tags", "sqlite_sequence"];
 
     private readonly Func<DbConnection> _connectionFactory;
     private readonly Lock _lock = new();
@@ -272,8 +272,8 @@ internal sealed class HistoryDatabase
             ? "SELECT name FROM sqlite_master WHERE type = 'table'"
             : ListPostgresTablesSql);
         var conflict = tables.Contains("journal")
-            ? _journalColumns.Except(GetJournalColumns(connection)).Select(c => $"the journal table is missing column {c}").FirstOrDefault()
-            : tables.Except(_auxiliaryTables).Select(t => $"found table {t} but no journal table").FirstOrDefault();
+            ? JournalColumns.Except(GetJournalColumns(connection)).Select(c => $"the journal table is missing column {c}").FirstOrDefault()
+            : tables.Except(AuxiliaryTables).Select(t => $"found table {t} but no journal table").FirstOrDefault();
         if (conflict is null && tables.Count == 0 && IsSqlite && QueryInt64(connection, "PRAGMA application_id") != 0)
         {
             conflict = "application_id is set";

@@ -16,7 +16,7 @@ internal interface IDocumentStore<T>
 
     /// <summary>Updates the document under an exclusive lock.</summary>
     /// <param name="update">Returns the updated document and a result for the caller.</param>
-    TResult Update<TResult>(Func<T, (T Book, TResult Result)> update);
+    TResult Update<TResult>(Func<T, (T Document, TResult Result)> update);
 }
 
 /// <summary>
@@ -57,7 +57,7 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
     /// <summary>Updates the document. The file is written only if the content has changed.</summary>
     /// <param name="update">Returns the updated document and a result for the caller.</param>
     /// <exception cref="UserError">The file cannot be written, or acquiring the lock timed out.</exception>
-    public TResult Update<TResult>(Func<T, (T Book, TResult Result)> update)
+    public TResult Update<TResult>(Func<T, (T Document, TResult Result)> update)
     {
         try
         {

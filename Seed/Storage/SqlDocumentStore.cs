@@ -14,7 +14,7 @@ internal sealed class SqlDocumentStore<T>(Func<DbConnection> openConnection, str
     public T Read() => Update(document => (document, document));
 
     /// <exception cref="UserError">The database is unavailable.</exception>
-    public TResult Update<TResult>(Func<T, (T Book, TResult Result)> update)
+    public TResult Update<TResult>(Func<T, (T Document, TResult Result)> update)
     {
         try
         {

@@ -41,7 +41,7 @@ internal static class ActionCommand
                 Lines = run.Arguments.GetValue(lines),
                 Filter = run.Arguments.GetValue(grep) ?? "",
             };
-            await using var link = SeedLink.OpenAny(run, JoinedSeed.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
+            await using var link = SeedLink.OpenWithFailover(run, JoinedSeed.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
             if (actionRequest.Verb.Length == 0)
             {
                 await ListAllowedActionsAsync(run, link, actionRequest).ConfigureAwait(false);

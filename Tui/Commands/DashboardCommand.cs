@@ -29,7 +29,7 @@ internal static class DashboardCommand
         var exitReason = await RunDashboardAsync(run, seed, options => options, CancellationToken.None).ConfigureAwait(false);
 
         // Shells expect exit code 143 (128 + SIGTERM) from a process terminated by a signal.
-        return exitReason == ExitReason.Ended ? 143 : ExitCodes.Success;
+        return exitReason == ExitReason.Terminated ? 143 : ExitCodes.Success;
     }
 
     /// <summary>Runs the dashboard until the user quits, the terminal closes or the token is canceled.</summary>
@@ -51,7 +51,7 @@ internal static class DashboardCommand
 
         var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);
         var certificateFiles = SeedLink.CheckCertificate(run, certificate); // Fail before drawing starts.
-        var connectTask = Task.Run(() => SeedLink.OpenAny(run, seed, certificate), CancellationToken.None);
+        var connectTask = Task.Run(() => SeedLink.OpenWithFailover(run, seed, certificate), CancellationToken.None);
         var options = CreateOptions(run, seed) with { IsOperator = IsOperatorCertificate(certificateFiles) };
         return await Dashboard.RunAsync(connectTask, configure(options), cancellationToken).ConfigureAwait(false);
     }

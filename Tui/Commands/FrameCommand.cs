@@ -57,7 +57,7 @@ internal static class FrameCommand
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
         var theme = new Theme(ColorDepth.None, Theme.IsUtf8(GetEnvironmentVariable) ? GlyphTier.Full : GlyphTier.Ascii);
         var time = run.Context.Time;
-        var state = new AppState(new Clock(time), link.Seed.ToString(), theme, ViewCatalog.Pages);
+        var state = new AppState(new Clock(time), link.Seed.ToString(), theme, ViewCatalog.Default);
         var channel = Channel.CreateUnbounded<Action<AppState>>();
         var settings = new SeedPollerOptions(CurrentUser.GetName(GetEnvironmentVariable), ProgramContext.Version, time) { Failover = link.Failover };
         Action<Action<AppState>> post = change => channel.Writer.TryWrite(change);
@@ -65,7 +65,7 @@ internal static class FrameCommand
         var poller = link.System.ActorOf(Props.Create(() => new SeedPoller(router, settings, post)), "dashboard-asker");
         var view = state.Views.Single(v => v.Name == viewName);
         var screen = new Screen(width, height);
-        Action draw = () => Page.Draw(screen, state);
+        Action draw = () => DashboardRenderer.Draw(screen, state);
         await LoadViewDataAsync(state, view, options, draw, channel.Reader, requests => poller.Tell(requests, ActorRefs.NoSender), time)
             .ConfigureAwait(false);
         if (!state.Fleet.IsLoaded)

@@ -94,7 +94,7 @@ internal static class HistoryCommand
         }
 
         var fleet = new FleetState();
-        await link.ReadAsync(fleet).ConfigureAwait(false);
+        await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
         if (fleet.FindByName(nodePattern) is { } exactMatch)
         {
             return [exactMatch.Id];

@@ -5,7 +5,7 @@ internal static class OperatorCommandRunner
     public static async Task<int> RunAsync(ProgramRun run, Func<string, object> createRequest)
     {
         var userName = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
-        await using var link = SeedLink.OpenAny(run, JoinedSeed.ResolveAddress(run.Settings), TryGetOperatorCertificate(run));
+        await using var link = SeedLink.OpenWithFailover(run, JoinedSeed.ResolveAddress(run.Settings), TryGetOperatorCertificate(run));
         var result = await link.AskAsync<OperatorDone>(createRequest(userName)).ConfigureAwait(false);
         await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(result.Text)).ConfigureAwait(false);
         return ExitCodes.Success;

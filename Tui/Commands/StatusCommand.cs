@@ -50,7 +50,7 @@ internal static class StatusCommand
     private static async Task<FleetState> GetCurrentFleetAsync(SeedLink link, Clock clock)
     {
         var fleet = new FleetState();
-        await link.ReadAsync(fleet, includeMembers: true).ConfigureAwait(false);
+        await link.UpdateFleetAsync(fleet, includeMembers: true).ConfigureAwait(false);
         clock.SyncWithSeed(fleet.TimeMs);
         return fleet;
     }
@@ -60,10 +60,10 @@ internal static class StatusCommand
         var fleet = new FleetState();
         return FollowOption.RunAsync(run, async () =>
         {
-            if (!await link.ReadAsync(fleet).ConfigureAwait(false))
+            if (!await link.UpdateFleetAsync(fleet).ConfigureAwait(false))
             {
                 fleet = new FleetState();
-                await link.ReadAsync(fleet).ConfigureAwait(false);
+                await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
             }
 
             WriteJson(run, fleet);

@@ -30,7 +30,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private readonly ICanTell _endpoint;
     private readonly SeedPollerOptions _options;
     private readonly Action<Action<AppState>> _post;
-    private readonly HashSet<string> _busyLanes = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _busyQueues = new(StringComparer.Ordinal);
     private Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private ulong _incarnation;
     private bool _isHandshakeComplete;
@@ -51,7 +51,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         Receive<ResponseReceived>(OnResponseReceived);
         Receive<Action>(callback => callback()); // Timer callback.
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
-        Receive<ConnectionError>(problem => _linkError = problem.Text);
+        Receive<ConnectionError>(error => _linkError = error.Text);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -74,7 +74,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         _isHandshakeComplete = true;
         _linkError = "";
         _options.Failover?.HandleWelcome(welcome);
-        MarkDue(isVital: true);
+        MarkDue(isRequired: true);
         SendDueRequests();
     }
 
@@ -99,8 +99,8 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         {
             var seedRequest = entry.Request;
             var isReachable = seedRequest.IsRequired ? _isHandshakeComplete : _isLive;
-            if (isReachable && entry.DueAt <= Now && !seedRequest.IsHeld && entry.RequiredHandledCount <= _handledCount && _postedCount - _handledCount <= MaxPendingResponses
-                && (seedRequest.QueueName.Length == 0 || _busyLanes.Add(seedRequest.QueueName)))
+            if (isReachable && entry.DueAt <= Now && !seedRequest.IsPaused && entry.RequiredHandledCount <= _handledCount && _postedCount - _handledCount <= MaxPendingResponses
+                && (seedRequest.QueueName.Length == 0 || _busyQueues.Add(seedRequest.QueueName)))
             {
                 entry.DueAt = null;
                 Send(seedRequest, entry);
@@ -120,7 +120,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private void OnResponseReceived(ResponseReceived received)
     {
         var (seedRequest, entry, sentAt, response) = received;
-        _busyLanes.Remove(seedRequest.QueueName);
+        _busyQueues.Remove(seedRequest.QueueName);
         _postedCount++;
         _post(state => state.Apply(seedRequest, response));
         if (entry is not null && _entries.GetValueOrDefault(seedRequest.Key) == entry)
@@ -159,13 +159,13 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
             // Resend all requests after a reconnect or a seed restart, because some may have been lost.
             _isLive = true;
             _incarnation = frame.SeedIncarnation;
-            MarkDue(isVital: false);
+            MarkDue(isRequired: false);
         }
     }
 
-    private void MarkDue(bool isVital)
+    private void MarkDue(bool isRequired)
     {
-        foreach (var entry in _entries.Values.Where(e => e.Request.IsRequired == isVital))
+        foreach (var entry in _entries.Values.Where(e => e.Request.IsRequired == isRequired))
         {
             entry.DueAt = TimeSpan.Zero;
         }

@@ -35,15 +35,15 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
         }
     }
 
-    public override void Draw(TableCell cell, FleetRow row, FleetFreshness fleet)
+    public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness)
     {
         if (Unit == "1")
         {
-            DrawPercentage(cell, GetValue(row), fleet);
+            DrawPercentage(cell, GetValue(row), freshness);
         }
         else
         {
-            DrawQuantity(cell, Quantity.Measure(GetValue(row), Unit, cell.Buffer), Unit, metric.Text, fleet);
+            DrawQuantity(cell, Quantity.Measure(GetValue(row), Unit, cell.Buffer), Unit, metric.Text, freshness);
         }
     }
 

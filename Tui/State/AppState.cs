@@ -91,7 +91,7 @@ internal sealed class AppState
     public AlertCurve AlertCurve { get; } = new();
 
     /// <summary>The status message shown in the footer, such as the result of a command, and whether it indicates success.</summary>
-    public (string Text, bool Done) Notice { get; set; } = ("", true);
+    public (string Text, bool IsSuccess) Notice { get; set; } = ("", true);
 
     /// <summary>The commands that have not been sent to the seed yet.</summary>
     public Queue<SeedRequest> PendingCommands { get; } = new();
@@ -156,7 +156,7 @@ internal sealed class AppState
                 Apply(frame);
             }
         })
-        { IsRequired = true, IsHeld = IsFramePending, Interval = CoalesceInterval };
+        { IsRequired = true, IsPaused = IsFramePending, Interval = CoalesceInterval };
         yield return Alerts.CreateRequest();
         if (History.CreateRequest(Apply) is { } historyRequest)
         {

@@ -99,11 +99,11 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
 
         var (name, arguments) = Split(text);
         var available = getCommands(state);
-        var command = available.FirstOrDefault(w => w.Name == name)
-            ?? (available.Where(w => w.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
+        var command = available.FirstOrDefault(c => c.Name == name)
+            ?? (available.Where(c => c.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
         if (command is null)
         {
-            _prompt.Error = $"unknown command \"{name}\"{Hosting.CommandLine.DidYouMean.FormatHint(name, available.Select(w => w.Name))}";
+            _prompt.Error = $"unknown command \"{name}\"{Hosting.CommandLine.DidYouMean.FormatHint(name, available.Select(c => c.Name))}";
         }
         else if (command.Run(state, arguments) is { } error)
         {
@@ -149,10 +149,10 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
         var (name, _) = Split(text);
         if (!text.Contains(' ', StringComparison.Ordinal))
         {
-            return FilterSuggestions(available.Select(w => new Suggestion(w.Name, w.Arguments.Length > 0 ? $"{w.Arguments}  {w.Description}" : w.Description)), text);
+            return FilterSuggestions(available.Select(c => new Suggestion(c.Name, c.Arguments.Length > 0 ? $"{c.Arguments}  {c.Description}" : c.Description)), text);
         }
 
-        if (available.FirstOrDefault(w => w.Name == name) is not { } command)
+        if (available.FirstOrDefault(c => c.Name == name) is not { } command)
         {
             return [];
         }

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Tui.State;
 internal sealed record HardwarePart(string Name, string Readings, string State, int SeverityLevel)
 {
     // The hw.status states that are displayed, in descending order of severity.
-    private static readonly (string State, string Word, int Badness)[] ReportedStates =
+    private static readonly (string State, string Label, int Severity)[] ReportedStates =
     [
         ("failed", "failed", 3), ("degraded", "degraded", 2), ("low", "low battery", 2), ("discharging", "on battery", 1),
         ("disconnected", "unplugged", 0),

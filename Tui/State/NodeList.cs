@@ -20,7 +20,7 @@ internal sealed class NodeList : RowList<FleetRow>
     private readonly RowOrder _order = new();
     private NodeFilter _filter = NodeFilter.None;
     private FleetState? _fleet;
-    private int _shape = -1;
+    private int _structureVersion = -1;
     private long _frameCount;
     private long _lastSortSecond;
     private (FleetCounts? Fleet, int Alerts) _lastRankInputs;
@@ -87,7 +87,7 @@ internal sealed class NodeList : RowList<FleetRow>
     public void Refresh(FleetState fleet)
     {
         var second = fleet.TimeMs / 1000;
-        var nodeSetChanged = _fleet != fleet || _shape != fleet.StructureVersion;
+        var nodeSetChanged = _fleet != fleet || _structureVersion != fleet.StructureVersion;
         if (nodeSetChanged)
         {
             _order.Reset(fleet.Rows);
@@ -103,7 +103,7 @@ internal sealed class NodeList : RowList<FleetRow>
         }
 
         _fleet = fleet;
-        _shape = fleet.StructureVersion;
+        _structureVersion = fleet.StructureVersion;
         _frameCount = fleet.FrameCount;
         var rankInputs = (fleet.Counts, GetAlertsVersion());
         var orderMayHaveChanged = _filter.Text.Length > 0 || SortColumn.IsNumeric || (SortColumn == NodeColumn.State && rankInputs != _lastRankInputs);
@@ -113,7 +113,7 @@ internal sealed class NodeList : RowList<FleetRow>
             _lastRankInputs = rankInputs;
             _needsSort = false;
             _order.Sort(GetSortPosition);
-            Show(_order);
+            SetRows(_order);
         }
     }
 

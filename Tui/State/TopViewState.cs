@@ -91,7 +91,7 @@ internal sealed class TopViewState
         ResponseSelection = selection;
         Response = response;
         Error = "";
-        Entries.Show(response.Entries);
+        Entries.SetRows(response.Entries);
     }
 
     public void SetError(string error) => Error = error;

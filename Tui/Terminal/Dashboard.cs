@@ -57,7 +57,7 @@ internal static class Dashboard
             new Clock(options.Time) { ShowTimeZone = CurrentUser.MayBeRemote(options.Environment) },
             options.SeedAddress,
             theme,
-            ViewCatalog.Pages,
+            ViewCatalog.Default,
             options.AskBeforeQuit)
         { User = options.User, IsOperator = options.IsOperator, Themes = options.Themes };
         if (options.Preferences?.Read(out var error) is { } preferences)
@@ -73,7 +73,7 @@ internal static class Dashboard
         using var registration = cancellationToken.Register(() =>
         {
             port.Abandon(); // A write may be blocked.
-            loop.RequestExit(ExitReason.Ended);
+            loop.RequestExit(ExitReason.Terminated);
         });
         var pollerChannel = new SeedPollerChannel();
         var callbacks = new WindowCallbacks(pollerChannel.Tell, () => loop.RequestExit(ExitReason.Quit), loop.RequestRedraw, loop.RequestSuspend)
@@ -130,7 +130,7 @@ internal static class Dashboard
             }
             catch
             {
-                loop.RequestExit(ExitReason.Ended);
+                loop.RequestExit(ExitReason.Terminated);
                 throw;
             }
         }

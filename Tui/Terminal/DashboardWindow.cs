@@ -116,7 +116,7 @@ internal sealed class DashboardWindow : Runnable
     protected override bool OnClearingViewport()
     {
         // Draw here so that the active view is painted in full before any overlays.
-        Page.Draw(new Screen(App!.Driver!.GetOutputBuffer()), _state);
+        DashboardRenderer.Draw(new Screen(App!.Driver!.GetOutputBuffer()), _state);
         return true;
     }
 

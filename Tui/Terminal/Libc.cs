@@ -55,22 +55,22 @@ internal static unsafe partial class Libc
     public static partial int Pipe(int* descriptors, int flags);
 
     [LibraryImport("libc", EntryPoint = "dup2", SetLastError = true)]
-    public static partial int Duplicate(int descriptor, int over);
+    public static partial int Duplicate(int descriptor, int target);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     public static partial int Kill(int process, int signal);
 
     [LibraryImport("libc", EntryPoint = "getpgid")]
-    public static partial int ProcessGroup(int process);
+    public static partial int GetProcessGroupId(int process);
 
     [LibraryImport("libc", EntryPoint = "getsid")]
-    public static partial int Session(int process);
+    public static partial int GetSessionId(int process);
 
     [StructLayout(LayoutKind.Sequential)]
     public struct PollDescriptor
     {
         public int Descriptor;
         public short Events;
-        public short Returned;
+        public short ReturnedEvents;
     }
 }

@@ -8,7 +8,7 @@ internal enum ExitReason
 {
     Quit,
     Hangup,
-    Ended,
+    Terminated,
 }
 
 /// <summary>
@@ -73,7 +73,7 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
             }
         }
 
-        return _exit.Task.IsCompleted ? _exit.Task.Result : ExitReason.Ended;
+        return _exit.Task.IsCompleted ? _exit.Task.Result : ExitReason.Terminated;
     }
 
     /// <summary>Ends the loop after the terminal has responded or a short timeout has elapsed. Can be called from any thread.</summary>
@@ -143,7 +143,7 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
         WaitForInput();
     }
 
-    private void ResetTerminalModes() => port.TryWrite(Encoding.ASCII.GetBytes(TerminalModes.ResetSequence));
+    private void ResetTerminalModes() => port.WriteWithTimeout(Encoding.ASCII.GetBytes(TerminalModes.ResetSequence));
 
     /// <summary>
     /// Exits or suspends after the outstanding status response has arrived, because the shell would treat a late response as keyboard

@@ -69,7 +69,7 @@ internal sealed unsafe class TerminalPort : IDisposable
         get
         {
             var descriptor = new Libc.PollDescriptor { Descriptor = _terminal, Events = Libc.PollOut };
-            return Libc.Poll(&descriptor, 1, 0) > 0 && descriptor.Returned == Libc.PollOut;
+            return Libc.Poll(&descriptor, 1, 0) > 0 && descriptor.ReturnedEvents == Libc.PollOut;
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed unsafe class TerminalPort : IDisposable
             return PortEvent.None;
         }
 
-        if (descriptors[0].Returned != 0)
+        if (descriptors[0].ReturnedEvents != 0)
         {
             var discard = stackalloc byte[64];
             while (Libc.Read(_wakeRead, discard, 64) == 64)
@@ -92,8 +92,8 @@ internal sealed unsafe class TerminalPort : IDisposable
             }
         }
 
-        return (descriptors[1].Returned & (Libc.PollHangUp | Libc.PollError)) != 0 ? PortEvent.HangUp
-            : (descriptors[1].Returned & Libc.PollIn) != 0 ? PortEvent.Input
+        return (descriptors[1].ReturnedEvents & (Libc.PollHangUp | Libc.PollError)) != 0 ? PortEvent.HangUp
+            : (descriptors[1].ReturnedEvents & Libc.PollIn) != 0 ? PortEvent.Input
             : PortEvent.Woken;
     }
 
@@ -101,7 +101,7 @@ internal sealed unsafe class TerminalPort : IDisposable
     public int Read(Span<byte> bytes)
     {
         var descriptor = new Libc.PollDescriptor { Descriptor = _terminal, Events = Libc.PollIn };
-        if (Libc.Poll(&descriptor, 1, 0) <= 0 || descriptor.Returned != Libc.PollIn)
+        if (Libc.Poll(&descriptor, 1, 0) <= 0 || descriptor.ReturnedEvents != Libc.PollIn)
         {
             return 0;
         }
@@ -125,7 +125,7 @@ internal sealed unsafe class TerminalPort : IDisposable
     public bool Write(ReadOnlySpan<byte> bytes) => WriteCore(bytes, int.MaxValue);
 
     /// <summary>Writes as many bytes as the terminal accepts within 500 ms.</summary>
-    public void TryWrite(ReadOnlySpan<byte> bytes) => WriteCore(bytes, MaxShutdownPolls);
+    public void WriteWithTimeout(ReadOnlySpan<byte> bytes) => WriteCore(bytes, MaxShutdownPolls);
 
     /// <summary>Suspends the whole process group, as Ctrl-Z does in cooked mode, and returns when the shell resumes the job.</summary>
     /// <remarks>

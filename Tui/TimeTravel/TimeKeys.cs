@@ -13,7 +13,7 @@ internal static class TimeKeys
     /// <summary>
     /// The key hints for the history bar, most useful first. The arrow keys are omitted because their step depends on the view.
     /// </summary>
-    public static readonly (string Key, string Meaning)[] Hints =
+    public static readonly (string Key, string Label)[] Hints =
         [("n", "now"), ("[ ]", "10 s"), ("{ }", "1 min"), ("( )", "10 min"), ("< >", "1 h"), ("t", "go to")];
 
     private static readonly (char Back, char Forward, long Step)[] BracketSteps =

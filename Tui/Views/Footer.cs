@@ -17,7 +17,7 @@ internal static class Footer
         var x = 1;
         if (GetNotice(state) is { Text.Length: > 0 } notice)
         {
-            screen.DrawField(x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.Done ? theme.Good : theme.Warn));
+            screen.DrawField(x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.IsSuccess ? theme.Good : theme.Warn));
             x = GetKeyHintsStart(state, screen.Width);
         }
 
@@ -57,14 +57,14 @@ internal static class Footer
     }
 
     /// <summary>Returns the result of the last command. The result is empty in the alerts view, which displays notices itself.</summary>
-    private static (string Text, bool Done) GetNotice(AppState state) => state.View is AlertsView ? ("", true) : state.Notice;
+    private static (string Text, bool IsSuccess) GetNotice(AppState state) => state.View is AlertsView ? ("", true) : state.Notice;
 
     private static int GetKeyHintsStart(AppState state, int width) =>
         GetNotice(state).Text is { Length: > 0 } notice ? MeasureWidth(notice, width) + 4 : 1;
 
     private static int MeasureWidth(string notice, int width) => Math.Min(DisplayWidth.GetTextWidth(notice), width - 2);
 
-    private static int MeasureWidth(PageKey key, Theme theme) => DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
+    private static int MeasureWidth(ViewKey key, Theme theme) => DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
 
     private static void DrawPrompt(Screen screen, int y, Prompt prompt, Theme theme)
     {

@@ -16,14 +16,14 @@ internal static class Input
     {
         {
             "switch view",
-            new PageKey(
+            new ViewKey(
                 "1 2 3 …  Tab", "", 0, (Key.Tab, static state => CycleTab(state, 1)), (Key.Tab.WithShift, static state => CycleTab(state, -1)))
         },
-        { "toggle help", new PageKey("?", "", 0, ('?', ToggleHelp), (Key.F1, ToggleHelp)) },
-        { "open the command line; Tab completes", new PageKey(':', "", 0, static state => state.CommandInput.Begin(state)) },
-        { "redraw the screen", new PageKey("Ctrl-L", "", 0, (Key.L.WithCtrl, static state => state.RedrawRequested = true)) },
-        { "suspend to the shell; resume with fg", new PageKey("Ctrl-Z", "", 0, (Key.Z.WithCtrl, static state => state.SuspendRequested = true)) },
-        { "quit", new PageKey("q  Ctrl-C", "", 0, ('q', Quit), (Key.C.WithCtrl, Quit)) },
+        { "toggle help", new ViewKey("?", "", 0, ('?', ToggleHelp), (Key.F1, ToggleHelp)) },
+        { "open the command line; Tab completes", new ViewKey(':', "", 0, static state => state.CommandInput.Begin(state)) },
+        { "redraw the screen", new ViewKey("Ctrl-L", "", 0, (Key.L.WithCtrl, static state => state.RedrawRequested = true)) },
+        { "suspend to the shell; resume with fg", new ViewKey("Ctrl-Z", "", 0, (Key.Z.WithCtrl, static state => state.SuspendRequested = true)) },
+        { "quit", new ViewKey("q  Ctrl-C", "", 0, ('q', Quit), (Key.C.WithCtrl, Quit)) },
     });
 
     public static void OnKey(AppState state, Key key)
@@ -142,9 +142,9 @@ internal static class Input
 
     public static void Quit(AppState state)
     {
-        if (state.Form is not QuitForm && state.AskBeforeQuit?.Invoke().ConfirmationPrompt is { } question)
+        if (state.Form is not QuitForm && state.AskBeforeQuit?.Invoke().ConfirmationPrompt is { } confirmationPrompt)
         {
-            state.Form = new QuitForm(question);
+            state.Form = new QuitForm(confirmationPrompt);
         }
         else
         {

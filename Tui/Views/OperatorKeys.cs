@@ -5,7 +5,7 @@ internal static class OperatorKeys
 {
     public const string AccessDeniedMessage = "operator role required; run `Seed token create --role operator` and rejoin";
 
-    public static IReadOnlyList<PageKey> GetAvailableKeys(AppState state) =>
+    public static IReadOnlyList<ViewKey> GetAvailableKeys(AppState state) =>
         state.IsOperator ? state.View.Keys.Hints : [.. state.View.Keys.Hints.Where(k => !k.RequiresOperator)];
 
     public static bool IsDenied(AppState state, Key key) => !state.IsOperator && state.View.Keys.RequiresOperator(key);

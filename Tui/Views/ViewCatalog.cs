@@ -18,7 +18,7 @@ internal static class ViewCatalog
 {
     // Views are created lazily because most commands need only their names. Creating a view initializes the UI library, which doubles the
     // run time of a command.
-    private static readonly (string Name, Func<IView> Make)[] All =
+    private static readonly (string Name, Func<IView> Create)[] All =
     [
         ("nodes", static () => new NodesView()),
         ("node", static () => new NodeView()),
@@ -40,7 +40,7 @@ internal static class ViewCatalog
 
     public static IEnumerable<string> Names => All.Select(v => v.Name);
 
-    public static ViewSet Pages => new(Create(), PaletteCommands.GetAll);
+    public static ViewSet Default => new(Create(), PaletteCommands.GetAll);
 
-    public static IReadOnlyList<IView> Create() => [.. All.Select(v => v.Make())];
+    public static IReadOnlyList<IView> Create() => [.. All.Select(v => v.Create())];
 }

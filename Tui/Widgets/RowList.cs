@@ -51,7 +51,7 @@ internal class RowList<T> : TableView, ITableSource
     /// <summary>
     /// Replaces the rows and preserves the selection. If the selected item was removed, the row at the same index is selected.
     /// </summary>
-    public void Show(IReadOnlyList<T> rows)
+    public void SetRows(IReadOnlyList<T> rows)
     {
         Rows = rows;
         var index = _trackedItem is null ? 0 : IndexOf(_trackedItem);

@@ -44,7 +44,7 @@ internal static class HoconConcatenation
         {
             // A substituted null becomes an empty string, whereas a literal null becomes the text "null".
             var isSubstitutedNull = part is SubstitutionNode && value is HoconScalar { IsNull: true };
-            text.Append(part is WhitespaceNode blank ? blank.Text : isSubstitutedNull ? "" : (value as HoconScalar)?.Text);
+            text.Append(part is WhitespaceNode whitespace ? whitespace.Text : isSubstitutedNull ? "" : (value as HoconScalar)?.Text);
             if (text.Length > HoconLimits.MaxResultSize)
             {
                 throw new HoconException(origin, "concatenated string is too long; check for substitutions that expand exponentially");

@@ -54,7 +54,7 @@ internal static class QueryBenchmarkCommand
         {
             var fleet = (FleetFrame)await router.Ask<object>(new FleetPull(), RequestTimeout).ConfigureAwait(false);
             var names = fleet.Nodes.Select(n => n.Identity.Name).Where(n => n.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
-            var queryKinds = new (string Name, Func<object> Question)[]
+            var queryKinds = new (string Name, Func<object> Field)[]
             {
                 ("last_hour_1s", () => CreateHistoryQuery(names, HourMs, 1000)),
                 ("day_1min", () => CreateHistoryQuery(names, 24 * HourMs, MinuteMs)),

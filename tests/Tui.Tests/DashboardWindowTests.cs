@@ -114,10 +114,10 @@ public sealed class DashboardWindowTests : WindowTestBase
     {
         _window.Post(state => state.Apply(_state.GetRequests().First(), SampleFleet.CreateDeltaFrame(26, 1)));
         _ = ScreenText;
-        Assert.True(GetFleetRequest().IsHeld);
+        Assert.True(GetFleetRequest().IsPaused);
         _window.OnFrameSent();
         _window.OnIdle();
-        Assert.False(GetFleetRequest().IsHeld);
+        Assert.False(GetFleetRequest().IsPaused);
 
         SeedRequest GetFleetRequest() => _sentToSeed.OfType<ActiveRequests>().Last().Requests.Single(q => q.Request is FleetPull);
     }

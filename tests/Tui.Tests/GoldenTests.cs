@@ -162,7 +162,7 @@ public sealed class GoldenTests
         var time = new ManualTimeProvider(SampleFleet.Now);
         var state = scene switch
         {
-            "nodes-connecting" => new AppState(new Clock(time), "10.0.0.5:4053", theme, ViewCatalog.Pages),
+            "nodes-connecting" => new AppState(new Clock(time), "10.0.0.5:4053", theme, ViewCatalog.Default),
             "nodes-few" => SampleFleet.CreateState(theme, time, nodes: 4),
             "map-thousand" => SampleFleet.CreateState(theme, time, nodes: 1000),
             "nodes-empty" => SampleFleet.CreateState(theme, time, nodes: 0),
@@ -176,7 +176,7 @@ public sealed class GoldenTests
         state.Nodes.Refresh(state.Fleet);
         time.Now += scene == "nodes-stale" ? TimeSpan.FromSeconds(95) : TimeSpan.Zero;
         var screen = new Screen(width, height);
-        Page.Draw(screen, state);
+        DashboardRenderer.Draw(screen, state);
         return screen;
     }
 

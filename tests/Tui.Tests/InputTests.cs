@@ -53,7 +53,7 @@ public sealed class InputTests : ViewTestBase
     public void View_key_bindings_do_not_conflict_with_global_bindings()
     {
         static IEnumerable<Key> GetBoundKeys(KeyMap keys) =>
-            keys.Cast<PageKey>().SelectMany(k => k.Bindings).Where(a => a.Act is not null).Select(a => a.Key);
+            keys.Cast<ViewKey>().SelectMany(k => k.Bindings).Where(a => a.Handler is not null).Select(a => a.Key);
 
         Assert.Empty(ViewCatalog.Create().SelectMany(v => GetBoundKeys(v.Keys)).Intersect(GetBoundKeys(Input.GlobalKeys)));
     }
@@ -139,7 +139,7 @@ public sealed class InputTests : ViewTestBase
     public void Operator_keys_are_hidden_and_disabled_for_viewers()
     {
         var theme = new Theme(ColorDepth.None, GlyphTier.Ascii);
-        var state = new AppState(new Clock(_time), "seed", theme, ViewCatalog.Pages) { IsOperator = false };
+        var state = new AppState(new Clock(_time), "seed", theme, ViewCatalog.Default) { IsOperator = false };
         state.ShowView<AlertsView>();
         Assert.DoesNotContain(OperatorKeys.GetAvailableKeys(state), k => k.Label is "acknowledge" or "silence");
         Input.OnKey(state, 'n');
@@ -203,7 +203,7 @@ public sealed class InputTests : ViewTestBase
     public void Mouse_clicks_sort_columns_select_rows_and_switch_tabs()
     {
         var screen = new Screen(120, 40);
-        Page.Draw(screen, _state);
+        DashboardRenderer.Draw(screen, _state);
         var heading = screen.Dump().Split('\n')[2];
         Click(heading.IndexOf("MEM", StringComparison.Ordinal), 2);
         Assert.Equal(NodeColumn.FromSummary(SummaryColumn.Find("mem")!), _state.Nodes.SortColumn);

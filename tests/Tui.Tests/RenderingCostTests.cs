@@ -44,7 +44,7 @@ public sealed class RenderingCostTests(ITestOutputHelper output)
         int Draw()
         {
             writer.Reset();
-            Page.Draw(screen, state);
+            DashboardRenderer.Draw(screen, state);
             writer.WriteFrame(screen);
             return writer.Bytes.Length;
         }

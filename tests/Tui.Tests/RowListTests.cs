@@ -10,38 +10,38 @@ public sealed class RowListTests
     [Fact]
     public void The_selection_follows_its_item_after_reordering_and_updates()
     {
-        _list.Show(["a1", "b1", "c1"]);
+        _list.SetRows(["a1", "b1", "c1"]);
         _list.Select(1);
-        _list.Show(["c2", "a2", "d2", "b2"]);
+        _list.SetRows(["c2", "a2", "d2", "b2"]);
         Assert.Equal(("b2", 3), (_list.Selected, _list.SelectedIndex));
     }
 
     [Fact]
     public void Inserting_at_the_top_keeps_the_selected_item_unless_pinned_to_the_first_row()
     {
-        _list.Show(["b"]);
-        _list.Show(["a", "b"]);
+        _list.SetRows(["b"]);
+        _list.SetRows(["a", "b"]);
         Assert.Equal("b", _list.Selected);
 
         var followsTop = new RowList<string>(static (a, b) => a == b) { PinsFirstRow = true };
-        followsTop.Show(["b"]);
-        followsTop.Show(["a", "b"]);
+        followsTop.SetRows(["b"]);
+        followsTop.SetRows(["a", "b"]);
         Assert.Equal("a", followsTop.Selected);
     }
 
     [Fact]
     public void An_empty_list_has_no_selection_and_ignores_navigation_commands()
     {
-        _list.Show(["a", "b"]);
+        _list.SetRows(["a", "b"]);
         _list.Select(1);
-        _list.Show([]);
+        _list.SetRows([]);
         foreach (var command in new[] { Command.Up, Command.Down, Command.PageUp, Command.PageDown, Command.Start, Command.End })
         {
             _list.InvokeCommand(command);
             Assert.Equal((null, 0), (_list.Selected, GetVisibleRows(5).Count()));
         }
 
-        _list.Show(["a", "b"]);
+        _list.SetRows(["a", "b"]);
         Assert.Equal("a", _list.Selected);
     }
 
@@ -53,7 +53,7 @@ public sealed class RowListTests
     public void The_selected_row_is_visible_after_every_navigation_command(int height)
     {
         var random = new Random(height);
-        _list.Show([.. Enumerable.Range(0, 50).Select(i => $"{(char)('A' + i)}")]);
+        _list.SetRows([.. Enumerable.Range(0, 50).Select(i => $"{(char)('A' + i)}")]);
         Command[] commands = [Command.Up, Command.Down, Command.PageUp, Command.PageDown, Command.Start, Command.End];
         for (var i = 0; i < 200; i++)
         {
@@ -76,7 +76,7 @@ public sealed class RowListTests
     [Fact]
     public void A_second_click_on_a_row_opens_it()
     {
-        _list.Show(["a", "b", "c"]);
+        _list.SetRows(["a", "b", "c"]);
         _list.SetBounds(new Rect(0, 5, 80, 10));
         var click = new Mouse { Flags = MouseFlags.LeftButtonPressed, ScreenPosition = new(3, 6) };
         Assert.Equal((false, "b"), (_list.OnMouse(click), _list.Selected));

@@ -14,7 +14,7 @@ internal static class SampleFleet
 
     public static AppState CreateState(Theme theme, TimeProvider? time = null, int nodes = 26)
     {
-        var state = new AppState(new Clock(time ?? new ManualTimeProvider(Now)), "10.0.0.5:4053", theme, ViewCatalog.Pages);
+        var state = new AppState(new Clock(time ?? new ManualTimeProvider(Now)), "10.0.0.5:4053", theme, ViewCatalog.Default);
         state.Nodes.SortBy(NodeColumn.Name, descending: false);
         state.Apply(CreateFrame(nodes));
         state.Alerts.Apply(new AlertsFrame { Full = true });
@@ -23,7 +23,7 @@ internal static class SampleFleet
 
     /// <summary>Creates the state of a dashboard that has not received a response from the seed yet.</summary>
     public static AppState CreateUnconnectedState(TimeProvider time, Func<QuitDecision>? confirmQuit = null) =>
-        new(new Clock(time), "seed", new Theme(ColorDepth.None, GlyphTier.Ascii), ViewCatalog.Pages, confirmQuit);
+        new(new Clock(time), "seed", new Theme(ColorDepth.None, GlyphTier.Ascii), ViewCatalog.Default, confirmQuit);
 
     public static FleetFrame CreateFrame(int nodes, long version = 1)
     {

@@ -9,7 +9,7 @@ public sealed class SeedPollerTests : TestKit
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly ConcurrentQueue<(string Key, object Answer)> _responses = new();
+    private readonly ConcurrentQueue<(string Key, object Response)> _responses = new();
     private readonly AppState _state = SampleFleet.CreateState(new Theme(ColorDepth.None, GlyphTier.Ascii));
     private readonly TestProbe _router;
     private readonly IActorRef _poller;
@@ -50,7 +50,7 @@ public sealed class SeedPollerTests : TestKit
     public void A_paused_request_is_not_sent_and_a_removed_request_is_not_repeated()
     {
         Connect();
-        SetActiveRequests(1, new SeedRequest("a", new FleetAtQuery { TimeMs = 1 }, _ => { }) { IsHeld = true, Interval = PollInterval });
+        SetActiveRequests(1, new SeedRequest("a", new FleetAtQuery { TimeMs = 1 }, _ => { }) { IsPaused = true, Interval = PollInterval });
         _router.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
         SetActiveRequests(1, CreateRepeatingRequest("a", 1));
         _router.ExpectMsg<FleetAtQuery>(Timeout);
@@ -82,7 +82,7 @@ public sealed class SeedPollerTests : TestKit
         _poller.Tell(CreateSingleRequest("order", 5));
         _router.ExpectMsg<FleetAtQuery>(Timeout);
         _router.Reply(new QueryRefused { Text = "no" });
-        AwaitAssert(() => Assert.Equal("no", ((QueryRefused)_responses.Last().Answer).Text), Timeout);
+        AwaitAssert(() => Assert.Equal("no", ((QueryRefused)_responses.Last().Response).Text), Timeout);
         _router.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
     }
 

@@ -89,7 +89,7 @@ public sealed class TerminalTests : IDisposable
 
         _port.Abandon();
         Assert.False(await write.WaitAsync(TimeSpan.FromSeconds(10)));
-        await Task.Run(() => _port.TryWrite("bye"u8)).WaitAsync(TimeSpan.FromSeconds(10));
+        await Task.Run(() => _port.WriteWithTimeout("bye"u8)).WaitAsync(TimeSpan.FromSeconds(10));
         Assert.False(_port.IsWritable);
     }
 

@@ -15,7 +15,7 @@ public abstract class ViewTestBase
         get
         {
             var screen = new Screen(160, 40);
-            Page.Draw(screen, _state);
+            DashboardRenderer.Draw(screen, _state);
             return screen.Dump(trimRight: true);
         }
     }

@@ -49,7 +49,7 @@ internal sealed class DenseColumnWriter
     private readonly ByteBuffer _symbols = new();
     private readonly BitWriter _rawBits = new();
     private readonly List<DenseReferenceColumn?> _previousColumns = [];
-    private DenseEncodingSelector _search = new(0, 0);
+    private DenseEncodingSelector _encodingSelector = new(0, 0);
     private long[] _residuals = [];
 
     /// <summary>
@@ -63,7 +63,7 @@ internal sealed class DenseColumnWriter
     public void Begin(int rowCount, int searchDistance)
     {
         _previousColumns.Clear();
-        _search = new DenseEncodingSelector(rowCount, searchDistance);
+        _encodingSelector = new DenseEncodingSelector(rowCount, searchDistance);
     }
 
     /// <summary>Ends the column group and releases the references to its columns.</summary>
@@ -72,9 +72,9 @@ internal sealed class DenseColumnWriter
     /// <summary>Writes the next column of the current group.</summary>
     public void Write(ByteBuffer output, long[] values)
     {
-        var (column, encoding) = TryWriteSimple(output, values) ? default : WriteCoded(output, values, _search.SelectEncoding(values));
+        var (column, encoding) = TryWriteSimple(output, values) ? default : WriteCoded(output, values, _encodingSelector.SelectEncoding(values));
         _previousColumns.Add(column);
-        _search.Add(column, encoding);
+        _encodingSelector.Add(column, encoding);
     }
 
     /// <summary>Writes a column that does not reference other columns.</summary>

@@ -29,7 +29,7 @@ internal sealed class CustomSeriesSet
     /// </param>
     public List<string> ApplyValues(long tick, IReadOnlyList<CustomMetricSource> sources)
     {
-        _orderedSeries.ForEach(column => column.Value = double.NaN);
+        _orderedSeries.ForEach(series => series.Value = double.NaN);
         var errors = new List<string>();
         var owners = new Dictionary<MetricDescriptor, CustomMetricSource>(SeriesIdentityComparer.Instance);
         var pending = new List<SeriesState>();
@@ -88,13 +88,13 @@ internal sealed class CustomSeriesSet
     /// <summary>Stores the value in its series. Returns a new series if none exists or if the type, unit or scale must change.</summary>
     private SeriesState? UpdateSeries(CustomMetricValue value, long tick)
     {
-        if (_seriesByMetric.TryGetValue(value.Metric, out var column))
+        if (_seriesByMetric.TryGetValue(value.Metric, out var series))
         {
-            column.Value = value.Value;
-            column.ReadAt = value.ReadAt;
-            column.LastSeenTick = tick;
-            if (column.Metric.Kind == value.Metric.Kind && column.Metric.Unit == value.Metric.Unit
-                && ValueScale.CanRepresent(value.Value, column.Scale))
+            series.Value = value.Value;
+            series.ReadAt = value.ReadAt;
+            series.LastSeenTick = tick;
+            if (series.Metric.Kind == value.Metric.Kind && series.Metric.Unit == value.Metric.Unit
+                && ValueScale.CanRepresent(value.Value, series.Scale))
             {
                 return null;
             }
@@ -133,20 +133,20 @@ internal sealed class CustomSeriesSet
     private void ApplyChanges(long tick, List<SeriesState> pending)
     {
         _lastChangeTick = tick;
-        foreach (var column in pending)
+        foreach (var series in pending)
         {
-            _seriesByMetric.Remove(column.Metric);
-            _seriesByMetric.Add(column.Metric, column);
+            _seriesByMetric.Remove(series.Metric);
+            _seriesByMetric.Add(series.Metric, series);
         }
 
         // Evict series without a current value, oldest first, to make room for active series.
         var size = SeriesSize.Sum(_seriesByMetric.Keys.Select(SeriesSize.Measure));
-        foreach (var column in _seriesByMetric.Values.Where(c => c.LastSeenTick < tick).OrderBy(c => c.LastSeenTick).ToList())
+        foreach (var series in _seriesByMetric.Values.Where(c => c.LastSeenTick < tick).OrderBy(c => c.LastSeenTick).ToList())
         {
-            if (tick - column.LastSeenTick > RetentionTicks || !size.FitsIn(SeriesBudget.Max))
+            if (tick - series.LastSeenTick > RetentionTicks || !size.FitsIn(SeriesBudget.Max))
             {
-                _seriesByMetric.Remove(column.Metric);
-                size -= SeriesSize.Measure(column.Metric);
+                _seriesByMetric.Remove(series.Metric);
+                size -= SeriesSize.Measure(series.Metric);
             }
         }
 

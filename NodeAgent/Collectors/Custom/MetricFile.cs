@@ -16,7 +16,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
 
     private const string BudgetExceededMessage = "skipped: files larger than 32 KiB in this directory exceed the combined limit of 8 MiB; remove files or reduce their size";
 
-    private (DateTime Written, long Length, bool Fits)? _lastStamp;
+    private (DateTime Written, long Length, bool IsMatch)? _lastStamp;
 
     /// <summary>Parses the file if it has changed or <paramref name="force"/> is true; otherwise, returns null.</summary>
     /// <param name="remainingBytes">
@@ -31,8 +31,8 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
             using var file = programs.OpenRead(path);
             var length = RandomAccess.GetLength(file);
             var cost = length is > SmallFileBytes and <= OpenMetricsParser.MaxBytes ? length : 0;
-            var stamp = (Written: File.GetLastWriteTimeUtc(file), Length: length, Fits: cost <= remainingBytes);
-            remainingBytes -= stamp.Fits ? cost : 0;
+            var stamp = (Written: File.GetLastWriteTimeUtc(file), Length: length, IsMatch: cost <= remainingBytes);
+            remainingBytes -= stamp.IsMatch ? cost : 0;
             if (stamp == _lastStamp && !force)
             {
                 return null;
@@ -40,7 +40,7 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
 
             var readAt = new ReadingTime(stamp.Written.Ticks / TimeSpan.TicksPerMillisecond, IsPushed: true);
             var source = stamp.Length > OpenMetricsParser.MaxBytes ? new CustomMetricSource(name, [], OpenMetricsParser.TooLargeMessage)
-                : !stamp.Fits ? new CustomMetricSource(name, [], BudgetExceededMessage)
+                : !stamp.IsMatch ? new CustomMetricSource(name, [], BudgetExceededMessage)
                 : OpenMetricsParser.Parse(name, ReadAll(file, stamp.Length), readAt, includeTextInErrors: IsWorldReadable(file));
             _lastStamp = stamp;
             return source with { LastWriteTime = stamp.Written };

@@ -23,7 +23,7 @@ internal static partial class OpenMetricsParser
     private const string Whitespace = " \t";
 
     // Maps the name suffixes recommended by Prometheus to OpenTelemetry units.
-    private static readonly (string Ending, string Word, string Unit)[] UnitSuffixes =
+    private static readonly (string Suffix, string Name, string Unit)[] UnitSuffixes =
     [
         ("_timestamp_seconds", "", ""), ("_seconds", "seconds", "s"), ("_bytes", "bytes", "By"), ("_ratio", "ratio", "1"),
         ("_celsius", "celsius", "Cel"), ("_volts", "volts", "V"), ("_amperes", "amperes", "A"), ("_joules", "joules", "J"),
@@ -134,7 +134,7 @@ internal static partial class OpenMetricsParser
         var family = families.GetValueOrDefault(name) ?? new MetricFamily();
         families[name] = match.Groups["keyword"].Value == "TYPE"
             ? family with { Type = token }
-            : family with { Unit = Array.Find(UnitSuffixes, u => u.Word == token).Unit ?? $"{{{Sanitize(token)}}}" };
+            : family with { Unit = Array.Find(UnitSuffixes, u => u.Name == token).Unit ?? $"{{{Sanitize(token)}}}" };
     }
 
     // Accepts name{label="value"} VALUE and {"name",label="value"} VALUE, with optional whitespace between tokens. Timestamps and exemplars
@@ -309,7 +309,7 @@ internal static partial class OpenMetricsParser
             _ => false,
         };
         var unitName = suffix is "_total" or "_sum" ? baseName : name;
-        var unit = family.Unit ?? Array.Find(UnitSuffixes, u => unitName.EndsWith(u.Ending, StringComparison.Ordinal)).Unit ?? "";
+        var unit = family.Unit ?? Array.Find(UnitSuffixes, u => unitName.EndsWith(u.Suffix, StringComparison.Ordinal)).Unit ?? "";
         return MetricDescriptor.Of(
             name, suffix is "_bucket" or "_count" ? "" : unit, isCounter ? MetricKind.Counter : MetricKind.Gauge, 0, [.. labels]);
     }

@@ -37,12 +37,12 @@ internal static class SeriesBudget
     /// Trims all sources to fit within <see cref="Max"/>. Any local user can write to the socket, so directories take priority beyond the
     /// socket's reserved share.
     /// </summary>
-    public static IReadOnlyList<CustomMetricSource> Enforce(IReadOnlyList<CustomMetricSource> folders, IReadOnlyList<CustomMetricSource> senders)
+    public static IReadOnlyList<CustomMetricSource> Enforce(IReadOnlyList<CustomMetricSource> directorySources, IReadOnlyList<CustomMetricSource> socketSources)
     {
-        var socketSize = SeriesSize.Sum(senders.Select(SeriesSize.Measure));
+        var socketSize = SeriesSize.Sum(socketSources.Select(SeriesSize.Measure));
         var reserved = new SeriesSize(Math.Min(socketSize.SeriesCount, SocketReserve.SeriesCount), Math.Min(socketSize.Bytes, SocketReserve.Bytes));
-        var folderSources = Enforce(folders, Max - reserved);
-        return [.. folderSources, .. Enforce(senders, Max - SeriesSize.Sum(folderSources.Select(SeriesSize.Measure)))];
+        var retainedDirectorySources = Enforce(directorySources, Max - reserved);
+        return [.. retainedDirectorySources, .. Enforce(socketSources, Max - SeriesSize.Sum(retainedDirectorySources.Select(SeriesSize.Measure)))];
     }
 
     /// <summary>Trims each source to its fair share of the limit.</summary>

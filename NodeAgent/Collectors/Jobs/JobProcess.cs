@@ -15,8 +15,8 @@ internal sealed unsafe partial class JobProcess : IDisposable
     private const int SigQuit = 3;
     private const int SigChld = 17;
     private const int StandardError = 2;
-    private const int Interrupted = 4; // EINTR
-    private const int TryAgain = 11; // EAGAIN
+    private const int InterruptedErrno = 4; // EINTR
+    private const int TryAgainErrno = 11; // EAGAIN
     private const int GetDescriptorFlags = 1; // F_GETFD
     private const int SetDescriptorFlags = 2; // F_SETFD
     private const int CloseOnExec = 1; // FD_CLOEXEC
@@ -184,7 +184,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
                 bytes += written;
                 length -= written;
             }
-            else if (Marshal.GetLastPInvokeError() is not (Interrupted or TryAgain) || Poll(&output, 1, -1) < 0)
+            else if (Marshal.GetLastPInvokeError() is not (InterruptedErrno or TryAgainErrno) || Poll(&output, 1, -1) < 0)
             {
                 return;
             }
@@ -233,7 +233,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
         {
             readyCount = poll(files, count, timeoutMs);
         }
-        while (readyCount < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        while (readyCount < 0 && Marshal.GetLastPInvokeError() == InterruptedErrno);
 
         return readyCount;
     }

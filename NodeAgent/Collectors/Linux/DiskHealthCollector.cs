@@ -98,7 +98,7 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         _request = null;
         _devices = helper.IsAvailable ? _devices : null; // Retry once the helper is installed.
         _needsRetry = error is not null || (disks?.Any(d => d.IsUnresponsive) ?? false);
-        SetFault(error);
+        SetError(error);
         if (error is null)
         {
             // Do not report disks as missing if smartctl is not installed or not permitted.

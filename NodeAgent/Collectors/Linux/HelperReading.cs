@@ -11,7 +11,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="intervalTicks">The interval between requests, in one-second ticks.</param>
 internal sealed class HelperReading<T>(HelperClient helper, string task, Func<string, T> parse, int intervalTicks)
 {
-    private readonly BackgroundReader<(IReadOnlyList<T>? Facts, string? Fault)?> _reader =
+    private readonly BackgroundReader<(IReadOnlyList<T>? Items, string? Error)?> _reader =
         new(task, () => QueryHelper(helper, task, parse), intervalTicks, maxAgeTicks: int.MaxValue);
 
     public long MeasuredAtTick => _reader.MeasuredAtTick;
@@ -19,10 +19,10 @@ internal sealed class HelperReading<T>(HelperClient helper, string task, Func<st
     /// <summary>
     /// Returns the latest result, or null before the first response. The result contains an error message if the helper failed.
     /// </summary>
-    public (IReadOnlyList<T>? Facts, string? Fault)? GetLatest(long tick) =>
+    public (IReadOnlyList<T>? Items, string? Error)? GetLatest(long tick) =>
         helper.IsAvailable ? _reader.GetLatest(tick) : (null, null);
 
-    private static (IReadOnlyList<T>? Facts, string? Fault)? QueryHelper(HelperClient helper, string task, Func<string, T> parse)
+    private static (IReadOnlyList<T>? Items, string? Error)? QueryHelper(HelperClient helper, string task, Func<string, T> parse)
     {
         try
         {

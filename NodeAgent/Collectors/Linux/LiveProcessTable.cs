@@ -41,18 +41,18 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
         }
 
         var uptimeMs = (long)(new KernelTextReader(ReadFile($"{procPath}/uptime")).ReadFixedPoint(2) * 10);
-        var snapshots = new Dictionary<int, ProcessCounters>();
+        var countersByPid = new Dictionary<int, ProcessCounters>();
         var rows = new List<ProcessLine>();
         foreach (var directory in Directory.EnumerateDirectories(procPath))
         {
             if (int.TryParse(Path.GetFileName(directory.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
-                && Refresh(pid, directory, snapshots, seconds, nowMs - uptimeMs) is { } line)
+                && Refresh(pid, directory, countersByPid, seconds, nowMs - uptimeMs) is { } line)
             {
                 rows.Add(line);
             }
         }
 
-        _previous = snapshots;
+        _previous = countersByPid;
         _lastRefreshTimestamp = now;
         var list = new ProcessList { TimeMs = nowMs, Total = rows.Count };
         list.Processes.Add(rows.OrderByDescending(l => l.CpuPermyriad).ThenByDescending(l => l.ResidentBytes).Take(MaxProcesses));
@@ -61,7 +61,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
 
     object ILiveTable.CreateSnapshot(TimeProvider time) => Refresh(time);
 
-    private ProcessLine? Refresh(int pid, string directory, Dictionary<int, ProcessCounters> snapshots, double seconds, long bootTimeMs)
+    private ProcessLine? Refresh(int pid, string directory, Dictionary<int, ProcessCounters> countersByPid, double seconds, long bootTimeMs)
     {
         var text = ReadFile($"{directory}/stat");
         if (!ProcessStat.TryParse(text, out var stat))
@@ -74,7 +74,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
         var parent = (int)Math.Min(int.MaxValue, fields.ReadInt64());
         var (read, written) = ReadIoCounters(directory);
         var now = new ProcessCounters(stat.StartTicks, stat.CpuTicks, read, written);
-        snapshots[pid] = now;
+        countersByPid[pid] = now;
 
         // Compare start times to detect PID reuse.
         var previous = _previous.TryGetValue(pid, out var existing) && existing.StartTicks == stat.StartTicks ? existing

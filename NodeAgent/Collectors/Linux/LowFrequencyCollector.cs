@@ -57,11 +57,11 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
     /// <summary>
     /// Replaces <see cref="Errors"/> with one message in the format "source (reason)", or clears the list if the message is null.
     /// </summary>
-    protected void SetFault(string? fault)
+    protected void SetError(string? error)
     {
-        if (Errors.FirstOrDefault() != fault)
+        if (Errors.FirstOrDefault() != error)
         {
-            Errors = fault is null ? [] : [fault];
+            Errors = error is null ? [] : [error];
         }
     }
 

@@ -115,19 +115,19 @@ internal static unsafe partial class NativeMethods
     private static partial int open(byte* path, int flags);
 
     [LibraryImport("libc")]
-    private static partial int openat(int folder, byte* path, int flags);
+    private static partial int openat(int directoryFd, byte* path, int flags);
 
     [LibraryImport("libc")]
-    private static partial nint pread(int file, byte* buffer, nint count, nint offset);
+    private static partial nint pread(int fd, byte* buffer, nint count, nint offset);
 
     [LibraryImport("libc")]
-    private static partial int close(int file);
+    private static partial int close(int fd);
 
     [LibraryImport("libc")]
-    private static partial nint getdents64(int folder, byte* buffer, nint count);
+    private static partial nint getdents64(int directoryFd, byte* buffer, nint count);
 
     [LibraryImport("libc")]
-    private static partial nint lseek(int file, nint offset, int whence);
+    private static partial nint lseek(int fd, nint offset, int whence);
 
     [LibraryImport("libc")]
     private static partial int getrlimit(int resource, ulong* limits);

@@ -7,19 +7,19 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 internal sealed class NvidiaCollector(string procPath, string sysPath, HardwareInventory inventory) : LowFrequencyCollector("nvidia", 5)
 {
     private readonly GpuPresence _presence = new(sysPath, inventory, "nvidia");
-    private BackgroundReader<IReadOnlyList<GpuReading>>? _backgroundRead;
+    private BackgroundReader<IReadOnlyList<GpuReading>>? _backgroundReader;
 
     protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
-        if (_backgroundRead is null && Directory.Exists($"{procPath}/driver/nvidia/gpus"))
+        if (_backgroundReader is null && Directory.Exists($"{procPath}/driver/nvidia/gpus"))
         {
             var source = new NvidiaGpuReader(procPath, sysPath, () => Nvml.Open(), _presence.ExpectedGpus);
-            _backgroundRead = new BackgroundReader<IReadOnlyList<GpuReading>>("nvml", source.Poll, intervalTicks: 5, maxAgeTicks: 30);
+            _backgroundReader = new BackgroundReader<IReadOnlyList<GpuReading>>("nvml", source.Poll, intervalTicks: 5, maxAgeTicks: 30);
         }
 
         // A hung driver produces no readings, so all known GPUs are reported as missing.
-        var gpus = _backgroundRead?.GetLatest(tick) ?? [];
-        readings.MeasuredAtTick = _backgroundRead?.MeasuredAtTick ?? tick;
+        var gpus = _backgroundReader?.GetLatest(tick) ?? [];
+        readings.MeasuredAtTick = _backgroundReader?.MeasuredAtTick ?? tick;
         foreach (var gpu in gpus)
         {
             gpu.AddTo(readings);

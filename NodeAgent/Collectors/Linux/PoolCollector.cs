@@ -66,11 +66,11 @@ internal sealed class PoolCollector(string procPath, string sysPath, HelperClien
             .ToList();
         var response = pools.Count > 0 ? _errors.GetLatest(tick) : (null, null);
         IsResponsePending = response is null;
-        SetFault(response?.Fault);
+        SetError(response?.Error);
         readings.MeasuredAtTick = _errors.MeasuredAtTick;
         foreach (var (name, state) in pools)
         {
-            var errors = response?.Facts?.FirstOrDefault(e => e.Pool == name);
+            var errors = response?.Items?.FirstOrDefault(e => e.Pool == name);
             readings.AddHealth("pool", name, state == PartState.Good && errors is { DataErrors: > 0 } ? PartState.Degraded : state);
             if (errors is not null)
             {

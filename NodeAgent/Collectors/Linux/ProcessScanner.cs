@@ -185,7 +185,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
         if (slot.IsInitialized && slot.Threads == 1)
         {
             var length = ReadFile(slot.Pid, ref slot.SchedstatFd, "schedstat"u8);
-            var runTime = length > 0 ? ProcessStat.ParseRunTime(_readBuffer.AsSpan(0, length)) : 0;
+            var runTime = length > 0 ? ProcessStat.ParseRunTimeNs(_readBuffer.AsSpan(0, length)) : 0;
             if (length > 0 && runTime > 0 && runTime == slot.RunTimeNs)
             {
                 slot.CpuDelta = 0;

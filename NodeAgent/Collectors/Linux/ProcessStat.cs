@@ -57,5 +57,5 @@ internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int
     }
 
     /// <summary>Returns the CPU time in nanoseconds from /proc/PID/schedstat, or 0 if the kernel does not track it.</summary>
-    public static long ParseRunTime(ReadOnlySpan<byte> text) => new KernelTextReader(text).ReadInt64();
+    public static long ParseRunTimeNs(ReadOnlySpan<byte> text) => new KernelTextReader(text).ReadInt64();
 }

@@ -16,7 +16,7 @@ internal sealed class TemperatureCollector(string sysPath) : ICollector
     private const long MaxMilliCelsius = 150_000;
     private const long DisconnectedMilliCelsius = 127_000;
 
-    private readonly List<(string Path, KernelFile File, KernelFile? Fault)> _sensors = [];
+    private readonly List<(string Path, KernelFile File, KernelFile? Error)> _sensors = [];
     private long[] _milliCelsius = [];
     private long _nextReadTick;
     private long _nextDiscoveryTick;
@@ -53,7 +53,7 @@ internal sealed class TemperatureCollector(string sysPath) : ICollector
         {
             try
             {
-                var isFaulty = _sensors[s].Fault is { } fault && new KernelTextReader(fault.Read()).ReadInt64() != 0;
+                var isFaulty = _sensors[s].Error is { } fault && new KernelTextReader(fault.Read()).ReadInt64() != 0;
                 _milliCelsius[s] = isFaulty ? MetricValue.Missing : Parse(_sensors[s].File.Read());
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -33,7 +33,7 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     private static readonly string[] DnfCaches = ["/var/cache/dnf", "/var/cache/libdnf5"];
 
     private HelperReading<UpdateStatus>? _reading;
-    private BackgroundReader<UpdateStatus?>? _directRead;
+    private BackgroundReader<UpdateStatus?>? _directReader;
     private (DateTime, DateTime) _lastWriteTimes;
     private long _lastCountTick;
     private UpdateStatus? _status;
@@ -89,7 +89,7 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         if (_reading is null || tick - _lastCountTick >= interval)
         {
             _reading = new HelperReading<UpdateStatus>(helper, "updates", UpdateStatus.Parse, intervalTicks: int.MaxValue);
-            _directRead = root.Length > 0 || helper.IsAvailable || !File.Exists("/etc/alpine-release") ? null : CreateAlpineReader();
+            _directReader = root.Length > 0 || helper.IsAvailable || !File.Exists("/etc/alpine-release") ? null : CreateAlpineReader();
             _lastWriteTimes = writeTimes;
             _lastCountTick = tick;
         }
@@ -98,10 +98,10 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         IsResponsePending = response is null;
         if (response is not null)
         {
-            SetFault(response.Value.Fault);
+            SetError(response.Value.Error);
         }
 
-        _status = (response is { Facts: [var status] } ? status : _directRead?.GetLatest(tick)) ?? _status;
+        _status = (response is { Items: [var status] } ? status : _directReader?.GetLatest(tick)) ?? _status;
     }
 
     // Alpine has no systemd to start the helper, but apk needs no privileges and little memory, so the agent runs it directly.

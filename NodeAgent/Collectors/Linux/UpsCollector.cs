@@ -20,7 +20,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
     private const int MaxTestDurationTicks = 2 * 3600;
 
     private readonly Dictionary<string, long> _testStartTicks = new(StringComparer.Ordinal);
-    private BackgroundReader<IReadOnlyList<UpsReading>>? _backgroundRead;
+    private BackgroundReader<IReadOnlyList<UpsReading>>? _backgroundReader;
 
     /// <summary>
     /// Parses a LIST response, with lines such as <c>UPS name "description"</c> or <c>VAR ups name "value"</c>, into a dictionary keyed by
@@ -59,13 +59,13 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
     protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
         // Debian and Arch use /etc/nut. Fedora uses /etc/ups.
-        if (_backgroundRead is null && !Directory.Exists($"{root}/etc/nut") && !Directory.Exists($"{root}/etc/ups"))
+        if (_backgroundReader is null && !Directory.Exists($"{root}/etc/nut") && !Directory.Exists($"{root}/etc/ups"))
         {
             return;
         }
 
-        _backgroundRead ??= new BackgroundReader<IReadOnlyList<UpsReading>>("ups", QueryDevices, intervalTicks: 10, maxAgeTicks: 60);
-        var devices = _backgroundRead.GetLatest(tick) ?? [];
+        _backgroundReader ??= new BackgroundReader<IReadOnlyList<UpsReading>>("ups", QueryDevices, intervalTicks: 10, maxAgeTicks: 60);
+        var devices = _backgroundReader.GetLatest(tick) ?? [];
         foreach (var ups in devices)
         {
             _testStartTicks[ups.Name] = ups.IsTestReported ? _testStartTicks.GetValueOrDefault(ups.Name, tick) : tick;

@@ -41,7 +41,7 @@ internal sealed class PhysicalDiskCollector(IWindows windows) : ICollector
     public void Read(in CollectorTick tick)
     {
         var isDiscoveryDue = tick.Number % DiscoveryIntervalTicks == 0;
-        var faults = isDiscoveryDue ? [] : Errors.ToList();
+        var errors = isDiscoveryDue ? [] : Errors.ToList();
         var foundDisks = new List<int>();
         Span<long> row = stackalloc long[SystemMetrics.DiskSeriesCount];
         _disks.BeginRead();
@@ -65,12 +65,12 @@ internal sealed class PhysicalDiskCollector(IWindows windows) : ICollector
             }
             catch (IOException e)
             {
-                faults.Add($"disk{diskNumber} ({e.Message})");
+                errors.Add($"disk{diskNumber} ({e.Message})");
             }
         }
 
         _diskNumbers = foundDisks;
-        Errors = faults.SequenceEqual(Errors) ? Errors : faults;
+        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
         if (_disks.EndRead())
         {
             Descriptors = _disks.CreateDescriptors(SystemMetrics.DescribeDisk);

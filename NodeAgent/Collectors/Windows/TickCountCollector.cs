@@ -5,13 +5,13 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 /// </summary>
 internal sealed class TickCountCollector(IWindows windows) : ICollector
 {
-    private long _uptime;
+    private long _uptimeCentiseconds;
 
     public string Name => "uptime";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.Uptime];
 
-    public void Read(in CollectorTick tick) => _uptime = (long)(windows.Uptime.TotalSeconds * 100);
+    public void Read(in CollectorTick tick) => _uptimeCentiseconds = (long)(windows.Uptime.TotalSeconds * 100);
 
-    public void Write(Span<long> values) => values[0] = _uptime;
+    public void Write(Span<long> values) => values[0] = _uptimeCentiseconds;
 }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 internal sealed class WindowsProcess(int id, long creationTime, string name)
 {
     private ProcessCommandLine? _commandLine;
-    private bool _isUnreadable;
+    private bool _isCommandLineUnreadable;
     private string? _user;
 
     public int Id => id;
@@ -36,7 +36,7 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
         if (_commandLine is null)
         {
             var text = windows.GetCommandLine(id);
-            _isUnreadable = text.Length == 0;
+            _isCommandLineUnreadable = text.Length == 0;
             _commandLine = ProcessCommandLine.ParseWindows(text, name);
         }
 
@@ -47,7 +47,7 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
     public bool CouldMatch(IWindows windows, string pattern)
     {
         var commandLine = GetCommandLine(windows);
-        if (!_isUnreadable)
+        if (!_isCommandLineUnreadable)
         {
             return false;
         }

@@ -10,7 +10,7 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
 {
     private const string LinuxConfigPrefix = "/etc/clustermonitor/";
 
-    private static readonly string s_systemDirectory = Environment.SystemDirectory;
+    private static readonly string SystemDirectory = Environment.SystemDirectory;
 
     /// <summary>Maps paths under /etc/clustermonitor to the ClusterMonitor directory in ProgramData.</summary>
     public string ResolvePath(string path) => path.StartsWith(LinuxConfigPrefix, StringComparison.Ordinal)
@@ -41,7 +41,7 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
         ".exe" => new(path) { CreateNoWindow = true },
         ".cmd" or ".bat" => CreateCmdStartInfo($"\"{path}\""),
         ".ps1" => new(
-            Path.Combine(s_systemDirectory, @"WindowsPowerShell\v1.0\powershell.exe"),
+            Path.Combine(SystemDirectory, @"WindowsPowerShell\v1.0\powershell.exe"),
             ["-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass", "-File", path])
         { CreateNoWindow = true },
         _ => null,
@@ -83,7 +83,7 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
     }
 
     /// <summary>With /s, cmd.exe strips only the outer quotes and preserves the rest of the command.</summary>
-    private static ProcessStartInfo CreateCmdStartInfo(string command) => new(Path.Combine(s_systemDirectory, "cmd.exe"))
+    private static ProcessStartInfo CreateCmdStartInfo(string command) => new(Path.Combine(SystemDirectory, "cmd.exe"))
     {
         Arguments = $"/d /s /c \"{command}\"",
         CreateNoWindow = true,

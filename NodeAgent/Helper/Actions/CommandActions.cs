@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Helper.Actions;
 /// </summary>
 internal static class CommandActions
 {
-    public static async Task<IReadOnlyList<(string Verb, string Target, string State)>> ListAsync(HelperRequest request)
+    public static async Task<IReadOnlyList<(string Action, string Target, string State)>> ListAsync(HelperRequest request)
     {
         var commands = request.Permissions.Commands;
         if (commands.Count == 0 || !Systemctl.IsInstalled(request))

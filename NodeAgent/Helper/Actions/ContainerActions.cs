@@ -3,7 +3,7 @@ namespace ClusterMonitor.NodeAgent.Helper.Actions;
 /// <summary>Starts, stops and restarts containers and reads their logs through the container engine API.</summary>
 internal static class ContainerActions
 {
-    public static async Task<IReadOnlyList<(string Verb, string Target, string State)>> ListAsync(HelperRequest request)
+    public static async Task<IReadOnlyList<(string Action, string Target, string State)>> ListAsync(HelperRequest request)
     {
         var patternsByAction = request.Permissions.ContainerPatterns;
         if (patternsByAction.Values.All(p => p.IsEmpty))
@@ -14,10 +14,10 @@ internal static class ContainerActions
         var containers = await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false);
         return
         [
-            .. from verb in ActionNames.WorkloadActions
+            .. from action in ActionNames.WorkloadActions
                from container in containers.OrderBy(c => c.Name, StringComparer.Ordinal)
-               where patternsByAction[verb].Any(p => ActionPermissions.MatchesPattern(p, container.Name))
-               select (verb, ActionPermissions.ContainerPrefix + container.Name, FormatState(container)),
+               where patternsByAction[action].Any(p => ActionPermissions.MatchesPattern(p, container.Name))
+               select (action, ActionPermissions.ContainerPrefix + container.Name, FormatState(container)),
         ];
     }
 

@@ -17,13 +17,13 @@ internal static class ListActionsTask
         }
 
         // A failure in one source, such as an unreachable container engine, must not hide the other actions.
-        async Task WriteActionsAsync(Task<IReadOnlyList<(string Verb, string Target, string State)>> actionsTask)
+        async Task WriteActionsAsync(Task<IReadOnlyList<(string Action, string Target, string State)>> actionsTask)
         {
             try
             {
-                foreach (var (verb, target, state) in await actionsTask.ConfigureAwait(false))
+                foreach (var (action, target, state) in await actionsTask.ConfigureAwait(false))
                 {
-                    await request.WriteLineAsync($"{verb}\t{target}\t{state}").ConfigureAwait(false);
+                    await request.WriteLineAsync($"{action}\t{target}\t{state}").ConfigureAwait(false);
                 }
             }
             catch (IOException e)

@@ -7,7 +7,7 @@ internal static partial class UnitActions
 {
     private const int MaxListedUnits = 500;
 
-    public static async Task<IReadOnlyList<(string Verb, string Target, string State)>> ListAsync(HelperRequest request)
+    public static async Task<IReadOnlyList<(string Action, string Target, string State)>> ListAsync(HelperRequest request)
     {
         var patternsByAction = request.Permissions.UnitPatterns;
         var patterns = patternsByAction.Values.SelectMany(p => p).Distinct(StringComparer.Ordinal).ToList();
@@ -22,10 +22,10 @@ internal static partial class UnitActions
         var states = await systemctl.GetStatesAsync(units).ConfigureAwait(false);
         return
         [
-            .. from verb in ActionNames.WorkloadActions
+            .. from action in ActionNames.WorkloadActions
                from unit in units.Zip(states)
-               where patternsByAction[verb].Any(p => p == unit.First || (unit.Second != Systemctl.NotFoundState && ActionPermissions.MatchesPattern(p, unit.First)))
-               select (verb, unit.First, unit.Second),
+               where patternsByAction[action].Any(p => p == unit.First || (unit.Second != Systemctl.NotFoundState && ActionPermissions.MatchesPattern(p, unit.First)))
+               select (action, unit.First, unit.Second),
         ];
     }
 
@@ -45,8 +45,8 @@ internal static partial class UnitActions
 
         async Task<string> GetStateAsync() => (await systemctl.GetStatesAsync([unit]).ConfigureAwait(false))[0];
 
-        Task<int> RunSystemctlAsync(string verb) => systemctl.Tool.RunStreamingAsync(
-            ["--no-ask-password", "--no-pager", verb, "--", unit], line => request.WriteLineAsync(RunActionTask.OutputPrefix + line), request.CancellationToken);
+        Task<int> RunSystemctlAsync(string action) => systemctl.Tool.RunStreamingAsync(
+            ["--no-ask-password", "--no-pager", action, "--", unit], line => request.WriteLineAsync(RunActionTask.OutputPrefix + line), request.CancellationToken);
     }
 
     public static async Task ReadLogAsync(ActionRequest actionRequest, HelperRequest request, Func<string, Task> writeLine)

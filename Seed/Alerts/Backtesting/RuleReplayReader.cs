@@ -123,7 +123,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
             var replay = new SpanReplay(
                 rule,
                 target.Condition.DetectsAbsence
-                    ? Absences.CreateReader(nodeHistory, series[index].Columns, cancellationToken)
+                    ? AbsenceHistory.CreateReader(nodeHistory, series[index].Columns, cancellationToken)
                     : (from, to, step) => Read(index, from, to, step));
             foreach (var (from, to, isUnarchived) in GetHourRanges(unarchivedHours, fromMs, toMs))
             {

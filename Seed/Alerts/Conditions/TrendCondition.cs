@@ -46,6 +46,6 @@ internal sealed record TrendCondition(string Metric, KeyedPatterns Attributes, d
         var trend = reading.Trend!;
         return double.IsNaN(reading.Value) || trend.SpanMs < WindowMs * MinWindowFraction
             ? null
-            : trend.SecondsTo(Target, reading.Value) <= WithinMs / 1000.0 * (reading.WasTrue ? HysteresisFactor : 1);
+            : trend.EstimateSecondsTo(Target, reading.Value) <= WithinMs / 1000.0 * (reading.WasTrue ? HysteresisFactor : 1);
     }
 }

@@ -7,7 +7,7 @@ internal sealed record BackfillRequest(string NodeId, IReadOnlyList<MetricDescri
 /// <summary>A queue of backfill requests, coalesced per node.</summary>
 internal sealed class BackfillQueue
 {
-    private readonly Dictionary<string, (HashSet<MetricDescriptor> Columns, long OverMs)> _pendingByNode = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (HashSet<MetricDescriptor> Columns, long WindowMs)> _pendingByNode = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
 
     public void Enqueue(string nodeId, MetricSchema schema, RuleInstance instance)
@@ -25,7 +25,7 @@ internal sealed class BackfillQueue
         }
 
         pending.Columns.Add(schema.Descriptors[column]);
-        _pendingByNode[nodeId] = pending with { OverMs = Math.Max(pending.OverMs, NodeSampleEvaluator.GetTrendWindowMs(instance.Target.Rule)) };
+        _pendingByNode[nodeId] = pending with { WindowMs = Math.Max(pending.WindowMs, NodeSampleEvaluator.GetTrendWindowMs(instance.Target.Rule)) };
     }
 
     public BackfillRequest? Dequeue()
@@ -36,6 +36,6 @@ internal sealed class BackfillQueue
         }
 
         _pendingByNode.Remove(nodeId, out var pending);
-        return new BackfillRequest(nodeId, [.. pending.Columns], pending.OverMs);
+        return new BackfillRequest(nodeId, [.. pending.Columns], pending.WindowMs);
     }
 }

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 /// <param name="Unit">The unit of the value, or an empty string.</param>
 /// <param name="Text">The rendered alert text, or an empty string if the transition has none.</param>
 /// <param name="SinceMonoMs">The start of the current phase, in monotonic milliseconds.</param>
-/// <param name="Reason">The resolution reason for <see cref="ConditionStep.Cleared"/> and <see cref="ConditionStep.Gone"/>.</param>
+/// <param name="Reason">The resolution reason for <see cref="ConditionStep.Cleared"/> and <see cref="ConditionStep.Removed"/>.</param>
 internal sealed record ConditionResult(
     ConditionState Condition,
     ConditionStep Step,

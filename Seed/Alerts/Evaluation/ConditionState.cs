@@ -30,7 +30,7 @@ internal enum ConditionPhase : byte
 internal enum ConditionStep : byte
 {
     None,
-    Began,
+    BecamePending,
 
     /// <summary>A pending condition became false before firing.</summary>
     Dropped,
@@ -41,13 +41,13 @@ internal enum ConditionStep : byte
     Cleared,
 
     /// <summary>The node of a firing alert stopped reporting.</summary>
-    Lost,
+    DataLost,
 
     /// <summary>New data confirmed an alert whose state was unknown.</summary>
     Confirmed,
 
     /// <summary>The alert's series has been missing for longer than the stale timeout.</summary>
-    Gone,
+    Removed,
 }
 
 /// <summary>The state machine for one condition on one instance. All times are monotonic milliseconds supplied by the caller.</summary>
@@ -125,7 +125,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
         {
             case ConditionPhase.Clear when result:
                 EnterPhase(ConditionPhase.Pending, Math.Min(nowMs, trueSinceMs ?? nowMs));
-                return Advance(nowMs) is ConditionStep.Fired ? ConditionStep.Fired : ConditionStep.Began;
+                return Advance(nowMs) is ConditionStep.Fired ? ConditionStep.Fired : ConditionStep.BecamePending;
             case ConditionPhase.Pending when !result:
                 EnterPhase(ConditionPhase.Clear, nowMs);
                 return ConditionStep.Dropped;
@@ -185,7 +185,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
         }
 
         IsUnknown = true;
-        return ConditionStep.Lost;
+        return ConditionStep.DataLost;
     }
 
     private void EnterPhase(ConditionPhase phase, long sinceMs)

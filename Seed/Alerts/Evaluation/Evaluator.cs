@@ -25,16 +25,16 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
     private const int MaxCompiledSchemas = 512;
 
     private readonly Dictionary<string, NodeConditions> _nodes = new(StringComparer.Ordinal);
-    private readonly Dictionary<(ulong Hash, bool IsFacts), CompiledSchema> _schemaCache = [];
-    private readonly Dictionary<AlertKey, (NodeConditions Node, RuleInstance? NodeCheck, ConditionState Progress)> _scheduled = [];
+    private readonly Dictionary<(ulong Hash, bool IsDerived), CompiledSchema> _schemaCache = [];
+    private readonly Dictionary<AlertKey, (NodeConditions Node, RuleInstance? Instance, ConditionState State)> _scheduled = [];
     private List<ConditionResult> _results = [];
     private readonly BackfillQueue _backfillQueue = new();
 
     public RuleSet Rules { get; private set; } = RuleSet.Empty;
 
     public IEnumerable<ConditionResult> Pending => _scheduled.Values
-        .Where(w => w.Progress.Phase == ConditionPhase.Pending)
-        .Select(w => CreateResult(w.Node, w.NodeCheck, w.Progress, ConditionStep.Began, ""));
+        .Where(w => w.State.Phase == ConditionPhase.Pending)
+        .Select(w => CreateResult(w.Node, w.Instance, w.State, ConditionStep.BecamePending, ""));
 
     /// <summary>
     /// Returns whether an alert's condition is still evaluated, or null if its node has not reported since the seed started.
@@ -98,7 +98,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         UpdateSubject(new AlertSubject(nodeId, identity.Name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
 
     /// <summary>Applies a check status change. The return value is the same as for <see cref="UpdateStatus"/>.</summary>
-    public bool UpdateCheckStatus(ServiceStatusChanged change, ClockReading now)
+    public bool UpdateCheckStatus(CheckStatusChanged change, ClockReading now)
     {
         var id = AlertSubject.CheckPrefix + change.Name;
         var labels = change.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
@@ -174,7 +174,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             return;
         }
 
-        foreach (var (node, ruleInstance, conditionState) in _scheduled.Values.Where(w => w.Progress.DueMs <= now.MonoMs).ToList())
+        foreach (var (node, ruleInstance, conditionState) in _scheduled.Values.Where(w => w.State.DueMs <= now.MonoMs).ToList())
         {
             RecordTransition(node, ruleInstance, conditionState, conditionState.Advance(now.MonoMs));
         }
@@ -193,7 +193,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
                     source.Remove(ruleInstance.State.Key);
                     var displayName = ruleInstance.State.Key.Instance.Length > 0 ? ruleInstance.State.Key.Instance : ruleInstance.State.Rule.Metric;
                     _scheduled.Remove(ruleInstance.State.Key);
-                    _results.Add(CreateResult(node, ruleInstance, ruleInstance.State, ConditionStep.Gone, $"{displayName} is no longer reported"));
+                    _results.Add(CreateResult(node, ruleInstance, ruleInstance.State, ConditionStep.Removed, $"{displayName} is no longer reported"));
                 }
             }
         }
@@ -202,12 +202,12 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
     /// <summary>Returns the next backfill request, or null if there is none.</summary>
     public BackfillRequest? DequeueBackfill() => _backfillQueue.Dequeue();
 
-    public void ApplyBackfill(string nodeId, MetricDescriptor column, IReadOnlyList<(long TimeMs, double Value)> points)
+    public void ApplyBackfill(string nodeId, MetricDescriptor metric, IReadOnlyList<(long TimeMs, double Value)> points)
     {
         foreach (var ruleInstance in _nodes.GetValueOrDefault(nodeId)?.AgentMetrics.Instances ?? [])
         {
             if (ruleInstance is { Trend: { } trend, Target.Columns: [var columnIndex] } && ruleInstance.MissingSinceMs is null
-                && _nodes[nodeId].AgentMetrics.Compiled!.Schema.Descriptors[columnIndex].Equals(column))
+                && _nodes[nodeId].AgentMetrics.Compiled!.Schema.Descriptors[columnIndex].Equals(metric))
             {
                 trend.Backfill(points);
             }
@@ -216,7 +216,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
 
     private void EvaluateStateRules(NodeConditions node, ClockReading now)
     {
-        if (node is not { StateSinceMs: { } stateSinceMs, FirstStatusAtMs: { } watchedSinceMs })
+        if (node is not { StateSinceMs: { } stateSinceMs, FirstStatusAtMs: { } firstStatusAtMs })
         {
             return;
         }
@@ -234,7 +234,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             if (node.State is AvailabilityLeft && !conditionState.IsFiring)
             {
                 isTrue &= !node.LeftBeforeUpgrade;
-                sinceMs = Math.Max(sinceMs, watchedSinceMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
+                sinceMs = Math.Max(sinceMs, firstStatusAtMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
             }
 
             RecordTransition(node, null, conditionState, conditionState.Observe(isTrue, now.MonoMs, sinceMs));
@@ -244,8 +244,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
     private void UpdateSubject(AlertSubject subject, ClockReading now)
     {
         var node = GetOrAddNode(subject.Id);
-        var known = node.Subject;
-        if (!node.HasIdentity || (subject.Name, subject.HostNodeId) != (known.Name, known.HostNodeId) || !subject.Labels.SequenceEqual(known.Labels))
+        var previous = node.Subject;
+        if (!node.HasIdentity || (subject.Name, subject.HostNodeId) != (previous.Name, previous.HostNodeId) || !subject.Labels.SequenceEqual(previous.Labels))
         {
             node.Subject = subject;
             node.HasIdentity = true;
@@ -286,7 +286,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             .Select(r => r.ResolveFor(node.Subject.Name, node.Subject.Labels))
             .OfType<Rule>())
         {
-            var conditionState = previousStates.Remove(new AlertKey(rule.Name, node.Subject.Id, ""), out var known) ? known : CreateConditionState(node, rule, "", now);
+            var conditionState = previousStates.Remove(new AlertKey(rule.Name, node.Subject.Id, ""), out var existing) ? existing : CreateConditionState(node, rule, "", now);
             conditionState.Rule = rule;
             node.StateConditions.Add(conditionState);
         }
@@ -329,9 +329,9 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
     private ConditionState CreateConditionState(NodeConditions node, Rule rule, string instance, ClockReading now)
     {
         var conditionState = new ConditionState(rule, new AlertKey(rule.Name, node.Subject.Id, instance));
-        if (getOpenAlertState(conditionState.Key) is { } known)
+        if (getOpenAlertState(conditionState.Key) is { } isKnown)
         {
-            conditionState.RestoreFiring(isUnknown: !known, now.MonoMs);
+            conditionState.RestoreFiring(isUnknown: !isKnown, now.MonoMs);
         }
 
         return conditionState;
@@ -364,7 +364,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         var unit = ruleInstance?.Target.Unit ?? "";
         var template = step switch
         {
-            ConditionStep.Began or ConditionStep.Fired or ConditionStep.Confirmed => conditionState.Rule.Text,
+            ConditionStep.BecamePending or ConditionStep.Fired or ConditionStep.Confirmed => conditionState.Rule.Text,
             ConditionStep.Cleared => conditionState.Rule.ClearText,
             _ => TextTemplate.Empty,
         };

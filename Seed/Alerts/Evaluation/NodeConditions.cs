@@ -22,7 +22,7 @@ internal sealed class NodeConditions(string nodeId)
     /// <summary>The end of the maintenance window in Unix milliseconds, or 0 if there is none.</summary>
     public long MaintenanceUntilMs { get; set; }
 
-    /// <summary>The value of <see cref="ServiceStatusChanged.Warning"/> from the latest status update.</summary>
+    /// <summary>The value of <see cref="CheckStatusChanged.Warning"/> from the latest status update.</summary>
     public CheckWarning? Warning { get; set; }
 
     public IReadOnlyList<string> FailedCollectors { get; set; } = [];

@@ -79,7 +79,7 @@ internal sealed class Trend(long windowMs)
     /// <summary>
     /// Returns the seconds until the target is reached, infinity if the value is not approaching the target, or NaN if there is no trend.
     /// </summary>
-    public double SecondsTo(double target, double value) =>
+    public double EstimateSecondsTo(double target, double value) =>
         double.IsNaN(Slope) ? double.NaN
         : Math.Abs(Slope) < MinSlope || (target - value) * Slope < 0 ? double.PositiveInfinity
         : (target - value) / Slope;
@@ -87,7 +87,7 @@ internal sealed class Trend(long windowMs)
     /// <summary>Formats the trend for alert text, for example <c>full in 3h 12m</c>, <c>not growing</c> or <c>falling</c>.</summary>
     public string Format(double value, double target)
     {
-        var seconds = SecondsTo(target, value);
+        var seconds = EstimateSecondsTo(target, value);
         if (double.IsNaN(seconds))
         {
             return "trend not available yet";

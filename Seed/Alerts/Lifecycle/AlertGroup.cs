@@ -42,7 +42,7 @@ internal sealed class AlertGroup
 
     public IReadOnlyCollection<string> Alerts => _alerts;
 
-    public IReadOnlyDictionary<string, LastNotification> Receivers => _lastNotifications;
+    public IReadOnlyDictionary<string, LastNotification> LastNotifications => _lastNotifications;
 
     /// <summary>Whether every notified receiver has also been sent the resolved notification.</summary>
     public bool IsFullyResolved => _lastNotifications.Values.All(t => t.Kind == NotificationKind.Resolved);

@@ -34,10 +34,10 @@ internal sealed class AlertLifecycle(AlertsState state)
             case ConditionStep.Fired or ConditionStep.Confirmed when alert is not null:
                 EmitChange(alert, now, AlertState.Firing, result.Text, result.Condition.Value);
                 break;
-            case ConditionStep.Lost when alert is { State: AlertState.Firing }:
+            case ConditionStep.DataLost when alert is { State: AlertState.Firing }:
                 EmitChange(alert, now, AlertState.Unknown);
                 break;
-            case ConditionStep.Gone when alert is not null:
+            case ConditionStep.Removed when alert is not null:
                 Resolve(alert, result.Reason, now);
                 break;
             case ConditionStep.Cleared when alert is not null:

@@ -26,7 +26,7 @@ internal sealed class AlertsState : IEventSourcedState
     private readonly List<AlertDeed> _auditLog = [];
     private readonly FlapDetector _flapDetector = new();
     private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long> _reportsUntil = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _reportedUntilMs = new(StringComparer.Ordinal);
 
     public IReadOnlyDictionary<string, AlertInfo> Open => _open;
 
@@ -47,7 +47,7 @@ internal sealed class AlertsState : IEventSourcedState
     public IReadOnlyDictionary<string, HashSet<string>> DeferredAlerts => _deferredAlerts;
 
     /// <summary>The end of the last reported period for each receiver, in Unix milliseconds.</summary>
-    public IReadOnlyDictionary<string, long> ReportsUntil => _reportsUntil;
+    public IReadOnlyDictionary<string, long> ReportedUntilMs => _reportedUntilMs;
 
     public FlapDetector FlapDetector => _flapDetector;
 
@@ -65,7 +65,7 @@ internal sealed class AlertsState : IEventSourcedState
 
     /// <summary>Returns the sorted names of the receivers that were notified of an alert.</summary>
     public IEnumerable<string> GetNotifiedReceivers(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, [])
-        .SelectMany(i => i.Receivers.Where(r => r.Value.Alerts.Contains(alertId)).Select(r => r.Key))
+        .SelectMany(i => i.LastNotifications.Where(r => r.Value.Alerts.Contains(alertId)).Select(r => r.Key))
         .Distinct(StringComparer.Ordinal)
         .Order(StringComparer.Ordinal);
 
@@ -113,7 +113,7 @@ internal sealed class AlertsState : IEventSourcedState
                 DeferAlerts(deferred);
                 break;
             case ReportsTold reportsSent:
-                _reportsUntil[reportsSent.Receiver] = reportsSent.UntilMs;
+                _reportedUntilMs[reportsSent.Receiver] = reportsSent.UntilMs;
                 break;
             case MachineAction action:
                 RecordAuditEntry(action);
@@ -158,7 +158,7 @@ internal sealed class AlertsState : IEventSourcedState
         snapshot.Held.ToList().ForEach(DeferAlerts);
         foreach (var reportsSent in snapshot.Reports)
         {
-            _reportsUntil[reportsSent.Receiver] = reportsSent.UntilMs;
+            _reportedUntilMs[reportsSent.Receiver] = reportsSent.UntilMs;
         }
     }
 
@@ -173,7 +173,7 @@ internal sealed class AlertsState : IEventSourcedState
         snapshot.Deeds.Add(_auditLog);
         snapshot.Stops.Add(EvictedStops.All);
         snapshot.Held.Add(_deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
-        snapshot.Reports.Add(_reportsUntil.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
+        snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
         return snapshot;
     }
 

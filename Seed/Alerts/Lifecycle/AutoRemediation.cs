@@ -44,7 +44,7 @@ internal static class AutoRemediation
             Word = new AlertWord { Who = AlertsState.RulePrefix + alert.Rule, TimeMs = now.WallMs },
             NodeId = nodeId,
             Node = name,
-            Verb = config.Command,
+            Verb = config.ActionName,
             Target = config.Target,
             Alert = alert.Id,
         };
@@ -65,9 +65,9 @@ internal static class AutoRemediation
             { ExitCode: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} did not help)",
             { } remediation => $" ({remediation.Verb} of {remediation.Target} failed: {remediation.Outcome})",
             null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop =>
-                $" (no {config.Command} of {config.Target}: {stop.Word.Who} has stopped it)",
+                $" (no {config.ActionName} of {config.Target}: {stop.Word.Who} has stopped it)",
             null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) =>
-                $" (no {config.Command} of {config.Target}: the limit of {config.MaxAttemptsPerHour} an hour is reached)",
+                $" (no {config.ActionName} of {config.Target}: the limit of {config.MaxAttemptsPerHour} an hour is reached)",
             null => null,
         };
     }
@@ -93,7 +93,7 @@ internal static class AutoRemediation
         var boot = new MachineAction { Verb = "boot", Target = "the machine", Word = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
         return bootedMs > 0 && IsEquivalent("start") && IsRecent(boot) ? boot : null;
 
-        bool IsEquivalent(string command) => command == config.Command || (command is "start" or "restart" && config.Command is "start" or "restart");
+        bool IsEquivalent(string command) => command == config.ActionName || (command is "start" or "restart" && config.ActionName is "start" or "restart");
 
         bool HasResolvedAlert(MachineAction action) => action.Word.Who.StartsWith(AlertsState.RulePrefix, StringComparison.Ordinal)
             && suppressions.State.Find(action.Alert) is { ResolvedMs: > 0 } remediatedAlert && remediatedAlert.ResolvedMs <= alert.FiredMs;
@@ -116,7 +116,7 @@ internal static class AutoRemediation
     /// Returns the operator's stop action that blocks remediation until the target is started again, or null if there is none.
     /// </summary>
     private static MachineAction? FindOperatorStop(AlertInfo alert, RemediationConfig config, AlertsState state) =>
-        FindLastAction(alert, config, state) is { Verb: "stop" } stop && config.Command != "stop" ? stop : null;
+        FindLastAction(alert, config, state) is { Verb: "stop" } stop && config.ActionName != "stop" ? stop : null;
 
     private static string GetHostNodeId(AlertInfo alert) => alert.MachineId.Length > 0 ? alert.MachineId : alert.NodeId;
 

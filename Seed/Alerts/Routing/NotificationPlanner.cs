@@ -37,7 +37,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     /// </summary>
     private void PlanQuietHoursSummary(string receiver, AlertSuppressions suppressions, ClockReading now)
     {
-        if (suppressions.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
+        if (suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
         {
             ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
             return;
@@ -110,15 +110,15 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     /// <summary>
     /// Returns the time at which a group is flushed, allowing for pending alerts of the same group that are about to fire.
     /// </summary>
-    private static long GetFlushTimeMs(string groupKey, long firstMs, AlertSuppressions suppressions)
+    private static long GetFlushTimeMs(string groupKey, long waitStartMs, AlertSuppressions suppressions)
     {
         var grouping = suppressions.Rules.Grouping;
-        var flushAtMs = firstMs + grouping.WaitMs;
+        var flushAtMs = waitStartMs + grouping.WaitMs;
         foreach (var (alert, dueMs) in suppressions.Pending)
         {
             // Add a margin because the pending alert only fires on the next tick.
-            var due = Math.Min(dueMs + grouping.WaitMs, firstMs + Math.Max(grouping.WaitMs, grouping.GatherMs));
-            if (due > flushAtMs && dueMs <= firstMs + grouping.GatherMs && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
+            var due = Math.Min(dueMs + grouping.WaitMs, waitStartMs + Math.Max(grouping.WaitMs, grouping.GatherMs));
+            if (due > flushAtMs && dueMs <= waitStartMs + grouping.GatherMs && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
             {
                 flushAtMs = due;
             }
@@ -137,7 +137,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
 
     private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
         .Any(i => i.GroupKey == destination.GroupKey
-            || destination.Steps[0].Receivers.Any(r => i.Receivers.TryGetValue(r, out var lastNotification) && lastNotification.Alerts.Contains(alert.Id)));
+            || destination.Steps[0].Receivers.Any(r => i.LastNotifications.TryGetValue(r, out var lastNotification) && lastNotification.Alerts.Contains(alert.Id)));
 
     private void PlanForGroup(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
@@ -157,7 +157,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         // If receivers were added or renamed, fall back to a route that includes a previously notified receiver.
         var destinations = AlertRouter.GetDestinations(notifiable[0], suppressions.Rules).ToList();
         var destination = destinations.Find(d => d.GroupKey == alertGroup.GroupKey)
-            ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.Receivers.ContainsKey));
+            ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.LastNotifications.ContainsKey));
         for (var step = 0; step < destination?.Steps.Length; step++)
         {
             var due = alertGroup.OpenedMonoMs + destination.Steps[step].AfterMs;
@@ -169,7 +169,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
 
             // A receiver added to the first step is only notified of new alert groups.
             foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.GroupKey == alertGroup.GroupKey
-                || alertGroup.Receivers.ContainsKey(r)))
+                || alertGroup.LastNotifications.ContainsKey(r)))
             {
                 PlanForGroup(alertGroup, receiver, step, notifiable, destination.RepeatMs, suppressions, now);
             }
@@ -179,7 +179,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     private void PlanForGroup(
         AlertGroup alertGroup, string receiver, int step, List<AlertInfo> notifiable, long repeatMs, AlertSuppressions suppressions, ClockReading now)
     {
-        var lastNotification = alertGroup.Receivers.GetValueOrDefault(receiver);
+        var lastNotification = alertGroup.LastNotifications.GetValueOrDefault(receiver);
         var newAlerts = lastNotification is null ? notifiable : notifiable.Where(a => !lastNotification.Alerts.Contains(a.Id)).ToList();
         if (lastNotification is null)
         {
@@ -213,7 +213,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
 
     private void PlanResolved(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
-        foreach (var (receiver, lastNotification) in alertGroup.Receivers.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
+        foreach (var (receiver, lastNotification) in alertGroup.LastNotifications.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
         {
             if (suppressions.Rules.Receivers.ContainsKey(receiver))
             {
@@ -240,11 +240,11 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
 
         // Resolved notifications bypass quiet hours for on-call services, which would otherwise keep escalating.
         var closesAlert = kind == NotificationKind.Resolved && IsOnCallReceiver(receiver, suppressions);
-        if (!closesAlert && suppressions.Rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(severity, now.WallMs))
+        if (!closesAlert && suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(severity, now.WallMs))
         {
             ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
-            var lastNotification = alertGroup.Receivers.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
-            var deferred = alerts.Select(a => a.Id).Except(lastNotification).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? []).ToList();
+            var notifiedAlerts = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
+            var deferred = alerts.Select(a => a.Id).Except(notifiedAlerts).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? []).ToList();
             if (deferred.Count > 0)
             {
                 lifecycle.Emit(new PageHeld { Receiver = receiver, Alerts = { deferred } }, now);
@@ -263,8 +263,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             Step = step,
             Severity = severity,
             Title = NotificationBuilder.FormatTitle(kind, severity, alerts),
-            FirstMessage = alertGroup.Receivers.GetValueOrDefault(receiver)?.FirstMessageId ?? "",
-            EarlierSeverities = { alertGroup.Receivers.GetValueOrDefault(receiver)?.Severities ?? [] },
+            FirstMessage = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.FirstMessageId ?? "",
+            EarlierSeverities = { alertGroup.LastNotifications.GetValueOrDefault(receiver)?.Severities ?? [] },
         };
         notification.Alerts.Add(alerts.Select(a => a.Id));
         lifecycle.Emit(notification, now);

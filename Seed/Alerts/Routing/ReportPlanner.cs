@@ -15,14 +15,14 @@ internal static class ReportPlanner
         foreach (var (receiver, schedule) in rules.Reports)
         {
             var current = ReportPeriod.FromTimestamp(schedule.Length, schedule.Zone, now.WallMs);
-            if (!state.ReportsUntil.TryGetValue(receiver, out var untilMs) || untilMs >= current.ToMs)
+            if (!state.ReportedUntilMs.TryGetValue(receiver, out var untilMs) || untilMs >= current.ToMs)
             {
                 // Start from the current period on first use, or if the stored time is in the future because of a clock error.
                 RecordProgress(current.FromMs);
                 continue;
             }
 
-            if (rules.Quiet.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
+            if (rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
             {
                 continue;
             }

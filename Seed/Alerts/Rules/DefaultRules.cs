@@ -31,7 +31,7 @@ internal static class DefaultRules
     }
 
     /// <summary>Returns warnings for changes that disable a default rule on other nodes or refer to a rule that does not exist.</summary>
-    public static IEnumerable<string> Warnings(HoconObject file, RuleSet rules)
+    public static IEnumerable<string> GetWarnings(HoconObject file, RuleSet rules)
     {
         foreach (var (name, value) in (file.Find(["rules"]) as HoconObject)?.Fields ?? [])
         {

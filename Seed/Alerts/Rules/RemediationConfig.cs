@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Seed.Alerts.Rules;
 
 /// <summary>Defines the action that a rule attempts before notifications are sent.</summary>
-/// <param name="Command">The action to run: <c>restart</c>, <c>start</c>, <c>stop</c> or <c>run</c>.</param>
+/// <param name="ActionName">The action to run: <c>restart</c>, <c>start</c>, <c>stop</c> or <c>run</c>.</param>
 /// <param name="WaitMs">How long to wait for the alert to resolve after the action.</param>
 /// <param name="MaxAttemptsPerHour">The maximum number of attempts per node per hour.</param>
-internal sealed record RemediationConfig(string Command, string Target, long WaitMs, int MaxAttemptsPerHour)
+internal sealed record RemediationConfig(string ActionName, string Target, long WaitMs, int MaxAttemptsPerHour)
 {
-    private static readonly string[] Commands = ["restart", "start", "stop", "run"];
+    private static readonly string[] SupportedActions = ["restart", "start", "stop", "run"];
 
     /// <summary>Compares targets, treating the <c>.service</c> suffix as optional.</summary>
     public bool MatchesTarget(string target) => target == Target || target + ".service" == Target || target == Target + ".service";
@@ -17,8 +17,8 @@ internal sealed record RemediationConfig(string Command, string Target, long Wai
         var waitMs = fields.ReadDurationMs("repair-wait", 60_000);
         var maxAttempts = fields.GetInt32("repair-limit", 3, min: 1, max: 60);
         return fields.GetOptionalString("repair") is not { } text ? null
-            : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var command, var target] && Commands.Contains(command)
-                ? new RemediationConfig(command, target, waitMs, maxAttempts)
-                : throw fields.InvalidValueError("repair", $"an action ({string.Join(", ", Commands)}) followed by a target, such as \"restart nginx.service\"");
+            : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var actionName, var target] && SupportedActions.Contains(actionName)
+                ? new RemediationConfig(actionName, target, waitMs, maxAttempts)
+                : throw fields.InvalidValueError("repair", $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
     }
 }

@@ -33,7 +33,7 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public ImmutableArray<RuleOverride> Overrides { get; init; } = [];
 
     /// <summary>The command line of the processes that agents must count, or null if this is not a process rule.</summary>
-    public string? Process => (Condition as ProcessCondition)?.Command;
+    public string? ProcessCommand => (Condition as ProcessCondition)?.Command;
 
     public string Metric => (Condition as SeriesCondition)?.Metric ?? "";
 

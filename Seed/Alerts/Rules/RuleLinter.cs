@@ -22,7 +22,7 @@ internal static class RuleLinter
     /// <summary>Returns one line per warning, with the source position, key, problem and suggested fix.</summary>
     public static ImmutableArray<string> Lint(HoconObject file, IEnumerable<Rule> rules) =>
     [
-        .. rules.SelectMany(r => file.Find(["rules", r.Name]) is HoconObject block && r is { Process: null, Condition: SeriesCondition c }
+        .. rules.SelectMany(r => file.Find(["rules", r.Name]) is HoconObject block && r is { ProcessCommand: null, Condition: SeriesCondition c }
             ? LintMetric($"rules.{r.Name}", block, c)
             : []),
         .. rules.SelectMany(r => file.Find(["rules", r.Name, "process"]) is HoconScalar process

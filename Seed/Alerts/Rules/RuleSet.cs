@@ -11,7 +11,7 @@ internal sealed record RuleSet(
     GroupingConfig Grouping,
     FlappingConfig Flapping,
     ImmutableSortedDictionary<string, HoconObject> Receivers,
-    ImmutableSortedDictionary<string, QuietHours> Quiet)
+    ImmutableSortedDictionary<string, QuietHours> QuietHoursByReceiver)
 {
     public static RuleSet Empty { get; } = new(
         [], [], new GroupingConfig(), new FlappingConfig(), ImmutableSortedDictionary<string, HoconObject>.Empty,

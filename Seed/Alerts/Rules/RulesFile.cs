@@ -30,7 +30,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     public RuleSet? ReloadIfChanged()
     {
         var hasChanged = _changeDetector.HasChanged();
-        if (_changeDetector.IsBeingWritten || (!hasChanged && _secretFileStamps.All(s => FileStamp.FromPath(s.Key) == s.Value)))
+        if (_changeDetector.HasPendingChange || (!hasChanged && _secretFileStamps.All(s => FileStamp.FromPath(s.Key) == s.Value)))
         {
             return null;
         }
@@ -62,7 +62,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
         {
             Channels = ReceiverSet.Read(file.Find(["receivers"]), channels),
             Heartbeat = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
-            Warnings = [.. DefaultRules.Warnings(file, rules), .. RuleLinter.Lint(file, rules.Rules)],
+            Warnings = [.. DefaultRules.GetWarnings(file, rules), .. RuleLinter.Lint(file, rules.Rules)],
         };
     }
 }

@@ -14,16 +14,16 @@ internal sealed record EnrollmentRegistry(
         ImmutableSortedDictionary.Create<string, CertificateEntry>(StringComparer.Ordinal));
 
     /// <param name="pattern">The allowed names, where <c>*</c> matches any characters and <c>?</c> matches one character.</param>
-    public EnrollmentRegistry AddToken(JoinToken token, string role, string pattern, int uses, TimeSpan ttl, DateTimeOffset now)
+    public EnrollmentRegistry AddToken(JoinToken token, string role, string pattern, int maxUses, TimeSpan lifetime, DateTimeOffset now)
     {
         PeerRoles.Validate(role);
-        ArgumentOutOfRangeException.ThrowIfLessThan(uses, 1);
-        var entry = new TokenEntry(token.Id, Convert.ToHexStringLower(token.SecretHash), role, pattern, now, now + ttl, uses, 0, null);
+        ArgumentOutOfRangeException.ThrowIfLessThan(maxUses, 1);
+        var entry = new TokenEntry(token.Id, Convert.ToHexStringLower(token.SecretHash), role, pattern, now, now + lifetime, maxUses, 0, null);
         return this with { Tokens = Tokens.Add(entry.Id, entry) };
     }
 
     /// <summary>Validates a token for the specified name and consumes one use.</summary>
-    public (EnrollmentRegistry Book, Redemption Result) Redeem(
+    public (EnrollmentRegistry Document, Redemption Result) Redeem(
         ReadOnlySpan<byte> secretHash, string name, DateTimeOffset now, string nodeId = "")
     {
         var hash = Convert.ToHexStringLower(secretHash);
@@ -94,13 +94,13 @@ internal sealed record EnrollmentRegistry(
         this with { Certificates = Certificates.SetItem(certificate.Serial, certificate) };
 
     /// <summary>Revokes a token. <c>Found</c> is false if the token does not exist.</summary>
-    public (EnrollmentRegistry Book, bool Found) RevokeToken(string id, DateTimeOffset now) => Tokens.TryGetValue(id, out var entry)
+    public (EnrollmentRegistry Document, bool Found) RevokeToken(string id, DateTimeOffset now) => Tokens.TryGetValue(id, out var entry)
         ? (this with { Tokens = Tokens.SetItem(id, entry with { Revoked = entry.Revoked ?? now }) }, true)
         : (this, false);
 
     /// <summary>Revokes the certificate with the specified serial number, or all certificates with the specified name.</summary>
     /// <returns>The updated registry and the newly revoked certificates.</returns>
-    public (EnrollmentRegistry Book, IReadOnlyList<CertificateEntry> Revoked) RevokeCertificates(string serialOrName, DateTimeOffset now)
+    public (EnrollmentRegistry Document, IReadOnlyList<CertificateEntry> Revoked) RevokeCertificates(string serialOrName, DateTimeOffset now)
     {
         var revoked = Certificates.Values
             .Where(c => c.Revoked is null && (c.Serial == serialOrName || c.HasName(serialOrName)))

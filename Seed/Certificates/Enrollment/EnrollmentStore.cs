@@ -27,7 +27,7 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
 
     /// <summary>Updates the registry. <paramref name="update"/> returns the new registry and a result for the caller.</summary>
     /// <exception cref="UserError">The file cannot be written, or acquiring the file lock timed out.</exception>
-    public async Task<T> UpdateAsync<T>(Func<EnrollmentRegistry, (EnrollmentRegistry Book, T Result)> update)
+    public async Task<T> UpdateAsync<T>(Func<EnrollmentRegistry, (EnrollmentRegistry Document, T Result)> update)
     {
         if (!Directory.Exists(folder.SeedDirectory))
         {

@@ -102,7 +102,7 @@ internal static class CheckReader
                     + $"{Quantity.Say(maxMs / 1000.0, "s")}{(key == "every" ? "" : " (limited by the check's interval and timeout)")}");
 
     /// <summary>Reads the <c>from</c> selector (<c>all</c>, names or labels) and the number of <c>locations</c>.</summary>
-    private static (NodeSelector From, int Places) ReadLocations(ConfigBlock fields, CheckKind kind)
+    private static (NodeSelector From, int Locations) ReadLocations(ConfigBlock fields, CheckKind kind)
     {
         if (IsPerNodeCheck(kind) && !fields.Contains("from"))
         {

@@ -11,7 +11,7 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
 
     /// <summary>Parses an address and infers the check kind from its format.</summary>
     /// <returns>The target, or null and an error message that starts with "must".</returns>
-    public static (CheckTarget? Target, string Problem) ParseAddress(string text)
+    public static (CheckTarget? Target, string Error) ParseAddress(string text)
     {
         // IPAddress also accepts [ADDRESS]:PORT, which must be treated as a TCP target.
         var kind = text.Contains("://", StringComparison.Ordinal) ? CheckKind.Http
@@ -43,7 +43,7 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
         };
     }
 
-    private static (CheckTarget? Target, string Problem) Parse(CheckKind kind, string text)
+    private static (CheckTarget? Target, string Error) Parse(CheckKind kind, string text)
     {
         if (text.Length is 0 or > MaxLength || text.Any(char.IsControl))
         {

@@ -30,9 +30,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public bool IsUndecided => Status is PlaceSays.Nothing or PlaceSays.Doubtful;
 
     /// <summary>Records a probe result. Returns false if the result is a duplicate.</summary>
-    public bool RecordResult(CheckResult result, Check check, ClockReading time)
+    public bool RecordResult(CheckResult result, Check check, ClockReading currentTime)
     {
-        _lastReportMonoMs = time.MonoMs;
+        _lastReportMonoMs = currentTime.MonoMs;
         if (LastResult is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
         {
             return false;
@@ -52,7 +52,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         if (status != Status)
         {
             Status = status;
-            SinceMs = time.WallMs;
+            SinceMs = currentTime.WallMs;
         }
 
         return true;
@@ -62,7 +62,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// Returns true if the location has not reported for more than two probe intervals plus the timeout and a grace period, so the check
     /// should be reassigned.
     /// </summary>
-    public bool IsStale(Check check, ClockReading time) => time.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
+    public bool IsStale(Check check, ClockReading currentTime) => currentTime.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
 
     public string GetFailureReason(Check check) => Status == PlaceSays.Slow
         ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of {Quantity.Say(check.SlowerThanMs / 1000.0, "s")}"

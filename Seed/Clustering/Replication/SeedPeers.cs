@@ -43,7 +43,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         Receive<Tick>(_ => OnTick());
         Receive<SeedHello>(HandleHello);
         Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "connection lost"));
-        Receive<SeedsGone>(removed =>
+        Receive<RevokedSeeds>(removed =>
         {
             _removedSeeds = removed.Names;
             _seeds.Update(seeds => seeds.Merge([], _removedSeeds));
@@ -57,7 +57,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
                 peer.Actor.Tell(message.Message, Self);
             }
         });
-        Receive<ChecksRead>(read => _checksHash = read.Hash);
+        Receive<ChecksHashReported>(read => _checksHash = read.Hash);
         ForwardFromPeers<NodesSeen>(dependencies.Membership);
         ForwardFromPeers<OperatorsSaid>(dependencies.Membership);
         ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
@@ -79,7 +79,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
             _seeds.Update(seeds => seeds.Merge([(_self.Name, selfAddress)], []));
         }
 
-        _dependencies.Trust.Tell(new SeedsGoneQuery(), Self);
+        _dependencies.Trust.Tell(new GetRevokedSeeds(), Self);
         PublishSeedList();
     }
 

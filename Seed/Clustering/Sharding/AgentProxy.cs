@@ -13,7 +13,7 @@ internal sealed class AgentProxy : ReceiveActor
     /// The number of blocks between redirect requests. Requests are repeated because the agent might run an older version or be unable to
     /// reach the other seed.
     /// </summary>
-    private const int MoveRequestIntervalBlocks = 30;
+    private const int RedirectIntervalBlocks = 30;
 
     private IActorRef? _agent;
     private NodeHello? _hello;
@@ -56,7 +56,7 @@ internal sealed class AgentProxy : ReceiveActor
                 _redirectAddress = null;
                 _remoteAckCount = 0;
             }
-            else if (_remoteAckCount++ % MoveRequestIntervalBlocks == 0)
+            else if (_remoteAckCount++ % RedirectIntervalBlocks == 0)
             {
                 _redirectAddress = $"{host}:{port}";
             }

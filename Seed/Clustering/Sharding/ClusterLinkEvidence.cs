@@ -40,20 +40,20 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         "; ", _seeds.Values.SelectMany(s => s.Warnings.Select(text => $"seed {s.Endpoint}: {text}")).Order(StringComparer.Ordinal));
 
     /// <summary>Gets the history size. Each seed measures the whole database but forecasts only for its own nodes.</summary>
-    public HistorySizeReport History => new(
-        _seeds.Values.Select(s => s.History.Bytes).DefaultIfEmpty().Max(), _seeds.Values.Sum(s => s.History.ExpectedBytes));
+    public HistorySizeReport HistorySize => new(
+        _seeds.Values.Select(s => s.HistorySize.Bytes).DefaultIfEmpty().Max(), _seeds.Values.Sum(s => s.HistorySize.ExpectedBytes));
 
     /// <summary>Gets the HOST:PORT of each live seed.</summary>
     public IReadOnlyList<string> SeedAddresses => [.. _seeds.Values.Select(s => s.Endpoint).Order(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
-    public bool AgentsAreDelayed => _seeds.Any(s => s.Value.Gaps.Any(l => IsRecent(l.LastReportAt)));
+    public bool AreAgentsDelayed => _seeds.Any(s => s.Value.Gaps.Any(l => IsRecent(l.LastReportAt)));
 
     /// <summary>
     /// Returns the configuration files that differ from those of the specified seed, each with the address of a seed that has a different
     /// version.
     /// </summary>
-    public IReadOnlyList<(string File, string Place)> GetConfigMismatches(string seedAddress)
+    public IReadOnlyList<(string File, string SeedAddress)> GetConfigMismatches(string seedAddress)
     {
         var files = _seeds.Values.FirstOrDefault(s => s.Endpoint == seedAddress)?.FileHashes.ToList() ?? [];
         var mismatches =
@@ -125,7 +125,7 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         {
             FileHashes = report.Files,
             Warnings = report.Warnings,
-            History = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
+            HistorySize = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
             Gaps = previous?.Gaps ?? [],
         };
         DetectReportGaps();
@@ -245,7 +245,7 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
 
         public required IReadOnlyList<string> Warnings { get; init; }
 
-        public required HistorySizeReport History { get; init; }
+        public required HistorySizeReport HistorySize { get; init; }
 
         public required IReadOnlyList<ReportGap> Gaps { get; init; }
     }

@@ -77,10 +77,10 @@ internal sealed class ShardedNode : ReceiveActor
                 });
                 break;
             case NodeOrder.OrderOneofCase.Gone:
-                _aggregate.Tell(new AgentGone(id, command.Gone));
+                _aggregate.Tell(new AgentTerminated(id, command.Gone));
                 break;
             case NodeOrder.OrderOneofCase.CutOff:
-                _aggregate.Tell(new AgentCutOff(id, command.CutOff));
+                _aggregate.Tell(new AgentDisconnected(id, command.CutOff));
                 break;
             case NodeOrder.OrderOneofCase.Writable:
                 _aggregate.Tell(new JournalWritable(command.Writable));

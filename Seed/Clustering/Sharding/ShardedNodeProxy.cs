@@ -62,8 +62,8 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
                 JoinAfterMs = (int)admitted.JoinAfter.TotalMilliseconds,
             },
         }));
-        Receive<AgentGone>(gone => SendOrBuffer(new NodeOrder { Gone = gone.Incarnation }));
-        Receive<AgentCutOff>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
+        Receive<AgentTerminated>(gone => SendOrBuffer(new NodeOrder { Gone = gone.Incarnation }));
+        Receive<AgentDisconnected>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
         Receive<JournalWritable>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));
         Receive<NodeRemoved>(_ => SendOrBuffer(new NodeOrder { Removed = true }));
         Receive<AggregateQuery>(_ => _region.Forward(new ShardingEnvelope(_nodeId, new NodeOrder { Values = true })));

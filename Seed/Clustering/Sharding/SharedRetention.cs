@@ -51,7 +51,7 @@ internal sealed class SharedRetention(HistoryDatabase database, ArchiveRetention
         using var command = connection.CreateCommand();
         command.CommandText =
             $"""
-            SELECT MAX(raw_ms), MAX(minutes_ms), MAX(hours_ms), (SELECT value FROM history_meta WHERE name = '{StoreMetadata.Issuer}')
+            SELECT MAX(raw_ms), MAX(minutes_ms), MAX(hours_ms), (SELECT value FROM history_meta WHERE name = '{StoreMetadata.IssuerKey}')
             FROM seed_retention
             """;
         using var reader = command.ExecuteReader();

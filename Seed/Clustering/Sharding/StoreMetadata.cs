@@ -8,13 +8,13 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 internal sealed class StoreMetadata(HistoryDatabase database)
 {
     /// <summary>Stores the name that all seeds present to agents, which is the name of the first seed that started.</summary>
-    public const string MonitorName = "seed_name";
+    public const string SharedSeedNameKey = "seed_name";
 
     /// <summary>Stores the fingerprint of the CA public key.</summary>
-    public const string CAFingerprint = "seed_authority";
+    public const string CaFingerprintKey = "seed_authority";
 
     /// <summary>Stores the name of the seed that most recently started with the CA private key.</summary>
-    public const string Issuer = "seed_issuer";
+    public const string IssuerKey = "seed_issuer";
 
     /// <returns>The stored value, or null if the row or the table does not exist.</returns>
     public string? Get(string name)

@@ -34,7 +34,7 @@ internal static class ArchiveForecast
             var retentionPeriod = tier switch { ArchiveTier.Minutes => retention.Minutes, ArchiveTier.Hours => retention.Hours, _ => retention.Raw };
             var rowCount = retentionPeriod.TotalMilliseconds / ArchiveTimes.GetRowDurationMs(tier);
             var meanRowBytes = sampledNodeIds.Average(id => EstimateRowBytes(connection, id, tier));
-            if (tier == ArchiveTier.Rest && meanRowBytes == 0)
+            if (tier == ArchiveTier.RawDetail && meanRowBytes == 0)
             {
                 return 0;
             }

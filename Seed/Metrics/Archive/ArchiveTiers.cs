@@ -4,10 +4,10 @@ namespace ClusterMonitor.Seed.Metrics.Archive;
 internal enum ArchiveTier
 {
     /// <summary>One hour of raw samples for the summary series, indexed for fast point-in-time reads.</summary>
-    Lead = 0,
+    RawSummary = 0,
 
     /// <summary>One hour of raw samples for all other series.</summary>
-    Rest = 1,
+    RawDetail = 1,
 
     /// <summary>Four hours of one-minute aggregates.</summary>
     Minutes = 2,

@@ -49,7 +49,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private readonly TimeProvider _clock;
     private readonly Queue<string> _pendingNodeIds = [];
     private readonly Dictionary<string, long> _lastCompactedMs = [];
-    private readonly Dictionary<string, long> _lastExpiredMs = [];
+    private readonly Dictionary<string, long> _lastExpirationMs = [];
     private readonly HashSet<string> _removedNodeIds = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string? _currentNodeId;
@@ -178,16 +178,16 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         }
 
         Timers.Cancel(nameof(RequestTimedOut));
-        var boundary = BoundaryMs;
-        if (limit.ToSequenceNr == 0 && _lastExpiredMs.GetValueOrDefault(limit.NodeId, long.MinValue) > NowMs - ArchiveTimes.HourMs)
+        var boundaryMs = BoundaryMs;
+        if (limit.ToSequenceNr == 0 && _lastExpirationMs.GetValueOrDefault(limit.NodeId, long.MinValue) > NowMs - ArchiveTimes.HourMs)
         {
-            OnCompactionFinished(new CompactionResult(limit.NodeId, boundary, 0, false, TimeSpan.Zero, null));
+            OnCompactionFinished(new CompactionResult(limit.NodeId, boundaryMs, 0, false, TimeSpan.Zero, null));
             return;
         }
 
-        _lastExpiredMs[limit.NodeId] = NowMs;
-        CompactAsync(new CompactionJob(limit.NodeId, limit.ToSequenceNr, limit.Schemas), boundary, NowMs, _log)
-            .PipeTo(Self, Self, null, e => new CompactionResult(limit.NodeId, boundary, 0, false, TimeSpan.Zero, e));
+        _lastExpirationMs[limit.NodeId] = NowMs;
+        CompactAsync(new CompactionJob(limit.NodeId, limit.ToSequenceNr, limit.Schemas), boundaryMs, NowMs, _log)
+            .PipeTo(Self, Self, null, e => new CompactionResult(limit.NodeId, boundaryMs, 0, false, TimeSpan.Zero, e));
     }
 
     private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long nowMs, ILoggingAdapter log)
@@ -262,7 +262,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private void DeleteNodeArchive(string nodeId)
     {
         _lastCompactedMs.Remove(nodeId);
-        _lastExpiredMs.Remove(nodeId);
+        _lastExpirationMs.Remove(nodeId);
         if (nodeId == _currentNodeId)
         {
             // A compaction may still be writing rows for this node, so delete again after it completes.

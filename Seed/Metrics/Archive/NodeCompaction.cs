@@ -68,8 +68,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
             // Blocks buffered during a long seed outage are rolled up even if they are past raw retention. Their samples are kept until the
             // next change, because the rest of the hour may still arrive.
             var firstHourMs = hours.Min(h => h.Key);
-            change.RetentionCutoffs[ArchiveTier.Lead] = Math.Min(change.RetentionCutoffs[ArchiveTier.Lead], firstHourMs);
-            change.RetentionCutoffs[ArchiveTier.Rest] = Math.Min(change.RetentionCutoffs[ArchiveTier.Rest], firstHourMs);
+            change.RetentionCutoffs[ArchiveTier.RawSummary] = Math.Min(change.RetentionCutoffs[ArchiveTier.RawSummary], firstHourMs);
+            change.RetentionCutoffs[ArchiveTier.RawDetail] = Math.Min(change.RetentionCutoffs[ArchiveTier.RawDetail], firstHourMs);
         }
 
         foreach (var hour in hours.OrderBy(h => h.Key))
@@ -82,8 +82,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
                 continue;
             }
 
-            var hasEndChanged = CompactHour(change, hour.Key, [.. hour]);
-            if (hasEndChanged && !hours.Contains(hour.Key + ArchiveTimes.HourMs)
+            var haveLastSamplesChanged = CompactHour(change, hour.Key, [.. hour]);
+            if (haveLastSamplesChanged && !hours.Contains(hour.Key + ArchiveTimes.HourMs)
                 && ReadArchivedHour(hour.Key + ArchiveTimes.HourMs, out var isComplete) is { Count: > 0 } next && isComplete)
             {
                 // The first rates of the next hour depend on the last samples of this hour.
@@ -114,7 +114,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
     /// <summary>Returns true if the raw samples of an hour have been deleted but its rollups still exist.</summary>
     private bool IsRolledUpOnly(long hourMs)
     {
-        if (session.ReadRows(job.NodeId, ArchiveTier.Rest, hourMs, hourMs + 1).Any())
+        if (session.ReadRows(job.NodeId, ArchiveTier.RawDetail, hourMs, hourMs + 1).Any())
         {
             return false;
         }
@@ -185,10 +185,10 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         var runs = SampleRun.Merge(archivedRuns, blocks);
         var (summaryRow, detailRow) = RawHourCodec.Encode(runs);
         var samples = runs.Sum(r => (long)r.Count);
-        change.Rows.Add((ArchiveTier.Rest, hourMs, samples, detailRow));
+        change.Rows.Add((ArchiveTier.RawDetail, hourMs, samples, detailRow));
         if (summaryRow is not null)
         {
-            change.Rows.Add((ArchiveTier.Lead, hourMs, samples, summaryRow));
+            change.Rows.Add((ArchiveTier.RawSummary, hourMs, samples, summaryRow));
         }
 
         foreach (var run in runs)
@@ -216,9 +216,9 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         var builder = new RollupBuilder(schema => _layouts.TryGetValue(schema.Hash, out var layout)
             ? layout
             : _layouts[schema.Hash] = new RollupLayout(schema));
-        foreach (var (incarnation, reading) in GetPreviousSamples(hourMs))
+        foreach (var (incarnation, sample) in GetPreviousSamples(hourMs))
         {
-            builder.SetPreviousSample(incarnation, reading);
+            builder.SetPreviousSample(incarnation, sample);
         }
 
         var minutes = builder.BuildMinuteRollups(runs);
@@ -250,8 +250,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         isComplete = true;
         try
         {
-            return ReadRow(ArchiveTier.Rest, hourMs, RawHour.Parser) is { } detailRow
-                ? RawHourCodec.Decode(ReadRow(ArchiveTier.Lead, hourMs, RawHour.Parser), detailRow, FindSchema)
+            return ReadRow(ArchiveTier.RawDetail, hourMs, RawHour.Parser) is { } detailRow
+                ? RawHourCodec.Decode(ReadRow(ArchiveTier.RawSummary, hourMs, RawHour.Parser), detailRow, FindSchema)
                 : [];
         }
         catch (InvalidDataException e)
@@ -273,7 +273,7 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         var lastSamples = new Dictionary<ulong, PreviousSample>();
         try
         {
-            foreach (var run in ReadRow(ArchiveTier.Rest, hourMs - ArchiveTimes.HourMs, RawHour.Parser)?.Runs.OrderBy(r => r.LastMs)
+            foreach (var run in ReadRow(ArchiveTier.RawDetail, hourMs - ArchiveTimes.HourMs, RawHour.Parser)?.Runs.OrderBy(r => r.LastMs)
                 ?? Enumerable.Empty<RawRun>())
             {
                 if (FindSchema(run.SchemaHash) is { } schema && run.LastValues.Count == schema.Count)

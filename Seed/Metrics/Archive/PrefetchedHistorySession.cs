@@ -153,8 +153,8 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
             var tier = (ArchiveTier)reader.GetInt32(1);
             var hourMs = reader.GetInt64(2);
             _rows[(nodeId, tier, hourMs)] =
-                tier == ArchiveTier.Lead && RawHour.Locate(reader.GetFieldValue<byte[]>(3), fromMs, toMs) is var (head, offset, length)
-                    ? new RowSlice(nodeId, hourMs, head, offset, length)
+                tier == ArchiveTier.RawSummary && RawHour.Locate(reader.GetFieldValue<byte[]>(3), fromMs, toMs) is var (header, offset, length)
+                    ? new RowSlice(nodeId, hourMs, header, offset, length)
                     : null;
         }
 

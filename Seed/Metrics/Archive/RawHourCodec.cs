@@ -12,7 +12,7 @@ internal static class RawHourCodec
     /// Encodes the runs as a summary row and a detail row that contains all other columns. The summary row is null if there are no summary
     /// columns.
     /// </summary>
-    public static (RawHour? Summary, RawHour Others) Encode(IReadOnlyList<SampleRun> runs)
+    public static (RawHour? Summary, RawHour Detail) Encode(IReadOnlyList<SampleRun> runs)
     {
         var summaryRow = new RawHour();
         var detailRow = new RawHour();

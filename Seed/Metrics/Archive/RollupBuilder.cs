@@ -20,7 +20,7 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
     /// <param name="runs">The sample runs in chronological order.</param>
     public List<RollupSeries> BuildMinuteRollups(IReadOnlyList<SampleRun> runs)
     {
-        var parts = new List<(SampleRun Run, PreviousSample Before)>();
+        var parts = new List<(SampleRun Run, PreviousSample Previous)>();
         foreach (var run in runs)
         {
             parts.Add((run, _previousSamples.GetValueOrDefault(run.Incarnation)));
@@ -30,7 +30,7 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
         return [.. parts.GroupBy(p => p.Run.Schema.Hash).Select(schemaGroup => RollUp(getLayout(schemaGroup.First().Run.Schema), [.. schemaGroup]))];
     }
 
-    private static RollupSeries RollUp(RollupLayout layout, IReadOnlyList<(SampleRun Run, PreviousSample Before)> parts)
+    private static RollupSeries RollUp(RollupLayout layout, IReadOnlyList<(SampleRun Run, PreviousSample Previous)> parts)
     {
         long[] minutes = [.. parts
             .SelectMany(p => p.Run.Samples.Times)
@@ -125,10 +125,10 @@ internal sealed class RateCalculator(SampleRun run, PreviousSample previous)
         var previousTimeMs = previous.Schema is null ? long.MinValue / 2 : previous.TimeMs;
         for (var i = 0; i < times.Length; i++)
         {
-            var elapsed = times[i] - previousTimeMs;
+            var elapsedMs = times[i] - previousTimeMs;
             var value = values[i];
-            _rates[i] = elapsed is > 0 and <= CounterRate.MaxGapMs && previousValue != MetricValue.Missing && value >= previousValue
-                ? CalculateRate(previousValue, value, elapsed)
+            _rates[i] = elapsedMs is > 0 and <= CounterRate.MaxGapMs && previousValue != MetricValue.Missing && value >= previousValue
+                ? CalculateRate(previousValue, value, elapsedMs)
                 : MetricValue.Missing;
             previousValue = value;
             previousTimeMs = times[i];

@@ -146,7 +146,7 @@ internal struct Rollup
         }
 
         (Min, Max) = Count == 0 ? (min, max) : (Math.Min(Min, min), Math.Max(Max, max));
-        Sum += min > -MaxSafeValue && max < MaxSafeValue ? sum : ExactSum(values);
+        Sum += min > -MaxSafeValue && max < MaxSafeValue ? sum : ComputeExactSum(values);
         Count += count;
     }
 
@@ -163,7 +163,7 @@ internal struct Rollup
         Last = next.Last == MetricValue.Missing ? Last : next.Last;
     }
 
-    private static Int128 ExactSum(ReadOnlySpan<long> values)
+    private static Int128 ComputeExactSum(ReadOnlySpan<long> values)
     {
         Int128 sum = 0;
         foreach (var value in values)

@@ -62,7 +62,7 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
             {
                 // Samples with duplicate timestamps are moved to a separate run.
                 var run = new List<SamplePiece>();
-                var duplicateRows = new List<(long TimeMs, int Lot, int Row)>();
+                var duplicateRows = new List<(long TimeMs, int SourceIndex, int Row)>();
                 var last = long.MinValue;
                 foreach (var row in pendingRows)
                 {
@@ -73,7 +73,7 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
                     }
 
                     last = row.TimeMs;
-                    Append(run, row.Lot, row.Row);
+                    Append(run, row.SourceIndex, row.Row);
                 }
 
                 runs.Add(runGroup.First() with { Samples = SampleColumns.Gather(sources, run) });
@@ -121,9 +121,9 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
     }
 
     /// <summary>Returns all samples sorted by time. The sort is stable.</summary>
-    private static List<(long TimeMs, int Lot, int Row)> GetSortedRows(List<SampleColumns> sources)
+    private static List<(long TimeMs, int SourceIndex, int Row)> GetSortedRows(List<SampleColumns> sources)
     {
-        var rows = new List<(long TimeMs, int Lot, int Row)>(sources.Sum(l => l.Count));
+        var rows = new List<(long TimeMs, int SourceIndex, int Row)>(sources.Sum(l => l.Count));
         var isAscending = true;
         for (var sourceIndex = 0; sourceIndex < sources.Count; sourceIndex++)
         {

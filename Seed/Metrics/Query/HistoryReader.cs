@@ -63,11 +63,11 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         }
         while (chunk.ToMs < plan!.Range.ToMs);
 
-        HistoryAnswer ReadNextChunk(long? from)
+        HistoryAnswer ReadNextChunk(long? fromMs)
         {
             using var session = journal.Open();
             plan ??= CreatePlan(session, query, context, maxPoints);
-            var range = plan.Range with { FromMs = from ?? plan.Range.FromMs };
+            var range = plan.Range with { FromMs = fromMs ?? plan.Range.FromMs };
             var steps = Math.Min(Math.Max(1, MaxPointsPerChunk / query.Selectors.Count), (range.ToMs - range.FromMs) / range.StepMs);
             return ReadChunk(session, query, context, plan with { Range = range with { ToMs = range.FromMs + (steps * range.StepMs) } }, cancellationToken);
         }
@@ -94,7 +94,7 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
     /// <summary>Selects the tier, range and step for a query based on the available data.</summary>
     private QueryPlan CreatePlan(IHistorySession session, HistoryQuery query, HistoryContext context, long maxPoints)
     {
-        var rawRange = session.GetTimeRange(context.NodeId, ArchiveTier.Rest);
+        var rawRange = session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
         var minuteRange = session.GetTimeRange(context.NodeId, ArchiveTier.Minutes);
         var hourRange = session.GetTimeRange(context.NodeId, ArchiveTier.Hours);
         var rawFromMs = Math.Min(context.OldestMs, rawRange?.First ?? long.MaxValue);

@@ -85,7 +85,7 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         {
             ArchiveTimes.HourMs => ArchiveTier.Hours,
             >= ArchiveTimes.MinuteMs => ArchiveTier.Minutes,
-            _ => ArchiveTier.Rest,
+            _ => ArchiveTier.RawDetail,
         };
         new SeriesReader(session, context, logWarning).Read(tier, series, fromMs, toMs, cancellationToken);
         var points = series.Select(s => s.GetPoints().ToList()).ToList();

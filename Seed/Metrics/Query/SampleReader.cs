@@ -17,7 +17,7 @@ internal sealed class SampleReader(
     public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
     {
         // For short ranges, reading the data is as fast as checking whether it exists.
-        var archivedRange = toMs - fromMs < ArchiveTimes.HourMs ? (fromMs, toMs) : session.GetTimeRange(context.NodeId, ArchiveTier.Rest);
+        var archivedRange = toMs - fromMs < ArchiveTimes.HourMs ? (fromMs, toMs) : session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
         for (var from = fromMs; from < toMs;)
         {
             // Align the windows to hour boundaries to match the archive rows.
@@ -42,7 +42,7 @@ internal sealed class SampleReader(
     /// to 1970 has about half a million empty hours.
     /// </summary>
     private bool MayContainSamples((long First, long Last)? archivedRange, long fromMs, long toMs) =>
-        (archivedRange is { } span && toMs > span.First && fromMs < span.Last + ArchiveTimes.HourMs)
+        (archivedRange is { } range && toMs > range.First && fromMs < range.Last + ArchiveTimes.HourMs)
         || context.GetSequenceRanges(fromMs, toMs).Count > 0
         || GetTailEntries(fromMs, toMs).Any();
 
@@ -90,15 +90,15 @@ internal sealed class SampleReader(
         var runs = new List<SampleRun>();
         try
         {
-            var row = withProcesses ? null : ReadRow(ArchiveTier.Lead, hour, fromMs, toMs);
+            var row = withProcesses ? null : ReadRow(ArchiveTier.RawSummary, hour, fromMs, toMs);
             RawHour? summaryRow = null;
             if (row is null || !row.Runs.All(r => GetColumnPresence(r).All(isPresent => isPresent)))
             {
                 // A run in the detail row is a single chunk, so the summary row must be read in full to match it.
                 summaryRow = row?.Runs.Any(r => GetColumnPresence(r).Any(isPresent => isPresent)) == true
-                    ? ReadRow(ArchiveTier.Lead, hour, long.MinValue, long.MaxValue)
+                    ? ReadRow(ArchiveTier.RawSummary, hour, long.MinValue, long.MaxValue)
                     : null;
-                row = ReadRow(ArchiveTier.Rest, hour, fromMs, toMs);
+                row = ReadRow(ArchiveTier.RawDetail, hour, fromMs, toMs);
             }
 
             foreach (var run in row?.Runs.Where(r => r.Chunks.Count > 0 && r.LastMs >= fromMs && r.FirstMs < toMs) ?? [])

@@ -11,7 +11,7 @@ internal sealed class SeriesBuilder : IDisposable
     private readonly Func<MetricSchema, int[]> _selectColumns;
     private readonly MetricDescriptor _metric;
     private readonly HistoryRange _range;
-    private readonly int[] _count;
+    private readonly int[] _counts;
 
     // The arrays are pooled because one hour at one-second resolution takes about 100 KB. Entries with a count of 0 are uninitialized.
     private double[] _min;
@@ -48,7 +48,7 @@ internal sealed class SeriesBuilder : IDisposable
         _min = Rent();
         _max = Rent();
         _sum = Rent();
-        _count = new int[range.StepCount];
+        _counts = new int[range.StepCount];
 
         double[] Rent() => ArrayPool<double>.Shared.Rent(range.StepCount);
     }
@@ -91,15 +91,15 @@ internal sealed class SeriesBuilder : IDisposable
         var min = metric.ToDouble(rollup.Min) / divisor;
         var max = metric.ToDouble(rollup.Max) / divisor;
         var i = (int)((timeMs - _range.FromMs) / _range.StepMs);
-        _min[i] = _count[i] == 0 ? min : Math.Min(_min[i], min);
-        _max[i] = _count[i] == 0 ? max : Math.Max(_max[i], max);
+        _min[i] = _counts[i] == 0 ? min : Math.Min(_min[i], min);
+        _max[i] = _counts[i] == 0 ? max : Math.Max(_max[i], max);
 
         // Compute the mean on the raw integers so that it is rounded at most once, and is exact for constant values.
         var mean = rollup.Sum % rollup.Count == 0
             ? metric.ToDouble((long)(rollup.Sum / rollup.Count))
             : (double)rollup.Sum / rollup.Count * Math.Pow(10, metric.Scale);
-        _sum[i] = (_count[i] == 0 ? 0 : _sum[i]) + (mean / divisor * rollup.Count);
-        _count[i] += rollup.Count;
+        _sum[i] = (_counts[i] == 0 ? 0 : _sum[i]) + (mean / divisor * rollup.Count);
+        _counts[i] += rollup.Count;
         if (_last is not null && rollup.Last != MetricValue.Missing)
         {
             // Keep the highest counter value, because runs with different schemas can appear in any order within an hour.
@@ -139,11 +139,11 @@ internal sealed class SeriesBuilder : IDisposable
     /// <summary>Returns a point for each non-empty step.</summary>
     public IEnumerable<HistoryPoint> GetPoints()
     {
-        for (var i = 0; i < _count.Length; i++)
+        for (var i = 0; i < _counts.Length; i++)
         {
-            if (_count[i] > 0)
+            if (_counts[i] > 0)
             {
-                yield return new HistoryPoint(_range.FromMs + (i * _range.StepMs), _count[i], _min[i], _sum[i] / _count[i], _max[i])
+                yield return new HistoryPoint(_range.FromMs + (i * _range.StepMs), _counts[i], _min[i], _sum[i] / _counts[i], _max[i])
                 {
                     Last = _last?[i] ?? double.NaN,
                 };
@@ -154,7 +154,7 @@ internal sealed class SeriesBuilder : IDisposable
     public HistorySeries Build()
     {
         var series = new HistorySeries { Selector = Selector, Unit = SelectorResolver.GetDisplayUnit(_metric) };
-        series.TimeMs.Capacity = series.Avg.Capacity = _count.Length - _count.AsSpan().Count(0);
+        series.TimeMs.Capacity = series.Avg.Capacity = _counts.Length - _counts.AsSpan().Count(0);
         foreach (var point in GetPoints())
         {
             series.Add(point.TimeMs, point.Min, point.Mean, point.Max);
@@ -232,10 +232,10 @@ internal sealed class SeriesBuilder : IDisposable
         }
 
         var i = (int)((timeMs - _range.FromMs) / _range.StepMs);
-        _min[i] = _count[i] == 0 ? value : Math.Min(_min[i], value);
-        _max[i] = _count[i] == 0 ? value : Math.Max(_max[i], value);
-        _sum[i] = _count[i] == 0 ? value : _sum[i] + value;
-        _count[i]++;
+        _min[i] = _counts[i] == 0 ? value : Math.Min(_min[i], value);
+        _max[i] = _counts[i] == 0 ? value : Math.Max(_max[i], value);
+        _sum[i] = _counts[i] == 0 ? value : _sum[i] + value;
+        _counts[i]++;
     }
 
     /// <summary>The last counter values seen for an incarnation.</summary>

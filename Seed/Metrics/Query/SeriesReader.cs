@@ -11,18 +11,18 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
     private RollupLayout? _layout;
 
     /// <summary>Adds the data in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>) to the series.</summary>
-    /// <param name="tier">The rollup tier, or <see cref="ArchiveTier.Rest"/> for raw samples.</param>
+    /// <param name="tier">The rollup tier, or <see cref="ArchiveTier.RawDetail"/> for raw samples.</param>
     public void Read(ArchiveTier tier, IReadOnlyList<SeriesBuilder> series, long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        if (tier == ArchiveTier.Rest)
+        if (tier == ArchiveTier.RawDetail)
         {
             ReadSamples(series, fromMs, toMs, cancellationToken);
             return;
         }
 
         var unarchivedHours = GetUnarchivedHours(fromMs, toMs);
-        var rowMs = ArchiveTimes.GetRowDurationMs(tier);
-        foreach (var row in session.ReadRows(context.NodeId, tier, ArchiveTimes.Floor(fromMs, rowMs), toMs))
+        var rowDurationMs = ArchiveTimes.GetRowDurationMs(tier);
+        foreach (var row in session.ReadRows(context.NodeId, tier, ArchiveTimes.Floor(fromMs, rowDurationMs), toMs))
         {
             cancellationToken.ThrowIfCancellationRequested();
             try

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Metrics.Archive;
 namespace ClusterMonitor.Seed.Metrics.Query;
 
 /// <summary>The archive tier and step used to execute a query.</summary>
-/// <param name="Tier">The rollup tier, or <see cref="ArchiveTier.Rest"/> for raw samples.</param>
+/// <param name="Tier">The rollup tier, or <see cref="ArchiveTier.RawDetail"/> for raw samples.</param>
 /// <param name="StepMs">The requested step, or a larger step if finer data is not retained for the range.</param>
 internal readonly record struct TierChoice(ArchiveTier Tier, long StepMs)
 {
@@ -16,10 +16,10 @@ internal readonly record struct TierChoice(ArchiveTier Tier, long StepMs)
         var step = query.StepMs;
         var tier = step > 0 && step % ArchiveTimes.HourMs == 0 ? ArchiveTier.Hours
             : step > 0 && step % ArchiveTimes.MinuteMs == 0 ? ArchiveTier.Minutes
-            : ArchiveTier.Rest;
+            : ArchiveTier.RawDetail;
 
         // A row can start before its first bucket, so only fall back if the coarser tier reaches back at least one full row further.
-        if (tier == ArchiveTier.Rest && query.FromMs < rawFromMs
+        if (tier == ArchiveTier.RawDetail && query.FromMs < rawFromMs
             && HasOlderData(rawFromMs, Math.Min(minutesFromMs, hoursFromMs), ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)))
         {
             tier = ArchiveTier.Minutes;
@@ -31,13 +31,13 @@ internal readonly record struct TierChoice(ArchiveTier Tier, long StepMs)
             tier = ArchiveTier.Hours;
         }
 
-        return tier == ArchiveTier.Rest || step < 0
-            ? new TierChoice(ArchiveTier.Rest, step)
+        return tier == ArchiveTier.RawDetail || step < 0
+            ? new TierChoice(ArchiveTier.RawDetail, step)
             : new TierChoice(tier, RoundUpToBucket(step, ArchiveTimes.GetBucketDurationMs(tier)));
     }
 
-    private static bool HasOlderData(long finerFromMs, long coarserFromMs, long rowMs) => coarserFromMs < long.MaxValue - rowMs && coarserFromMs + rowMs <= finerFromMs;
+    private static bool HasOlderData(long finerFromMs, long coarserFromMs, long rowDurationMs) => coarserFromMs < long.MaxValue - rowDurationMs && coarserFromMs + rowDurationMs <= finerFromMs;
 
-    private static long RoundUpToBucket(long step, long bucketMs) =>
-        step > long.MaxValue / 4 ? long.MaxValue / 4 / bucketMs * bucketMs : Math.Max(1, (step + bucketMs - 1) / bucketMs) * bucketMs;
+    private static long RoundUpToBucket(long step, long bucketDurationMs) =>
+        step > long.MaxValue / 4 ? long.MaxValue / 4 / bucketDurationMs * bucketDurationMs : Math.Max(1, (step + bucketDurationMs - 1) / bucketDurationMs) * bucketDurationMs;
 }

@@ -22,7 +22,7 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
     public string Destination => $"Atom feed {File}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new AtomChannel(
-        fields.OptionalPath("file") ?? throw fields.InvalidValueError("file", "an absolute path"),
+        fields.GetOptionalPath("file") ?? throw fields.InvalidValueError("file", "an absolute path"),
         fields.Name,
         fields.GetOptionalString("title") ?? "ClusterMonitor",
         fields.GetInt32("entries", 100, 1, 10_000));

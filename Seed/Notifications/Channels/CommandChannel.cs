@@ -26,7 +26,7 @@ internal sealed record CommandChannel(
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var command = fields.List("command");
+        var command = fields.GetRequiredStrings("command");
         if (!Path.IsPathFullyQualified(command[0]))
         {
             throw fields.InvalidValueError("command", "a list that starts with an absolute executable path, such as [\"/usr/local/bin/notify\", \"--verbose\"]");

@@ -53,7 +53,7 @@ internal sealed partial record EmailChannel(
             _ => MailTls.None,
         };
         var user = fields.GetOptionalString("user");
-        var password = user is null ? fields.OptionalSecret("password") : fields.Secret("password");
+        var password = user is null ? fields.GetOptionalSecret("password") : fields.GetSecret("password");
         if (user is null && password is not null)
         {
             throw fields.InvalidValueError("user", "set when a password is configured");
@@ -67,9 +67,9 @@ internal sealed partial record EmailChannel(
                 TlsTrust.Read(fields),
                 user,
                 password,
-                fields.Text("from", ValidateAddress),
-                new Recipients(fields.Texts("to", ValidateAddress)),
-                fields.GetChoice("subject", "title", "title", "incident") == "title" ? MailSubject.Title : MailSubject.Incident,
+                fields.GetValidatedString("from", ValidateAddress),
+                new Recipients(fields.GetValidatedStrings("to", ValidateAddress)),
+                fields.GetChoice("subject", "title", "title", "incident") == "title" ? MailSubject.Title : MailSubject.AlertGroup,
                 fields.GetDuration("timeout", DefaultStepTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
                 dependencies.Clock)
             {

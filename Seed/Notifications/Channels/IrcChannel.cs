@@ -33,9 +33,9 @@ internal sealed partial record IrcChannel(
         var trust = TlsTrust.Read(fields);
         var nick = fields.GetOptionalString("nick") is null
             ? "monitor"
-            : fields.Text("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a letter followed by up to 15 letters, digits, - or _");
+            : fields.GetValidatedString("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a letter followed by up to 15 letters, digits, - or _");
         var user = fields.GetOptionalString("sasl-user");
-        var saslPassword = user is null ? fields.OptionalSecret("sasl-password") : fields.Secret("sasl-password");
+        var saslPassword = user is null ? fields.GetOptionalSecret("sasl-password") : fields.GetSecret("sasl-password");
         if (saslPassword is not null && !useTls)
         {
             throw fields.InvalidValueError("tls", "on to avoid sending the password unencrypted");
@@ -45,12 +45,12 @@ internal sealed partial record IrcChannel(
             fields.GetEndpoint("server", useTls ? 6697 : 6667),
             useTls ? trust : null,
             nick,
-            fields.Text("to", t => ChannelNameRegex().IsMatch(t) || NicknameRegex().IsMatch(t) ? null : "must be a channel such as #ops, or a nickname"),
-            fields.OptionalSecret("password"),
+            fields.GetValidatedString("to", t => ChannelNameRegex().IsMatch(t) || NicknameRegex().IsMatch(t) ? null : "must be a channel such as #ops, or a nickname"),
+            fields.GetOptionalSecret("password"),
             user ?? nick,
             saslPassword,
-            fields.OptionalSecret("nickserv-password"),
-            fields.OptionalSecret("channel-key"),
+            fields.GetOptionalSecret("nickserv-password"),
+            fields.GetOptionalSecret("channel-key"),
             fields.GetInt32("lines", 8, 1, 30),
             new IrcConnectionCache(fields.GetDuration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
             dependencies.Clock);

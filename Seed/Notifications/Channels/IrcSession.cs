@@ -105,7 +105,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     public async Task JoinAsync(string channel, string? key, CancellationToken cancellationToken)
     {
         await connection.WriteLineAsync(key is null ? $"JOIN {channel}" : $"JOIN {channel} {ValidateSecret(key)}", cancellationToken).ConfigureAwait(false);
-        await WaitForReplyAsync(h => h.Command == "366", channel, cancellationToken).ConfigureAwait(false);
+        await WaitForReplyAsync(reply => reply.Command == "366", channel, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -124,7 +124,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
         }
 
         await connection.WriteLineAsync($"PING :{pingToken}", cancellationToken).ConfigureAwait(false);
-        await WaitForReplyAsync(h => h.Command == "PONG" && h.Text == pingToken, target, cancellationToken).ConfigureAwait(false);
+        await WaitForReplyAsync(reply => reply.Command == "PONG" && reply.Text == pingToken, target, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Responds to pings until the wake signal completes.</summary>

@@ -24,9 +24,9 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
     public string Destination => $"Matrix room {Room} by {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new MatrixChannel(
-        fields.Address("url"),
-        fields.Secret("token"),
-        fields.Text("room", r => r.StartsWith('!') ? null : "must be a room ID from the room settings, such as !abc:example.org"),
+        fields.GetUrl("url"),
+        fields.GetSecret("token"),
+        fields.GetValidatedString("room", r => r.StartsWith('!') ? null : "must be a room ID from the room settings, such as !abc:example.org"),
         TlsTrust.Read(fields),
         dependencies);
 

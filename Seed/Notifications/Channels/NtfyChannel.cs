@@ -36,9 +36,9 @@ internal sealed partial record NtfyChannel(
     public string Destination => $"ntfy topic {Topic} at {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new NtfyChannel(
-        fields.Address("url", "https://ntfy.sh"),
-        fields.Text("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _"),
-        fields.OptionalSecret("token"),
+        fields.GetUrl("url", "https://ntfy.sh"),
+        fields.GetValidatedString("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _"),
+        fields.GetOptionalSecret("token"),
         TlsTrust.Read(fields),
         dependencies);
 

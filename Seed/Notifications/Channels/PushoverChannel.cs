@@ -25,9 +25,9 @@ internal sealed record PushoverChannel(
     public string Destination => $"Pushover at {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PushoverChannel(
-        fields.Address("url", "https://api.pushover.net"),
-        fields.Secret("token"),
-        fields.Secret("user"),
+        fields.GetUrl("url", "https://api.pushover.net"),
+        fields.GetSecret("token"),
+        fields.GetSecret("user"),
         fields.GetOptionalString("device"),
         fields.GetBoolean("emergency", defaultValue: false),
         TlsTrust.Read(fields),

@@ -22,7 +22,7 @@ internal sealed partial class SmtpSession : SmtpClient
     private readonly List<(string Recipient, SmtpResponse Reply)> _rejected = [];
     private readonly List<string> _accepted = [];
     private string? _certificateError;
-    private bool _connected;
+    private bool _isConnected;
 
     /// <param name="timeouts">The per-step timeouts. The session takes ownership of this instance.</param>
     public SmtpSession(TlsTrust trust, SmtpTimeouts timeouts)
@@ -49,7 +49,7 @@ internal sealed partial class SmtpSession : SmtpClient
         {
             var socket = await OpenSocketAsync(channel.Server, channel.EgressPolicy, cancellationToken).ConfigureAwait(false);
             await ConnectAsync(socket, channel.Server.Host, channel.Server.Port, ToSocketOptions(channel.Tls), cancellationToken).ConfigureAwait(false);
-            _connected = true;
+            _isConnected = true;
             if (channel.User is not null)
             {
                 await AuthenticateAsync(CreateSaslMechanism(channel.User, password!, redactor), cancellationToken).ConfigureAwait(false);
@@ -73,7 +73,7 @@ internal sealed partial class SmtpSession : SmtpClient
         }
         catch (ProtocolException e)
         {
-            return DeliveryResult.Retry(_connected ? e.Message : $"invalid SMTP response: {e.Message}");
+            return DeliveryResult.Retry(_isConnected ? e.Message : $"invalid SMTP response: {e.Message}");
         }
         catch (AuthenticationException e)
         {
@@ -155,7 +155,7 @@ internal sealed partial class SmtpSession : SmtpClient
 
     private static string DescribeCertificateError(SslPolicyErrors errors, X509Chain? chain)
     {
-        var reason = (chain?.ChainStatus ?? [])
+        var reasons = (chain?.ChainStatus ?? [])
             .Select(s => s.StatusInformation.Trim().TrimEnd('.'))
             .Where(s => s.Length > 0)
             .Distinct()
@@ -163,7 +163,7 @@ internal sealed partial class SmtpSession : SmtpClient
         return errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "server did not present a certificate"
             : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
                 ? "server certificate does not match the host name; set server to a name in the certificate"
-            : $"server certificate is not trusted ({string.Join("; ", reason)}); for a private CA, set tls-ca to the "
+            : $"server certificate is not trusted ({string.Join("; ", reasons)}); for a private CA, set tls-ca to the "
                 + "CA certificate file";
     }
 

@@ -24,13 +24,13 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
     public string Destination => $"Teams via {Address.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
-        new TeamsChannel(fields.Address("url"), TlsTrust.Read(fields), dependencies);
+        new TeamsChannel(fields.GetUrl("url"), TlsTrust.Read(fields), dependencies);
 
-    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
         using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
     }
 
     private static JsonObject CreatePayload(Notification notification)

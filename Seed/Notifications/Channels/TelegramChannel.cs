@@ -33,18 +33,18 @@ internal sealed partial record TelegramChannel(
     public string Destination => $"Telegram chat {Chat} by {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new TelegramChannel(
-        fields.Address("url", DefaultApiUrl),
-        fields.Secret("token"),
-        fields.Text("chat", c => ChatIdRegex().IsMatch(c) ? null : "must be a numeric chat ID such as -1001234567890, or a channel @username"),
+        fields.GetUrl("url", DefaultApiUrl),
+        fields.GetSecret("token"),
+        fields.GetValidatedString("chat", c => ChatIdRegex().IsMatch(c) ? null : "must be a numeric chat ID such as -1001234567890, or a channel @username"),
         fields.GetInt32("topic", 0, 0, int.MaxValue),
         TlsTrust.Read(fields),
         dependencies);
 
-    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
         using var request = HttpPost.CreateRequest(Server.Resolve(redactor, $"bot{redactor.Resolve(Token)}/sendMessage"), notification, content);
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
     }
 
     private JsonObject CreatePayload(Notification notification)

@@ -35,25 +35,25 @@ internal sealed partial record TwilioChannel(
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var account = fields.Text("account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID (AC followed by 32 hexadecimal digits)");
+        var account = fields.GetValidatedString("account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID (AC followed by 32 hexadecimal digits)");
         return new TwilioChannel(
-            fields.Address("url", "https://api.twilio.com"),
+            fields.GetUrl("url", "https://api.twilio.com"),
             account,
             fields.GetOptionalString("key") ?? account,
-            fields.Secret("token"),
-            fields.Text(
+            fields.GetSecret("token"),
+            fields.GetValidatedString(
                 "from",
                 f => SenderRegex().IsMatch(f)
                     ? null
                     : "must be a phone number such as +4930123456, an alphanumeric sender ID of up to 11 characters, or a messaging service SID"),
-            new Recipients(fields.Texts(
+            new Recipients(fields.GetValidatedStrings(
                 "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a phone number in international format, such as +4930123456")),
             fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),
             TlsTrust.Read(fields),
             dependencies);
     }
 
-    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var authorization = HttpPost.CreateBasicAuthHeader(User, redactor.Resolve(Token), redactor);
         var uri = new Uri(Address.Resolve(redactor), $"/2010-04-01/Accounts/{Account}/Messages.json");
@@ -64,7 +64,7 @@ internal sealed partial record TwilioChannel(
             using var content = new FormUrlEncodedContent(CreateFormFields(notification, number));
             using var request = HttpPost.CreateRequest(uri, notification with { Key = $"{notification.Key}:{number}" }, content);
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
-            var result = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
+            var result = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
             result = result.Outcome == DeliveryOutcome.Delivered ? result : result with { Reason = $"{number}: {result.Reason}" };
             if (result.Outcome != DeliveryOutcome.Retry)
             {

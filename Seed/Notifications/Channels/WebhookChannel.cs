@@ -48,13 +48,13 @@ internal sealed record WebhookChannel(
         Read(fields, dependencies, fields.GetChoice("format", JsonFormat, JsonFormat, Slack, Mattermost));
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies, string format) => new WebhookChannel(
-        fields.Address("url"),
+        fields.GetUrl("url"),
         format,
-        fields.OptionalSecret("authorization"),
+        fields.GetOptionalSecret("authorization"),
         TlsTrust.Read(fields),
         dependencies);
 
-    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
+    public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
         using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
@@ -63,7 +63,7 @@ internal sealed record WebhookChannel(
             return DeliveryResult.Retry($"{Authorization.Reference} does not contain a valid Authorization header value, such as \"Bearer TOKEN\"");
         }
 
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, token).ConfigureAwait(false);
+        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
     }
 
     public byte[] CreatePayload(Notification notification) => Format switch

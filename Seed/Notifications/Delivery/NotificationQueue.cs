@@ -15,7 +15,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     private readonly HashSet<string> _pendingKeys = new(StringComparer.Ordinal);
     private readonly Dictionary<string, NotificationEnded> _completed = new(StringComparer.Ordinal);
     private readonly Queue<string> _completionOrder = new();
-    private readonly Dictionary<string, string> _firstMessageIds = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _firstMessageIdsByThread = new(StringComparer.Ordinal);
     private List<DeliveryEvent> _events = [];
     private ReceiverSet _receivers = ReceiverSet.Empty;
     private bool _isSending;
@@ -136,12 +136,12 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         _events.Add(completion);
         _completed[completion.Key] = completion;
         _completionOrder.Enqueue(completion.Key);
-        _ = completion.MessageId.Length > 0 && _firstMessageIds.TryAdd(Notification.GetThreadId(completion.Key), completion.MessageId);
+        _ = completion.MessageId.Length > 0 && _firstMessageIdsByThread.TryAdd(Notification.GetThreadId(completion.Key), completion.MessageId);
         if (_completionOrder.Count > MaxCompletedEntries)
         {
             var oldest = _completionOrder.Dequeue();
             _completed.Remove(oldest);
-            _firstMessageIds.Remove(Notification.GetThreadId(oldest));
+            _firstMessageIdsByThread.Remove(Notification.GetThreadId(oldest));
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     /// Fills in the message ID to reply to for notifications that were created before the first message of the thread was delivered.
     /// </summary>
     private Notification WithReplyTarget(Notification notification) =>
-        notification.FirstMessageId.Length == 0 && _firstMessageIds.TryGetValue(notification.ThreadId, out var firstMessageId)
+        notification.FirstMessageId.Length == 0 && _firstMessageIdsByThread.TryGetValue(notification.ThreadId, out var firstMessageId)
             ? notification with { FirstMessageId = firstMessageId }
             : notification;
 

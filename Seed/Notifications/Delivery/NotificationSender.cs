@@ -28,9 +28,9 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
             _queue.Add(send.Notification, Now);
             ProcessQueue();
         });
-        Receive<UseReceivers>(use =>
+        Receive<UseReceivers>(message =>
         {
-            foreach (var removed in _queue.UpdateReceivers(use.Receivers))
+            foreach (var removed in _queue.UpdateReceivers(message.Receivers))
             {
                 _ = removed.Channel.DisconnectAsync();
             }

@@ -31,7 +31,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
             return null;
         }
 
-        var oldest = _notifications.Find(w => !ReferenceEquals(w.Notification, InFlight))!;
+        var oldest = _notifications.Find(entry => !ReferenceEquals(entry.Notification, InFlight))!;
         _notifications.Remove(oldest);
         return oldest.Notification;
     }
@@ -63,7 +63,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     /// <param name="jitter">A random number between 0 and 1 that varies the retry delay.</param>
     public AttemptResult CompleteAttempt(DeliveryResult delivery, TimeSpan now, DateTimeOffset utcNow, double jitter)
     {
-        var index = _notifications.FindIndex(w => ReferenceEquals(w.Notification, InFlight));
+        var index = _notifications.FindIndex(entry => ReferenceEquals(entry.Notification, InFlight));
         var pending = _notifications[index];
         var isStale = _isAttemptStale;
         InFlight = null;
@@ -97,8 +97,8 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     /// <summary>Removes and returns all notifications that are not in flight.</summary>
     public IReadOnlyList<Notification> Clear()
     {
-        var removed = _notifications.Where(w => !ReferenceEquals(w.Notification, InFlight)).Select(w => w.Notification).ToList();
-        _notifications.RemoveAll(w => !ReferenceEquals(w.Notification, InFlight));
+        var removed = _notifications.Where(entry => !ReferenceEquals(entry.Notification, InFlight)).Select(entry => entry.Notification).ToList();
+        _notifications.RemoveAll(entry => !ReferenceEquals(entry.Notification, InFlight));
         return removed;
     }
 

@@ -8,7 +8,7 @@ internal enum MailSubject
     Title,
 
     /// <summary>Uses the alert group ID, so all emails about the group have the same subject.</summary>
-    Incident,
+    AlertGroup,
 }
 
 /// <summary>Builds a plain-text and HTML email from a notification. MimeKit encodes the headers, which prevents header injection.</summary>

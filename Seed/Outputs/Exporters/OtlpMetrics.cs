@@ -58,32 +58,32 @@ internal static class OtlpMetrics
 
     private static IEnumerable<Metric> CreateMetrics(OutputSample sample)
     {
-        var columns = sample.Latest.Schema.Descriptors;
+        var descriptors = sample.Latest.Schema.Descriptors;
         var values = sample.Latest.Sample.Values;
 
         // Omit the all-core average when per-core series exist, because it would be double counted in sums over cores.
-        var hasPerCoreSeries = columns.Any(IsPerCoreSeries);
+        var hasPerCoreSeries = descriptors.Any(IsPerCoreSeries);
         var rates = sample.Latest.Schema.Rates;
         var metrics = new Dictionary<string, Metric>(StringComparer.Ordinal);
-        for (var i = 0; i < columns.Length; i++)
+        for (var i = 0; i < descriptors.Length; i++)
         {
-            var column = columns[i];
-            if (values[i] == MetricValue.Missing || rates.IsRate(i) || (hasPerCoreSeries && column.Name == CpuMetricName && !IsPerCoreSeries(column)))
+            var descriptor = descriptors[i];
+            if (values[i] == MetricValue.Missing || rates.IsRate(i) || (hasPerCoreSeries && descriptor.Name == CpuMetricName && !IsPerCoreSeries(descriptor)))
             {
                 continue;
             }
 
-            if (!metrics.TryGetValue(column.Name, out var metric))
+            if (!metrics.TryGetValue(descriptor.Name, out var metric))
             {
-                metrics.Add(column.Name, metric = CreateMetric(column));
+                metrics.Add(descriptor.Name, metric = CreateMetric(descriptor));
             }
 
             var points = metric.Sum?.DataPoints ?? metric.Gauge.DataPoints;
-            points.Add(CreateDataPoint(sample, column, values[i], hasStartTime: metric.Sum is not null));
-            if (OtlpNames.GetLegacyGaugeName(column.Name) is { } legacyName)
+            points.Add(CreateDataPoint(sample, descriptor, values[i], hasStartTime: metric.Sum is not null));
+            if (OtlpNames.GetLegacyGaugeName(descriptor.Name) is { } legacyName)
             {
-                metrics.TryAdd(legacyName, new Metric { Name = legacyName, Unit = column.Unit, Gauge = new Gauge() });
-                metrics[legacyName].Gauge.DataPoints.Add(CreateDataPoint(sample, column, values[i], hasStartTime: false));
+                metrics.TryAdd(legacyName, new Metric { Name = legacyName, Unit = descriptor.Unit, Gauge = new Gauge() });
+                metrics[legacyName].Gauge.DataPoints.Add(CreateDataPoint(sample, descriptor, values[i], hasStartTime: false));
             }
         }
 
@@ -92,12 +92,12 @@ internal static class OtlpMetrics
 
     private const string CpuMetricName = "system.cpu.utilization";
 
-    private static bool IsPerCoreSeries(MetricDescriptor column) => column.Name == CpuMetricName && column.Attribute("cpu") is not null;
+    private static bool IsPerCoreSeries(MetricDescriptor descriptor) => descriptor.Name == CpuMetricName && descriptor.Attribute("cpu") is not null;
 
-    private static Metric CreateMetric(MetricDescriptor column)
+    private static Metric CreateMetric(MetricDescriptor descriptor)
     {
-        var metric = new Metric { Name = OtlpNames.MapMetricName(column.Name), Unit = column.Unit };
-        var isCounter = column.Kind == MetricKind.Counter;
+        var metric = new Metric { Name = OtlpNames.MapMetricName(descriptor.Name), Unit = descriptor.Unit };
+        var isCounter = descriptor.Kind == MetricKind.Counter;
         if (isCounter || OtlpNames.IsUpDownCounter(metric.Name))
         {
             metric.Sum = new Sum { AggregationTemporality = Cumulative, IsMonotonic = isCounter };
@@ -110,26 +110,26 @@ internal static class OtlpMetrics
         return metric;
     }
 
-    private static NumberDataPoint CreateDataPoint(OutputSample sample, MetricDescriptor column, long value, bool hasStartTime)
+    private static NumberDataPoint CreateDataPoint(OutputSample sample, MetricDescriptor descriptor, long value, bool hasStartTime)
     {
         var node = sample.Node;
 
         // Agent counters start with the agent process; all other counters start at or after boot.
-        var useAgentStartTime = column.Name.StartsWith("actor.", StringComparison.Ordinal) || node.BootedMs == 0;
+        var useAgentStartTime = descriptor.Name.StartsWith("actor.", StringComparison.Ordinal) || node.BootedMs == 0;
         var startMs = useAgentStartTime ? node.StartedMs : node.BootedMs;
         var point = new NumberDataPoint
         {
             StartTimeUnixNano = hasStartTime ? ToNanoseconds(Math.Min(startMs, sample.Latest.Sample.TimeMs)) : 0,
             TimeUnixNano = ToNanoseconds(sample.Latest.Sample.TimeMs),
-            AsDouble = column.ToDouble(value),
+            AsDouble = descriptor.ToDouble(value),
         };
-        foreach (var (key, text) in column.Attributes)
+        foreach (var (key, text) in descriptor.Attributes)
         {
-            var name = OtlpNames.MapAttributeName(column.Name, key);
+            var name = OtlpNames.MapAttributeName(descriptor.Name, key);
             point.Attributes.Add(name == "cpu.logical_number" && long.TryParse(text, CultureInfo.InvariantCulture, out var number)
                 ? new KeyValue { Key = name, Value = new AnyValue { IntValue = number } }
                 : CreateStringAttribute(name, OtlpNames.MapAttributeValue(name, text)));
-            if (OtlpNames.GetAttributeAlias(column.Name, key) is { } alias && column.Attribute(alias) is null)
+            if (OtlpNames.GetAttributeAlias(descriptor.Name, key) is { } alias && descriptor.Attribute(alias) is null)
             {
                 point.Attributes.Add(CreateStringAttribute(alias, text));
             }

@@ -41,7 +41,7 @@ internal sealed record OtlpOutput(
         }
 
         return new OtlpOutput(
-            fields.Address("url"),
+            fields.GetUrl("url"),
             headers,
             TlsTrust.Read(fields),
             SampleIntervalSetting.Read(fields) ?? throw fields.InvalidValueError("samples", "an interval such as 10s (OTLP outputs only send samples)"),
@@ -62,8 +62,8 @@ internal sealed record OtlpOutput(
                 errors.Add(error);
             }
 
-            run.Samples.CompleteBatch(isSent: errors.Any(d => d.Length == 0));
-            if (errors.Find(d => d.Length > 0) is { } firstError)
+            run.Samples.CompleteBatch(isSent: errors.Any(message => message.Length == 0));
+            if (errors.Find(message => message.Length > 0) is { } firstError)
             {
                 run.ReportError(firstError);
             }
@@ -89,7 +89,7 @@ internal sealed record OtlpOutput(
     /// An error message if any data was permanently rejected, or an empty string otherwise, along with the detected gzip support.
     /// </returns>
     /// <exception cref="OutputException">A transient failure occurred.</exception>
-    private async Task<(string Doubt, GzipSupport Gzip)> SendAsync(
+    private async Task<(string Error, GzipSupport Gzip)> SendAsync(
         HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRun run, CancellationToken cancellationToken)
     {
         var compress = gzip != GzipSupport.Unsupported;

@@ -38,7 +38,7 @@ internal sealed record RabbitMqOutput(
             useTls ? trust : null,
             fields.GetOptionalString("vhost") ?? "/",
             user ?? "guest",
-            user is null ? null : fields.Secret("password"),
+            user is null ? null : fields.GetSecret("password"),
             fields.GetOptionalString("exchange") ?? "clustermonitor",
             SampleIntervalSetting.Read(fields),
             fields.GetBoolean("questions", defaultValue: false));

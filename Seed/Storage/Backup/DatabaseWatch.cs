@@ -73,9 +73,9 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
 
     private void ReportDatabaseLoss(string detail)
     {
-        _log.Error("Database {File} was deleted or moved while the seed was running: {Detail}", _recovery.File, detail);
+        _log.Error("Database {File} was deleted or moved while the seed was running: {Detail}", _recovery.FilePath, detail);
         _fleet.Tell(
-            new WarningRaised(WarningSource, $"database {_recovery.File} was deleted or moved while the seed was running: {detail}"), Self);
+            new WarningRaised(WarningSource, $"database {_recovery.FilePath} was deleted or moved while the seed was running: {detail}"), Self);
     }
 
     private readonly record struct Poll;

@@ -21,7 +21,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
     public DeletedDatabaseRecovery(DataFolder folder, string database, TimeProvider timeProvider)
     {
         _folder = folder;
-        File = database;
+        FilePath = database;
         _timeProvider = timeProvider;
         _connection = BackupFile.Open(database, SqliteOpenMode.ReadWrite);
 
@@ -29,7 +29,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
         _ = BackupFile.QueryScalar(_connection, "SELECT COUNT(*) FROM sqlite_master");
     }
 
-    public string File { get; }
+    public string FilePath { get; }
     public string? BackupPath { get; private set; }
 
     public bool IsDeletedOrMoved => FileControl(_connection.Handle!.DangerousGetHandle(), "main", FileHasMoved, out var moved) == 0 && moved != 0;
@@ -40,7 +40,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
     {
         try
         {
-            _cachedFiles = FolderFiles.Read(_folder, File);
+            _cachedFiles = FolderFiles.Read(_folder, FilePath);
         }
         catch (IOException)
         {

@@ -171,7 +171,7 @@ internal sealed class HistoryCheck(SqliteConnection connection)
             () =>
             {
                 var samples = tier is ArchiveTier.Minutes or ArchiveTier.Hours ? ReadRollups(data) : ReadSeconds(data);
-                return () => _sampleCount += tier == ArchiveTier.Rest ? samples : 0;
+                return () => _sampleCount += tier == ArchiveTier.RawDetail ? samples : 0;
             });
     }
 

@@ -39,9 +39,9 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         {
             var database = HistoryDatabase.CreatePostgres(storage.ConnectionString ?? "");
             var metadata = new StoreMetadata(database);
-            var isSameCluster = metadata.Get(StoreMetadata.CAFingerprint) is { } storedFingerprint
+            var isSameCluster = metadata.Get(StoreMetadata.CaFingerprintKey) is { } storedFingerprint
                 ? storedFingerprint == ComputeCaFingerprint() || CanReplaceCa(storedFingerprint, database)
-                : metadata.Get(StoreMetadata.MonitorName) is not { } clusterName || BelongsToCluster(clusterName, seedName);
+                : metadata.Get(StoreMetadata.SharedSeedNameKey) is not { } clusterName || BelongsToCluster(clusterName, seedName);
             if (!isSameCluster)
             {
                 throw CreateClusterMismatchError();
@@ -69,9 +69,9 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
             return;
         }
 
-        if (metadata.GetOrAdd(StoreMetadata.CAFingerprint, fingerprint) is var storedFingerprint && storedFingerprint != fingerprint)
+        if (metadata.GetOrAdd(StoreMetadata.CaFingerprintKey, fingerprint) is var storedFingerprint && storedFingerprint != fingerprint)
         {
-            metadata.Set(StoreMetadata.CAFingerprint, CanReplaceCa(storedFingerprint, database) ? fingerprint : throw CreateClusterMismatchError());
+            metadata.Set(StoreMetadata.CaFingerprintKey, CanReplaceCa(storedFingerprint, database) ? fingerprint : throw CreateClusterMismatchError());
         }
 
         try
@@ -111,7 +111,7 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         !SeedTrust.IsJoinedSeed(folder) && ReadMarker() == storedFingerprint && !new SeedTable(database).IsInUse();
 
     /// <summary>Checks ownership of a database from an earlier release, which stores a name but no fingerprint.</summary>
-    private bool BelongsToCluster(string clusterName, string name) => File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (name == clusterName
+    private bool BelongsToCluster(string clusterName, string seedName) => File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (seedName == clusterName
         || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));
 
     private UserError CreateClusterMismatchError() => new(

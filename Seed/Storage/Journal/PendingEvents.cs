@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Storage.Journal;
 internal sealed class PendingEvents(int capacity)
 {
     private readonly List<IMessage> _events = [];
-    private readonly List<(long SequenceNr, Action Then)> _callbacks = [];
+    private readonly List<(long SequenceNr, Action OnCommitted)> _callbacks = [];
     private long _committedSequenceNr;
 
     /// <summary>
@@ -51,7 +51,7 @@ internal sealed class PendingEvents(int capacity)
         _committedSequenceNr = Math.Max(_committedSequenceNr, sequenceNr);
         while (_callbacks.Count > 0 && _callbacks[0].SequenceNr <= _committedSequenceNr)
         {
-            var onCommitted = _callbacks[0].Then;
+            var onCommitted = _callbacks[0].OnCommitted;
             _callbacks.RemoveAt(0);
             onCommitted();
         }

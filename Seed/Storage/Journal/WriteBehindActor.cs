@@ -222,10 +222,10 @@ internal abstract class WriteBehindActor<TState>(
     private void SaveSnapshotIfDue()
     {
         // The state is ahead of the journal while events are pending, and a snapshot must not include uncommitted events.
-        if (_writer is { } journal && _pendingEvents.IsEmpty && _eventsSinceSnapshot >= options.EventsPerSnapshot)
+        if (_writer is { } writer && _pendingEvents.IsEmpty && _eventsSinceSnapshot >= options.EventsPerSnapshot)
         {
             _eventsSinceSnapshot = 0;
-            journal.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: false), Self);
+            writer.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: false), Self);
         }
     }
 }

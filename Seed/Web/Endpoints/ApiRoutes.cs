@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <param name="QueryParameters">The query parameters and their descriptions.</param>
 /// <param name="RequestBodyType">The type of the request body, or null if the request has no body.</param>
-internal sealed record ApiRoute(string Method, string Path, string Summary, (string Name, string About)[] QueryParameters, Type ResponseType, Type? RequestBodyType);
+internal sealed record ApiRoute(string Method, string Path, string Summary, (string Name, string Description)[] QueryParameters, Type ResponseType, Type? RequestBodyType);
 
 /// <summary>Registers API routes whose handler results are serialized as JSON.</summary>
 internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvider time)
@@ -15,7 +15,7 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
 
     private readonly List<ApiRoute> _routes = [];
 
-    public void Get<T>(string path, string summary, Func<ApiRequest, Task<T>> handler, params (string Name, string About)[] queryParameters) =>
+    public void Get<T>(string path, string summary, Func<ApiRequest, Task<T>> handler, params (string Name, string Description)[] queryParameters) =>
         MapRoute(new ApiRoute(HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
 
     public void Post<TBody, T>(string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) => MapRoute(

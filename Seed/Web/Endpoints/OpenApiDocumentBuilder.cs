@@ -45,7 +45,7 @@ internal static class OpenApiDocumentBuilder
         };
     }
 
-    private static JsonObject Build(ApiRoute route, (JsonNode? Body, JsonNode? Answer) example)
+    private static JsonObject Build(ApiRoute route, (JsonNode? Body, JsonNode? Response) example)
     {
         var error = JsonNode.Parse("""{"error": "node \"web-9\" not found; run `Tui status` to list nodes"}""");
         var operation = new JsonObject
@@ -54,11 +54,11 @@ internal static class OpenApiDocumentBuilder
             ["parameters"] = new JsonArray(
             [
                 .. route.Path.Split('/').Where(part => part.StartsWith('{')).Select(part => CreateParameter("path", part.Trim('{', '}'), null)),
-                .. route.QueryParameters.Select(parameter => CreateParameter("query", parameter.Name, parameter.About)),
+                .. route.QueryParameters.Select(parameter => CreateParameter("query", parameter.Name, parameter.Description)),
             ]),
             ["responses"] = new JsonObject
             {
-                ["200"] = CreateContent("Successful response.", route.ResponseType, example.Answer),
+                ["200"] = CreateContent("Successful response.", route.ResponseType, example.Response),
                 ["4XX"] = CreateContent("The request was rejected.", typeof(ErrorDto), error),
                 ["5XX"] = CreateContent("The seed failed or is unavailable.", typeof(ErrorDto), error?.DeepClone()),
             },
@@ -115,7 +115,7 @@ internal static class OpenApiDocumentBuilder
         new(items.Select(item => KeyValuePair.Create(key(item), value(item))));
 
     /// <summary>Reads the first recorded example for each method and path.</summary>
-    private static Dictionary<string, (JsonNode? Body, JsonNode? Answer)> ReadExamples()
+    private static Dictionary<string, (JsonNode? Body, JsonNode? Response)> ReadExamples()
     {
         using var reader = new StreamReader(typeof(OpenApiDocumentBuilder).Assembly.GetManifestResourceStream(ExamplesResourceName)!);
         var examples = new Dictionary<string, (JsonNode?, JsonNode?)>();

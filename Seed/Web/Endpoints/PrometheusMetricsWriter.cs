@@ -17,16 +17,16 @@ internal sealed class PrometheusMetricsWriter
 
     public static string Write(FleetState fleet, IEnumerable<ServiceInfo> checkInfos, WebUser user)
     {
-        var metrics = new PrometheusMetricsWriter();
-        metrics.WriteSeedMetrics(fleet.Seed);
-        metrics.WriteMetadata("clustermonitor_token_expiry_time_seconds", "seconds", "Expiration time of the token used for this request since unix epoch in seconds.");
-        metrics.WriteSample("clustermonitor_token_expiry_time_seconds", user.Until.ToUnixTimeSeconds(), ("name", user.Name));
+        var writer = new PrometheusMetricsWriter();
+        writer.WriteSeedMetrics(fleet.Seed);
+        writer.WriteMetadata("clustermonitor_token_expiry_time_seconds", "seconds", "Expiration time of the token used for this request since unix epoch in seconds.");
+        writer.WriteSample("clustermonitor_token_expiry_time_seconds", user.Until.ToUnixTimeSeconds(), ("name", user.Name));
         var rows = fleet.Rows.OrderBy(r => r.Name, StringComparer.Ordinal).ToList();
-        metrics.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
+        writer.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
         var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);
-        metrics.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
-        metrics.WriteNodeMetrics(rows);
-        return metrics._builder.Append("# EOF\n").ToString();
+        writer.WriteStateMetrics("service", [.. checks.Select(s => (s.Name, s.Standing?.State ?? AvailabilityState.AvailabilityUnknown))]);
+        writer.WriteNodeMetrics(rows);
+        return writer._builder.Append("# EOF\n").ToString();
     }
 
     private void WriteSeedMetrics(SeedInfo seed)

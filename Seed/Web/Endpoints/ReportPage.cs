@@ -34,9 +34,9 @@ internal sealed class ReportPage(IActorRef router, TimeProvider time)
     private async Task HandleCsvAsync(HttpContext context)
     {
         var name = context.Request.Query["table"].ToString() is { Length: > 0 } requestedTable ? requestedTable : ReportCsvWriter.Nodes;
-        if (!ReportCsvWriter.SheetNames.Contains(name))
+        if (!ReportCsvWriter.TableNames.Contains(name))
         {
-            throw new BadHttpRequestException($"table must be one of {string.Join(", ", ReportCsvWriter.SheetNames)}");
+            throw new BadHttpRequestException($"table must be one of {string.Join(", ", ReportCsvWriter.TableNames)}");
         }
 
         var report = await QueryReportAsync(context).ConfigureAwait(false);
@@ -61,8 +61,8 @@ internal sealed class ReportPage(IActorRef router, TimeProvider time)
         var next = ReportPeriod.FromTimestamp(period.Length, period.Zone, period.ToMs);
         var hasNext = next.FromMs < time.GetUtcNow().ToUnixTimeMilliseconds();
         var zone = Uri.EscapeDataString(period.Zone.Id);
-        var csvLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n), $"{n} (CSV)"));
-        var decimalCommaLinks = ReportCsvWriter.SheetNames.Select(n => RenderLink(GetCsvUrl(n) + "&amp;decimal=comma", n));
+        var csvLinks = ReportCsvWriter.TableNames.Select(n => RenderLink(GetCsvUrl(n), $"{n} (CSV)"));
+        var decimalCommaLinks = ReportCsvWriter.TableNames.Select(n => RenderLink(GetCsvUrl(n) + "&amp;decimal=comma", n));
         return "<style>@media print{nav{display:none}}nav a{margin-right:14px;color:#2463a8}</style><nav style=\"margin:0 0 14px\">"
             + RenderLink("./", "All nodes") + RenderLink($"report?period={period.Previous.Id}&amp;zone={zone}", $"← {period.Previous.Id}")
             + (hasNext ? RenderLink($"report?period={next.Id}&amp;zone={zone}", $"{next.Id} →") : "")

@@ -104,9 +104,9 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
         var incidents = new ApiIncidents(statusPage, time);
         routes.Get("/incidents", "List status page incidents, newest first", incidents.ListAsync);
         routes.Post<IncidentRequest, IncidentDto>(
-            "/incidents", "Create an incident. Set \"from\" and \"for\" to schedule maintenance", incidents.OpenAsync);
+            "/incidents", "Create an incident. Set \"from\" and \"for\" to schedule maintenance", incidents.CreateAsync);
         routes.Post<TextRequest, IncidentDto>("/incidents/{id}/update", "Add an update to an incident", incidents.UpdateAsync);
-        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/end", "Resolve an incident", incidents.EndAsync);
+        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/end", "Resolve an incident", incidents.ResolveAsync);
         routes.MapOpenApi(basePath);
         app.MapGet("/metrics", HandleMetricsAsync);
 

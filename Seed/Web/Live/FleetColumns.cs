@@ -35,7 +35,7 @@ internal sealed class FleetColumns
     private FleetState _fleet = new();
     private AlertListState? _alerts;
     private List<FleetRow> _rows = [];
-    private int _shapeVersion = -1;
+    private int _structureVersion = -1;
     private long _rowsChangedFrame;
 
     /// <summary>Gets the number of the latest frame.</summary>
@@ -46,10 +46,10 @@ internal sealed class FleetColumns
     {
         Frame++;
         _alerts = alerts;
-        if (_fleet != fleet || _shapeVersion != fleet.StructureVersion)
+        if (_fleet != fleet || _structureVersion != fleet.StructureVersion)
         {
             _fleet = fleet;
-            _shapeVersion = fleet.StructureVersion;
+            _structureVersion = fleet.StructureVersion;
             _rows = [.. fleet.Rows];
             _rowsChangedFrame = Frame;
         }

@@ -24,7 +24,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     private readonly FleetState _fleet = new();
     private readonly AlertDeltas _alerts = new();
     private readonly FleetColumns _columns = new();
-    private readonly Dictionary<(long Known, bool WithRare), byte[]> _messageCache = [];
+    private readonly Dictionary<(long Known, bool IncludeExtraColumns), byte[]> _messageCache = [];
     private LiveFrame? _latestFrame;
     private Task<LiveFrame>? _pendingPoll;
 

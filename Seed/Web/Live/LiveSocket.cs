@@ -160,7 +160,7 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
         columns.Write(writer, includeExtraColumns: true);
     }
 
-    private static (string Word, string About) SplitFirstWord(string text) =>
+    private static (string First, string Remainder) SplitFirstWord(string text) =>
         text.IndexOf(' ', StringComparison.Ordinal) is > 0 and var space ? (text[..space], text[(space + 1)..]) : (text, "");
 
     private static long ParseInt64OrZero(string text) =>

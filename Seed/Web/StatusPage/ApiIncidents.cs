@@ -18,7 +18,7 @@ internal sealed class ApiIncidents(StatusPageService? statusPage, TimeProvider t
     /// Creates an incident from a body such as <c>{"title": "Orders are slow", "text": "…", "services": ["Orders"], "alert": "a17"}</c>.
     /// Scheduled maintenance also specifies <c>from</c> and <c>for</c>.
     /// </summary>
-    public Task<IncidentDto> OpenAsync(ApiRequest request, IncidentRequest body)
+    public Task<IncidentDto> CreateAsync(ApiRequest request, IncidentRequest body)
     {
         var now = time.GetUtcNow();
         var start = now;
@@ -44,7 +44,7 @@ internal sealed class ApiIncidents(StatusPageService? statusPage, TimeProvider t
         ApplyAsync(incidents => incidents.AddUpdate(GetIncidentId(request), CreateUpdate(request, body.Text)));
 
     /// <summary>Resolves an incident. The final update text is optional.</summary>
-    public Task<IncidentDto> EndAsync(ApiRequest request, TextRequest body) =>
+    public Task<IncidentDto> ResolveAsync(ApiRequest request, TextRequest body) =>
         ApplyAsync(incidents => incidents.Resolve(GetIncidentId(request), CreateUpdate(request, body.Text)));
 
     private static int GetIncidentId(ApiRequest request) =>
@@ -52,6 +52,6 @@ internal sealed class ApiIncidents(StatusPageService? statusPage, TimeProvider t
 
     private IncidentUpdate CreateUpdate(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.User.Name);
 
-    private Task<IncidentDto> ApplyAsync(Func<StatusIncidents, (StatusIncidents Book, Incident Incident)> update) =>
+    private Task<IncidentDto> ApplyAsync(Func<StatusIncidents, (StatusIncidents Document, Incident Incident)> update) =>
         Task.FromResult(StatusPageMapper.ToDto(EnabledPage.Incidents.Update(update), time.GetUtcNow()));
 }

@@ -25,8 +25,8 @@ internal static class Badge
     /// <param name="component">The component, or null for the overall status.</param>
     public static byte[] RenderState(StatusPageSnapshot state, StatusComponent? component)
     {
-        var (currentState, text) = component is null ? state.GetShortSummary() : (state.GetState(component), StatusPageSnapshot.GetDisplayInfo(state.GetState(component)).Word);
-        return RenderSvg(component?.Name ?? state.Settings.Title, text, s_colors[StatusPageSnapshot.GetDisplayInfo(currentState).Look]);
+        var (currentState, text) = component is null ? state.GetShortSummary() : (state.GetState(component), StatusPageSnapshot.GetDisplayInfo(state.GetState(component)).Label);
+        return RenderSvg(component?.Name ?? state.Settings.Title, text, s_colors[StatusPageSnapshot.GetDisplayInfo(currentState).CssClass]);
     }
 
     /// <summary>Renders the availability over the last <paramref name="days"/> days.</summary>

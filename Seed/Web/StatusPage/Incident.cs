@@ -73,7 +73,7 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
         new(Path.Combine(folder.SeedDirectory, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "remove the file and post the incidents again");
 
     /// <summary>Adds an incident and assigns its ID.</summary>
-    public (StatusIncidents Book, Incident Opened) Open(Incident incident, DateTimeOffset now)
+    public (StatusIncidents Document, Incident Opened) Open(Incident incident, DateTimeOffset now)
     {
         if (incident.Until <= incident.From)
         {
@@ -116,19 +116,19 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     };
 
     /// <summary>Adds an update to an unresolved incident.</summary>
-    public (StatusIncidents Book, Incident Changed) AddUpdate(int id, IncidentUpdate update)
+    public (StatusIncidents Document, Incident Changed) AddUpdate(int id, IncidentUpdate update)
     {
         var normalized = Normalize(update);
         return ModifyActive(id, update.Time, incident => incident with { Updates = incident.Updates.Add(normalized) });
     }
 
-    public (StatusIncidents Book, Incident Changed) Resolve(int id, IncidentUpdate update) => ModifyActive(id, update.Time, incident => incident with
+    public (StatusIncidents Document, Incident Changed) Resolve(int id, IncidentUpdate update) => ModifyActive(id, update.Time, incident => incident with
     {
         Ended = update.Time,
         Updates = update.Text.Length > 0 ? incident.Updates.Add(Normalize(update)) : incident.Updates,
     });
 
-    private (StatusIncidents Book, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
+    private (StatusIncidents Document, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
     {
         var incident = Incidents.FirstOrDefault(i => i.Id == id && i.GetPhase(now) != IncidentPhase.Resolved)
             ?? throw new UserError($"incident {id} not found or already resolved; run `Seed web incident list` to list incidents");

@@ -77,8 +77,8 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
         var current = state.GetState(component);
         var (availability, (label, _, cssClass)) = (state.GetAvailability(history), StatusPageSnapshot.GetDisplayInfo(current));
         var days = state.Days.Select(d => SummarizeDay(history, d.Day, d.FromMs, d.ToMs)).ToList();
-        var disruptions = string.Join("; ", days.Where(d => d.IsTrouble).Select(d => $"{d.Date} {d.Text}"));
-        var summary = disruptions.Length > 0 ? disruptions : days.TrueForAll(d => d.Look == "unknown") ? "no data" : "no outages in the last 90 days";
+        var disruptions = string.Join("; ", days.Where(d => d.IsDisrupted).Select(d => $"{d.Date} {d.Text}"));
+        var summary = disruptions.Length > 0 ? disruptions : days.TrueForAll(d => d.CssClass == "unknown") ? "no data" : "no outages in the last 90 days";
         return $"""
                   <div class="span service">
                     <div class="line">
@@ -86,7 +86,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
                       <output>{(double.IsFinite(availability) ? PublicStateNames.FormatPercent(availability) : "")}</output>
                     </div>
                     <div class="strip days" role="img" aria-label="{summary}">
-                      {RenderEach(days, d => $"<i class=\"{d.Look}\" data-say=\"{d.Date}  {d.Text}\"></i>")}
+                      {RenderEach(days, d => $"<i class=\"{d.CssClass}\" data-say=\"{d.Date}  {d.Text}\"></i>")}
                     </div>
                   </div>
 
@@ -94,7 +94,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
     }
 
     /// <summary>Returns the CSS class and text for one day of the uptime bar, based on the worst state of that day.</summary>
-    private static (string Date, string Look, string Text, bool IsTrouble) SummarizeDay(ServicePast history, DateOnly day, long from, long to)
+    private static (string Date, string CssClass, string Text, bool IsDisrupted) SummarizeDay(ServicePast history, DateOnly day, long from, long to)
     {
         var date = $"{day:d MMM}";
         var startMs = Math.Max(from, history.SinceMs);

@@ -35,7 +35,7 @@ internal sealed class StatusPageService : IAsyncDisposable
     private List<string> _warnings = [];
     private List<string> _reportedWarnings = [];
     private long _lastRefreshMs;
-    private (object? Past, StatusIncidents Incidents, string Planned) _renderedInputs = (null, StatusIncidents.Empty, "");
+    private (object? Past, StatusIncidents Incidents, string Maintenance) _renderedInputs = (null, StatusIncidents.Empty, "");
     private CachedResponses _responses;
 
     /// <param name="logWarning">Receives refresh errors and warnings about components that match no node or check.</param>

@@ -59,7 +59,7 @@ internal sealed record StatusPageSnapshot(
         var subject = names.Count > 3 ? $"{names.Count} components" : JoinNames(names);
         var text = components.Count == 0
             ? "No components configured"
-            : $"{subject} {(names.Count == 1 ? "is" : "are")} {GetDisplayInfo(worstState).Word}";
+            : $"{subject} {(names.Count == 1 ? "is" : "are")} {GetDisplayInfo(worstState).Label}";
         var otherComponents = components.Where(s => s.State != worstState).ToList();
         return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works) ? $"{text}. All other systems operational" : text);
     }
@@ -70,14 +70,14 @@ internal sealed record StatusPageSnapshot(
         var worstState = GetHeadline().State;
         var states = Settings.Components.Select(GetState).ToList();
         var count = states.Count(s => s == worstState);
-        var label = GetDisplayInfo(worstState).Word;
+        var label = GetDisplayInfo(worstState).Label;
         return (worstState, count == states.Count ? label : count == 0 ? "incident" : $"{count} of {states.Count} {label}");
     }
 
     /// <summary>
     /// Returns the label, icon and CSS class for a state. The classes in look.css are shared with the corresponding node states.
     /// </summary>
-    public static (string Word, string Sign, string Look) GetDisplayInfo(ServiceState state) => state switch
+    public static (string Label, string Icon, string CssClass) GetDisplayInfo(ServiceState state) => state switch
     {
         ServiceState.Works => ("operational", "●", "up"),
         ServiceState.Limited => ("degraded", "◐", "suspect"),

@@ -12,7 +12,7 @@ internal sealed class ActionsView : IView
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
     private readonly RowList<AllowedAction> _rows = new(static (a, b) => (a.Verb, a.Target) == (b.Verb, b.Target)) { PinsFirstRow = true };
-    private readonly PageTable<AllowedAction> _table;
+    private readonly ViewTable<AllowedAction> _table;
     private ActionsAllowed? _allowed;
     private AlertInfo? _alert;
     private string _loadedNodeId = "?";
@@ -23,11 +23,11 @@ internal sealed class ActionsView : IView
     {
         Keys = new KeyMap
         {
-            { "", PageKey.ForRowSelection(_ => _rows), new PageKey(Key.Enter, "run", 1, RunSelected) { RequiresOperator = true } },
+            { "", ViewKey.ForRowSelection(_ => _rows), new ViewKey(Key.Enter, "run", 1, RunSelected) { RequiresOperator = true } },
             { "", new('/', "filter", 2, BeginFilter), new(Key.Esc, "back", 3, GoBack) },
-            { "", PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5) },
+            { "", CommonKeys.Help.WithPosition(4), CommonKeys.Quit.WithPosition(5) },
         };
-        _table = new PageTable<AllowedAction>
+        _table = new ViewTable<AllowedAction>
         {
             { new("ACTION", 8, 10, 12, 0), (cell, action, _) => cell.DrawText(action.Verb, cell.NameStyle) },
             {
@@ -126,7 +126,7 @@ internal sealed class ActionsView : IView
     }
 
     /// <summary>Filters the actions and sorts those whose target is mentioned in the alert to the top.</summary>
-    private void UpdateRows() => _rows.Show(
+    private void UpdateRows() => _rows.SetRows(
     [
         .. (_allowed?.Actions ?? [])
             .Where(a => $"{a.Verb} {a.Target} {a.State}".Contains(_filter, StringComparison.OrdinalIgnoreCase))

@@ -11,14 +11,14 @@ internal sealed class OutputView : IView
     private ActionTarget? _target;
     private ActionSession? _session;
     private IView? _previousView;
-    private long _lastPrintedCount;
+    private long _lastLineCount;
     private int _scrollOffset;
     private int _height;
 
     public OutputView() => Keys = new KeyMap
     {
         { "", new(Key.Esc, "back", 1, GoBack), new('/', "filter log", 3, BeginFilter) },
-        { "", PageKey.ForScrolling(Scroll, () => _height, 2), PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5) },
+        { "", ViewKey.ForScrolling(Scroll, () => _height, 2), CommonKeys.Help.WithPosition(4), CommonKeys.Quit.WithPosition(5) },
     };
 
     public string Name => "output";
@@ -73,20 +73,20 @@ internal sealed class OutputView : IView
         _height = inner.Height;
         if (_scrollOffset > 0)
         {
-            _scrollOffset += (int)(session.TotalLineCount - _lastPrintedCount); // Keep the scroll position.
+            _scrollOffset += (int)(session.TotalLineCount - _lastLineCount); // Keep the scroll position.
         }
 
-        _lastPrintedCount = session.TotalLineCount;
+        _lastLineCount = session.TotalLineCount;
         _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, session.Lines.Count - 1));
         var resultLines = _scrollOffset > 0 ? [] : GetResultLines(session, state, theme).ToList();
         var rows = resultLines.AsEnumerable().Reverse()
-            .Concat(session.Lines.AsEnumerable().Reverse().Skip(_scrollOffset).Select(line => (Text: line, Colour: theme.Text)))
+            .Concat(session.Lines.AsEnumerable().Reverse().Skip(_scrollOffset).Select(line => (Text: line, Color: theme.Text)))
             .SelectMany(line => WrapLine(line.Text, inner.Width - 2).AsEnumerable().Reverse().Select(part => line with { Text = part }))
             .Take(inner.Height)
             .Reverse();
         foreach (var (i, row) in rows.Index())
         {
-            screen.DrawText(inner.X + 1, inner.Y + i, row.Text, new Style(row.Colour), inner.Width - 2);
+            screen.DrawText(inner.X + 1, inner.Y + i, row.Text, new Style(row.Color), inner.Width - 2);
         }
     }
 
@@ -99,20 +99,20 @@ internal sealed class OutputView : IView
     };
 
     /// <summary>Returns the lines that describe the result of the action and the state of the related alert.</summary>
-    private static IEnumerable<(string Text, uint Colour)> GetResultLines(ActionSession session, AppState state, Theme theme)
+    private static IEnumerable<(string Text, uint Color)> GetResultLines(ActionSession session, AppState state, Theme theme)
     {
         if (session.Error.Length > 0)
         {
             yield return (session.Error, theme.Bad);
         }
 
-        if (session.Result is not { } end)
+        if (session.Result is not { } result)
         {
             yield break;
         }
 
-        var succeeded = end.ExitCode == 0;
-        yield return (succeeded ? $"succeeded: {end.Text}" : $"failed with exit code {end.ExitCode}: {end.Text}", succeeded ? theme.Good : theme.Bad);
+        var succeeded = result.ExitCode == 0;
+        yield return (succeeded ? $"succeeded: {result.Text}" : $"failed with exit code {result.ExitCode}: {result.Text}", succeeded ? theme.Good : theme.Bad);
         if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == session.Command.Alert) is { } alert)
         {
             yield return alert.State == AlertState.Resolved
@@ -149,7 +149,7 @@ internal sealed class OutputView : IView
     private void StartSession(AppState state, DoAction action)
     {
         _session = new ActionSession(action, state.Clock.Time);
-        _lastPrintedCount = 0;
+        _lastLineCount = 0;
         _scrollOffset = 0;
     }
 

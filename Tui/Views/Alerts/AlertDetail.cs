@@ -13,7 +13,7 @@ internal static class AlertDetail
         var y = area.Y;
         DrawLine(alert.Text, new Style(theme.Text).Bold);
         DrawLine(FormatStatus(alert, state), new Style(theme.Text));
-        DrawLine(FormatHandling(alert, state), new Style(theme.Text));
+        DrawLine(FormatNotificationStatus(alert, state), new Style(theme.Text));
         if (alert.Actions is [.., var action])
         {
             DrawLine(ActionWords.Sentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Bad));
@@ -41,7 +41,7 @@ internal static class AlertDetail
         return text + (alert.Flapping ? ", flapping" : "");
     }
 
-    private static string FormatHandling(AlertInfo alert, AppState state)
+    private static string FormatNotificationStatus(AlertInfo alert, AppState state)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var parts = new List<string>();

@@ -11,7 +11,7 @@ internal enum AlertOrder
 /// <summary>A sorted, selectable list of the alerts in one category that match the filter.</summary>
 internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertListState.GetKey(a) == AlertListState.GetKey(b))
 {
-    private (int Version, AlertCategory Shelf, AlertOrder Order, string Filter) _cacheKey = (-1, 0, 0, "");
+    private (int Version, AlertCategory Category, AlertOrder Order, string Filter) _cacheKey = (-1, 0, 0, "");
 
     public AlertCategory Category { get; private set; }
 
@@ -26,17 +26,17 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
 
     public string Filter { get; set; } = "";
 
-    public void Show(AlertCategory category)
+    public void SelectCategory(AlertCategory category)
     {
         Category = category;
-        Show([]);
+        SetRows([]);
         Select(0);
     }
 
     public void CycleCategory(int offset)
     {
         var count = Enum.GetValues<AlertCategory>().Length;
-        Show((AlertCategory)(((int)Category + offset + count) % count));
+        SelectCategory((AlertCategory)(((int)Category + offset + count) % count));
     }
 
     public void CycleSortOrder() => Order = (AlertOrder)(((int)Order + 1) % Enum.GetValues<AlertOrder>().Length);
@@ -58,7 +58,7 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
         }
 
         rows.Sort(Compare);
-        Show(rows);
+        SetRows(rows);
     }
 
     private bool Matches(AlertInfo alert) => Filter.Length == 0

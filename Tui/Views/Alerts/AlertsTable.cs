@@ -4,10 +4,10 @@ internal sealed class AlertsTable
 {
     private const int NoteColumn = 6;
 
-    private readonly PageTable<AlertInfo> _table;
+    private readonly ViewTable<AlertInfo> _table;
 
     /// <param name="list">The list whose category determines the content of the last column.</param>
-    public AlertsTable(AlertList list) => _table = new PageTable<AlertInfo>
+    public AlertsTable(AlertList list) => _table = new ViewTable<AlertInfo>
     {
         { new("", 1, 1, 1, 0), DrawSeverityGlyph },
         { new("ID", 4, 5, 8, 3), (cell, alert, _) => cell.DrawText(alert.Id, cell.MutedStyle) },

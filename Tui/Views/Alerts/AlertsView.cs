@@ -35,15 +35,15 @@ internal sealed class AlertsView : IView
         {
             {
                 "add and test an alert receiver",
-                new PageKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
+                new ViewKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
             },
             {
                 "switch list: firing, acknowledged, silenced, history",
-                new PageKey("←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
+                new ViewKey("←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
             {
                 "acknowledge or unacknowledge",
-                new PageKey('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false)) { RequiresOperator = true }
+                new ViewKey('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false)) { RequiresOperator = true }
             },
             {
                 "add or remove a silence",
@@ -56,10 +56,10 @@ internal sealed class AlertsView : IView
                 new('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
             },
             { "change the sort order; filter alerts", new('s', "sort", 11, _ => _list.CycleSortOrder()), new('/', "filter", 10, BeginFilter) },
-            { "", new PageKey('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
+            { "", new ViewKey('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
             { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
-            { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKey.ForRowSelection(_ => _list) },
-            { "", new PageKey(Key.Esc, "", 0, _ => _list.Filter = "") },
+            { "", CommonKeys.Help.WithPosition(6), CommonKeys.Quit.WithPosition(7), ViewKey.ForRowSelection(_ => _list) },
+            { "", new ViewKey(Key.Esc, "", 0, _ => _list.Filter = "") },
         };
     }
 
@@ -307,7 +307,7 @@ internal sealed class AlertsView : IView
         var alertState = state.Alerts;
         var (text, color) = alertState switch
         {
-            _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.Done ? theme.Good : theme.Warn),
+            _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.IsSuccess ? theme.Good : theme.Warn),
             { RulesError.Length: > 0 } => ($"failed to load rules: {alertState.RulesError}", theme.Warn),
             { ReceiverErrors.Count: > 0 } => ($"receiver {alertState.ReceiverErrors[0].Receiver} is unreachable: {alertState.ReceiverErrors[0].Error}", theme.Warn),
 

@@ -71,7 +71,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
     private void UpdateRows()
     {
         var nameComparer = Comparer<string>.Create((a, b) => NaturalOrder.Compare(a, b));
-        Show([.. _byName.Values.Where(MatchesFilter).OrderBy(GetSortRank).ThenBy(s => s.Name, nameComparer)]);
+        SetRows([.. _byName.Values.Where(MatchesFilter).OrderBy(GetSortRank).ThenBy(s => s.Name, nameComparer)]);
         if (_pendingSelection.Length > 0)
         {
             Select(_pendingSelection);

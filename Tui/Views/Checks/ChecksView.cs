@@ -11,7 +11,7 @@ internal sealed class ChecksView : IView
     private readonly CheckRowList _list = new();
     private readonly CheckLatencyChart _chart = new();
     private readonly LocationsTable _locations = new();
-    private readonly PageTable<ServiceInfo> _table = new()
+    private readonly ViewTable<ServiceInfo> _table = new()
     {
         { new("CHECK", 10, 20, 40, 0), (cell, check, _) => cell.DrawText(check.Name, cell.DefaultStyle.Bold) },
         { new("STATE", 14, 14, 14, 0), (cell, check, _) => cell.DrawState(check.Standing.State) },
@@ -33,11 +33,11 @@ internal sealed class ChecksView : IView
 
     public ChecksView() => Keys = new KeyMap
     {
-        { "", PageKey.ForRowSelection(_ => _list, 1), new(Key.Enter, "node", 2, OpenNode) },
+        { "", ViewKey.ForRowSelection(_ => _list, 1), new(Key.Enter, "node", 2, OpenNode) },
         { "", new('s', "phase", 3, _ => _chart.CyclePhase(1)), new('S', "", 0, _ => _chart.CyclePhase(-1)) },
-        { "", PageKey.ForZoom(static (state, by) => state.Node.Zoom(by), 4), new('/', "filter", 5, BeginFilter) },
-        { "", new(Key.Esc, "back", 6, GoBack), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
-        { "", PageKeys.NextView.WithPosition(7), PageKeys.Help.WithPosition(8), PageKeys.Quit.WithPosition(9) },
+        { "", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 4), new('/', "filter", 5, BeginFilter) },
+        { "", new(Key.Esc, "back", 6, GoBack), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
+        { "", CommonKeys.NextView.WithPosition(7), CommonKeys.Help.WithPosition(8), CommonKeys.Quit.WithPosition(9) },
     };
 
     public string Name => "checks";

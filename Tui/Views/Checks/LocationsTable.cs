@@ -2,7 +2,7 @@ namespace ClusterMonitor.Tui.Views.Checks;
 
 internal sealed class LocationsTable
 {
-    private readonly PageTable<PlaceSeen> _table = new()
+    private readonly ViewTable<PlaceSeen> _table = new()
     {
         { new("LOCATION", 8, 16, 26, 0), (cell, location, _) => cell.DrawText(location.Node, cell.DefaultStyle.Bold) },
         { new("RESULT", 8, 8, 8, 0), (cell, location, _) => cell.DrawText(location.Says.Word(), cell.GetStyle(GetColor(location.Says, cell.Theme))) },

@@ -5,7 +5,7 @@ internal sealed class MeshView : IView
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
-    private readonly PageTable<MeshPair> _table = new()
+    private readonly ViewTable<MeshPair> _table = new()
     {
         { new("FROM", 8, 20, 40, 0), (cell, pair, _) => cell.DrawText(pair.From, cell.DefaultStyle.Bold) },
         { new("TO", 8, 20, 40, 0), (cell, pair, _) => cell.DrawText(pair.To, cell.DefaultStyle.Bold) },
@@ -27,9 +27,9 @@ internal sealed class MeshView : IView
 
     public MeshView() => Keys = new KeyMap
     {
-        { "", PageKey.ForRowSelection(_ => _pairs, 1), new(Key.Enter, "open", 2, OpenSourceNode) },
-        { "", new(Key.Esc, "back", 3, PageKeys.ShowNodesView), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
-        { "", PageKeys.NextView.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
+        { "", ViewKey.ForRowSelection(_ => _pairs, 1), new(Key.Enter, "open", 2, OpenSourceNode) },
+        { "", new(Key.Esc, "back", 3, CommonKeys.ShowNodesView), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
+        { "", CommonKeys.NextView.WithPosition(4), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6) },
     };
 
     public string Name => "mesh";
@@ -45,7 +45,7 @@ internal sealed class MeshView : IView
             if (response is MeshFrame frame)
             {
                 _isLoaded = true;
-                _pairs.Show(frame.Pairs);
+                _pairs.SetRows(frame.Pairs);
             }
         })
         { Interval = PollInterval };

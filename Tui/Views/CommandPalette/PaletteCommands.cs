@@ -15,9 +15,9 @@ internal static class PaletteCommands
     [
         new("at", "TIME", "go to a time: 20:15, 2026-11-20 08:00, 10m (ago)", GoToTime),
         new("now", "return to live data", static state => state.ReturnToLive()),
-        new("filter", "TERMS", "filter nodes: web  rack=a7  state:down  cpu>80", (state, words) =>
+        new("filter", "TERMS", "filter nodes: web  rack=a7  state:down  cpu>80", (state, terms) =>
         {
-            state.FilterNodes(words);
+            state.FilterNodes(terms);
             return null;
         }),
         new("zoom", "RANGE", "set the chart time range", Zoom)
@@ -66,7 +66,7 @@ internal static class PaletteCommands
 
     /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
     public static IReadOnlyList<PaletteCommand> GetAll(AppState state) =>
-        [.. state.Views.Select(CreateViewCommand).Concat(BuiltInCommands).Concat(CreateKeyCommands(state)).DistinctBy(w => w.Name)];
+        [.. state.Views.Select(CreateViewCommand).Concat(BuiltInCommands).Concat(CreateKeyCommands(state)).DistinctBy(c => c.Name)];
 
     public static IEnumerable<string> GetNodeNames(AppState state) =>
         state.Fleet.Rows.Select(r => r.Name).Order(Comparer<string>.Create(static (a, b) => NaturalOrder.Compare(a, b)));
@@ -94,7 +94,7 @@ internal static class PaletteCommands
     private static string? OpenRuleForm(AppState state, string text)
     {
         var error = "";
-        state.Form = text.Length == 0 ? PageKeys.CreateRuleForm(state)
+        state.Form = text.Length == 0 ? CommonKeys.CreateRuleForm(state)
             : MetricChoice.Parse(text, out error) is { } metric ? new RuleForm(metric, double.NaN, metric.Column?.Unit ?? "")
             : null;
         return error.Length > 0 ? error : null;

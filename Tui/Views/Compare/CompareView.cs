@@ -14,7 +14,7 @@ internal sealed class CompareView : IView, IMetricView
         "mem",
         "rx",
         "write",
-    }.Select(w => MetricChoice.FromColumn(SummaryColumn.Find(w)!))];
+    }.Select(name => MetricChoice.FromColumn(SummaryColumn.Find(name)!))];
 
     private readonly Dictionary<(string Node, string Metric), CompareSeries> _series = [];
     private MetricChoice? _metric;
@@ -22,16 +22,16 @@ internal sealed class CompareView : IView, IMetricView
     public CompareView() => Keys = new KeyMap
     {
         { "", new('s', "metric", 1, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
-        { "", PageKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 2), PageKeys.Time.WithPosition(6) },
-        { "", new(Key.Esc, "back", 3, PageKeys.ShowNodesView), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
+        { "", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 2), CommonKeys.Time.WithPosition(6) },
+        { "", new(Key.Esc, "back", 3, CommonKeys.ShowNodesView), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
         {
-            "", new PageKey('u', "unmark all", 7, static state =>
+            "", new ViewKey('u', "unmark all", 7, static state =>
             {
                 state.Nodes.MarkedIds.Clear();
-                PageKeys.ShowNodesView(state);
+                CommonKeys.ShowNodesView(state);
             })
         },
-        { "", PageKeys.Help.WithPosition(4), PageKeys.Quit.WithPosition(5), PageKeys.Command.WithPosition(8), PageKeys.NewAlert, PageKeys.Processes },
+        { "", CommonKeys.Help.WithPosition(4), CommonKeys.Quit.WithPosition(5), CommonKeys.Command.WithPosition(8), CommonKeys.NewAlert, CommonKeys.Processes },
     };
 
     public string Name => "compare";

@@ -12,15 +12,15 @@ internal sealed class EventsView : IView
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly RowList<EventLine> _lines = new(static (a, b) => a == b) { PinsFirstRow = true };
-    private readonly PageTable<EventLine> _table = CreateTable(timeColumnWidth: 8);
-    private readonly PageTable<EventLine> _tableWithDates = CreateTable(timeColumnWidth: 15);
+    private readonly ViewTable<EventLine> _table = CreateTable(timeColumnWidth: 8);
+    private readonly ViewTable<EventLine> _tableWithDates = CreateTable(timeColumnWidth: 15);
     private string _filter = "";
 
     public EventsView() => Keys = new KeyMap
     {
-        { "open the node at the event time", new PageKey(Key.Enter, "go to event", 2, OpenSelected) },
-        { "", PageKey.ForRowSelection(_ => _lines, 1), new('/', "filter", 3, BeginFilter), new(Key.Esc, "", 0, _ => _filter = "") },
-        { "", PageKeys.NextView.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
+        { "open the node at the event time", new ViewKey(Key.Enter, "go to event", 2, OpenSelected) },
+        { "", ViewKey.ForRowSelection(_ => _lines, 1), new('/', "filter", 3, BeginFilter), new(Key.Esc, "", 0, _ => _filter = "") },
+        { "", CommonKeys.NextView.WithPosition(4), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6) },
     };
 
     public string Name => "events";
@@ -70,7 +70,7 @@ internal sealed class EventsView : IView
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
-        _lines.Show(GetFilteredEvents(state));
+        _lines.SetRows(GetFilteredEvents(state));
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         buffer.TryWrite($"{_lines.Rows.Count}", out var length);
         var title = _filter.Length > 0 ? $"events: {_filter}" : "events";
@@ -89,7 +89,7 @@ internal sealed class EventsView : IView
         (showDates ? _tableWithDates : _table).Draw(screen, inner, _lines, state, theme);
     }
 
-    private static PageTable<EventLine> CreateTable(int timeColumnWidth) => new()
+    private static ViewTable<EventLine> CreateTable(int timeColumnWidth) => new()
     {
         { new("TIME", 8, timeColumnWidth, timeColumnWidth, 0), (cell, line, state) => cell.DrawText(cell.FormatTime(line.TimeMs, state.Clock), cell.MutedStyle) },
         {

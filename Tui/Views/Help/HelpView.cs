@@ -17,8 +17,8 @@ internal sealed class HelpView : IView
 
     public HelpView() => Keys = new KeyMap
     {
-        { "", new(Key.Esc, "back", 1, PageKeys.ShowNodesView), PageKeys.NextView.WithPosition(3), PageKeys.Quit.WithPosition(4) },
-        { "", PageKey.ForScrolling(offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
+        { "", new(Key.Esc, "back", 1, CommonKeys.ShowNodesView), CommonKeys.NextView.WithPosition(3), CommonKeys.Quit.WithPosition(4) },
+        { "", ViewKey.ForScrolling(offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
     };
 
     public string Name => "help";

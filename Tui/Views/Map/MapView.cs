@@ -26,10 +26,10 @@ internal sealed class MapView : IView, IMetricView
     public MapView() => Keys = new KeyMap
     {
         { "next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
-        { "group by the next label", new PageKey('g', "group", 3, CycleGroupLabel) },
-        { "", new(Key.Enter, "open", 1, PageKeys.OpenSelected), PageKeys.Filter.WithPosition(4), PageKeys.NextView.WithPosition(5) },
-        { "", PageKeys.Help.WithPosition(6), PageKeys.Quit.WithPosition(7), PageKeys.NewAlert, PageKeys.Processes, PageKeys.Compare, PageKeys.AddNode },
-        { "", new(Key.Esc, "", 0, PageKeys.ClearFilterOrReturnToLive), PageKey.ForZoom(_preview.Zoom) },
+        { "group by the next label", new ViewKey('g', "group", 3, CycleGroupLabel) },
+        { "", new(Key.Enter, "open", 1, CommonKeys.OpenSelected), CommonKeys.Filter.WithPosition(4), CommonKeys.NextView.WithPosition(5) },
+        { "", CommonKeys.Help.WithPosition(6), CommonKeys.Quit.WithPosition(7), CommonKeys.NewAlert, CommonKeys.Processes, CommonKeys.Compare, CommonKeys.AddNode },
+        { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), ViewKey.ForZoom(_preview.Zoom) },
         {
             "",
             new(Key.CursorLeft, "", 0, state => MoveSelection(state, i => i - 1)),
@@ -84,7 +84,7 @@ internal sealed class MapView : IView, IMetricView
 
         if (_map.Tiles[tile] == state.Nodes.Selected)
         {
-            PageKeys.OpenSelected(state);
+            CommonKeys.OpenSelected(state);
         }
         else
         {

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Tui.Views.NodeDetails;
 
 internal sealed class NodeTables
 {
-    private readonly PageTable<ProcessEntry> _processes = new()
+    private readonly ViewTable<ProcessEntry> _processes = new()
     {
         { new("PID", 7, 7, 8, 2, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Pid, cell.MutedStyle) },
         { new("NAME", 10, 16, 40, 0), (cell, process, _) => cell.DrawText(process.Name, cell.DefaultStyle) },
@@ -14,7 +14,7 @@ internal sealed class NodeTables
         { new("THR", 4, 4, 5, 3, RightAligned: true), (cell, process, _) => cell.DrawNumber(process.Threads, cell.MutedStyle) },
     };
 
-    private readonly PageTable<FilesystemUsage> _filesystems = new()
+    private readonly ViewTable<FilesystemUsage> _filesystems = new()
     {
         { new("", 8, 19, 28, 0), (cell, usage, _) => cell.DrawText(usage.Mount, cell.DefaultStyle) },
         {
@@ -28,7 +28,7 @@ internal sealed class NodeTables
         { new("", 19, 19, 19, 2), (cell, usage, _) => DrawUsage(cell, usage.Used, usage.Limit) },
     };
 
-    private readonly PageTable<InterfaceActivity> _interfaces = new()
+    private readonly ViewTable<InterfaceActivity> _interfaces = new()
     {
         { new("", 6, 10, 18, 0), (cell, nic, _) => cell.DrawText(nic.Device, cell.DefaultStyle) },
         { new("", 11, 11, 11, 0), (cell, nic, _) => DrawLabeledValue(cell, "rx", Quantity.Rate(nic.Receive, cell.Buffer), cell.Theme.Cyan) },
@@ -36,7 +36,7 @@ internal sealed class NodeTables
         { new("", 11, 11, 16, 1), (cell, nic, _) => DrawPacketLoss(cell, nic) },
     };
 
-    private readonly PageTable<DiskActivity> _disks = new()
+    private readonly ViewTable<DiskActivity> _disks = new()
     {
         { new("", 6, 10, 18, 0), (cell, disk, _) => cell.DrawText(disk.Device, cell.DefaultStyle) },
         { new("", 11, 11, 11, 0), (cell, disk, _) => DrawLabeledValue(cell, "r", Quantity.Rate(disk.Read, cell.Buffer), cell.Theme.Accent) },
@@ -44,20 +44,20 @@ internal sealed class NodeTables
         { new("", 9, 9, 9, 1), (cell, disk, _) => DrawBusy(cell, disk.Busy) },
     };
 
-    private readonly PageTable<HardwarePart> _hardware = new()
+    private readonly ViewTable<HardwarePart> _hardware = new()
     {
         { new("", 8, 16, 28, 0), (cell, part, _) => cell.DrawText(part.Name, cell.DefaultStyle) },
         { new("", 10, 24, 44, 1), (cell, part, _) => cell.DrawText(part.Readings, cell.MutedStyle) },
         { new("", 8, 10, 12, 0), (cell, part, _) => cell.DrawText(part.State, cell.GetStyle(GetSeverityColor(part.SeverityLevel, cell.Theme))) },
     };
 
-    private readonly PageTable<CustomMetric> _customMetrics = new()
+    private readonly ViewTable<CustomMetric> _customMetrics = new()
     {
         { new("", 10, 30, 60, 0), (cell, metric, _) => cell.DrawText(metric.Name, cell.DefaultStyle) },
         { new("", 8, 12, 16, 0, RightAligned: true), (cell, metric, _) => cell.DrawNumber(metric.Value, cell.GetStyle(cell.Theme.Accent)) },
     };
 
-    private readonly PageTable<WorkloadUsage> _workloads = new()
+    private readonly ViewTable<WorkloadUsage> _workloads = new()
     {
         { new("", 10, 20, 40, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.DefaultStyle) },
         { new("", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.Cpu) },

@@ -7,7 +7,7 @@ internal sealed class NodeView : IView
 {
     private const int PanesPerPage = 3;
 
-    public static readonly PageKey AdjacentNodeKeys =
+    public static readonly ViewKey AdjacentNodeKeys =
         new(", .", "prev/next", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
 
     private readonly NodeBody _body = new();
@@ -15,14 +15,14 @@ internal sealed class NodeView : IView
 
     public NodeView() => Keys = new KeyMap
     {
-        { "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", PageKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
+        { "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
         { "previous or next node", AdjacentNodeKeys.WithPosition(9) },
-        { "scroll the tables", PageKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
-        { "show the evidence for the current state", new PageKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
-        { "back to the node list", new PageKey(Key.Esc, "back", 4, GoBack) },
-        { "", PageKeys.Processes.WithPosition(2), PageKeys.NewAlert.WithPosition(3), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(8) },
-        { "show containers", PageKeys.Containers },
-        { "", new(Key.Backspace, "", 0, GoBack), PageKeys.Compare },
+        { "scroll the tables", ViewKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
+        { "show the evidence for the current state", new ViewKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
+        { "back to the node list", new ViewKey(Key.Esc, "back", 4, GoBack) },
+        { "", CommonKeys.Processes.WithPosition(2), CommonKeys.NewAlert.WithPosition(3), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), CommonKeys.Time.WithPosition(8) },
+        { "show containers", CommonKeys.Containers },
+        { "", new(Key.Backspace, "", 0, GoBack), CommonKeys.Compare },
     };
 
     public string Name => "node";

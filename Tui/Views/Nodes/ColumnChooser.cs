@@ -20,7 +20,7 @@ internal sealed class ColumnChooser
         ['0'] = _ => _entries =
         [
             .. NodeColumn.DefaultColumns.Select(c => (c, true)),
-            .. _entries.Where(l => !NodeColumn.DefaultColumns.Contains(l.Column)).Select(l => (l.Column, false)),
+            .. _entries.Where(entry => !NodeColumn.DefaultColumns.Contains(entry.Column)).Select(entry => (entry.Column, false)),
         ],
     };
 
@@ -78,8 +78,8 @@ internal sealed class ColumnChooser
             return error;
         }
 
-        _entries.RemoveAll(l => l.Column.Key == column.Key);
-        _entries.Insert(_entries.Count(l => l.On), (column, true));
+        _entries.RemoveAll(entry => entry.Column.Key == column.Key);
+        _entries.Insert(_entries.Count(entry => entry.On), (column, true));
         Apply(state);
         return null;
     }
@@ -93,7 +93,7 @@ internal sealed class ColumnChooser
 
     private void Apply(AppState state)
     {
-        var visibleColumns = _entries.Where(l => l.On).Select(l => l.Column).ToArray();
+        var visibleColumns = _entries.Where(entry => entry.On).Select(entry => entry.Column).ToArray();
         if (!visibleColumns.SequenceEqual(state.Nodes.Columns))
         {
             state.Nodes.Columns = visibleColumns;

@@ -18,29 +18,29 @@ internal sealed class NodesView : IView
 
     public NodesView() => Keys = new KeyMap
     {
-        { "select a node (also Home, End, mouse wheel)", PageKey.ForRowSelection(static state => state.Nodes), new("PgUp PgDn", "", 0) },
-        { "open the node (or double-click)", new PageKey(Key.Enter, "open", 1, PageKeys.OpenSelected) },
+        { "select a node (also Home, End, mouse wheel)", ViewKey.ForRowSelection(static state => state.Nodes), new("PgUp PgDn", "", 0) },
+        { "open the node (or double-click)", new ViewKey(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
         {
             "sort by the next or previous column, or click a heading",
             new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
             new('S', "", 0, static state => CycleSortColumn(state, -1))
         },
         {
-            "reverse the sort order", new PageKey('r', "reverse", 14, static state =>
+            "reverse the sort order", new ViewKey('r', "reverse", 14, static state =>
             {
                 state.Nodes.Reverse();
                 state.Nodes.Refresh(state.Fleet);
             })
         },
-        { "filter nodes; Esc to clear", PageKeys.Filter.WithPosition(2) },
-        { "select and reorder columns", new PageKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
-        { "mark nodes; compare marked nodes", new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()), PageKeys.Compare.WithPosition(9) },
-        { "show the node's processes", PageKeys.Processes.WithPosition(10) },
-        { "show containers on all nodes", PageKeys.Containers },
-        { "create an alert rule for the current metric", PageKeys.NewAlert.WithPosition(4) },
-        { "add a node (create a join command)", PageKeys.AddNode.WithPosition(13) },
-        { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.Time.WithPosition(7), PageKeys.Command.WithPosition(12) },
-        { "", new(Key.Esc, "", 0, PageKeys.ClearFilterOrReturnToLive), PageKey.ForZoom(_preview.Zoom) },
+        { "filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2) },
+        { "select and reorder columns", new ViewKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
+        { "mark nodes; compare marked nodes", new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()), CommonKeys.Compare.WithPosition(9) },
+        { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
+        { "show containers on all nodes", CommonKeys.Containers },
+        { "create an alert rule for the current metric", CommonKeys.NewAlert.WithPosition(4) },
+        { "add a node (create a join command)", CommonKeys.AddNode.WithPosition(13) },
+        { "", CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), CommonKeys.Time.WithPosition(7), CommonKeys.Command.WithPosition(12) },
+        { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), ViewKey.ForZoom(_preview.Zoom) },
     };
 
     public string Name => "nodes";
@@ -89,7 +89,7 @@ internal sealed class NodesView : IView
         }
         else if (state.Nodes.OnMouse(mouse))
         {
-            PageKeys.OpenSelected(state);
+            CommonKeys.OpenSelected(state);
         }
     }
 
@@ -149,9 +149,9 @@ internal sealed class NodesView : IView
         var rows = _table.Draw(screen, inner, theme, sortColumn > 0 ? sortColumn : null, sortIndicator);
         for (var i = 0; i < _columns.Length; i++)
         {
-            if (_columns[i] == NodeColumn.CpuSparkline && _table[i + 1] is { IsVisible: true } trail)
+            if (_columns[i] == NodeColumn.CpuSparkline && _table[i + 1] is { IsVisible: true } sparkline)
             {
-                screen.DrawText(trail.X, inner.Y, _columns[i].GetHeading(trail.Width), theme.Heading, trail.Width);
+                screen.DrawText(sparkline.X, inner.Y, _columns[i].GetHeading(sparkline.Width), theme.Heading, sparkline.Width);
             }
         }
 

@@ -66,7 +66,7 @@ internal sealed class ProcessRows : RowList<ProcessRow>
     {
         var processes = (_list?.Processes ?? []).Where(MatchesFilter).ToList();
         processes.Sort(Compare);
-        Show(IsTree ? BuildTree(processes) : [.. processes.Select(p => new ProcessRow(p, 0))]);
+        SetRows(IsTree ? BuildTree(processes) : [.. processes.Select(p => new ProcessRow(p, 0))]);
     }
 
     private bool MatchesFilter(ProcessLine process) => Filter.Length == 0

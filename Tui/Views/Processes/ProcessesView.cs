@@ -20,7 +20,7 @@ internal sealed class ProcessesView : IView
         ];
 
     private readonly ProcessRows _rows = new();
-    private readonly PageTable<ProcessRow> _table;
+    private readonly ViewTable<ProcessRow> _table;
     private (string Node, long? AtMs) _loadedKey = ("", null);
     private ProcessList? _list;
     private string _error = "";
@@ -33,10 +33,10 @@ internal sealed class ProcessesView : IView
             { "", new('v', "tree", 2, _ => _rows.ToggleTree()), new('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 4) },
             { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, static state => state.ShowView<NodeView>()) },
-            { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), NodeView.AdjacentNodeKeys.WithPosition(7), PageKeys.Time.WithPosition(8), PageKeys.NewAlert },
-            { "", PageKey.ForRowSelection(_ => _rows) },
+            { "", CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), NodeView.AdjacentNodeKeys.WithPosition(7), CommonKeys.Time.WithPosition(8), CommonKeys.NewAlert },
+            { "", ViewKey.ForRowSelection(_ => _rows) },
         };
-        _table = new PageTable<ProcessRow>
+        _table = new ViewTable<ProcessRow>
         {
             { new("PID", 7, 7, 8, 3, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Pid, cell.MutedStyle) },
             {

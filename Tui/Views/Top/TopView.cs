@@ -4,7 +4,7 @@ namespace ClusterMonitor.Tui.Views.Top;
 
 internal sealed class TopView : IView
 {
-    private readonly PageTable<TopEntry> _table = new()
+    private readonly ViewTable<TopEntry> _table = new()
     {
         {
             new("#", 3, 3, 4, 2, RightAligned: true),
@@ -26,15 +26,15 @@ internal sealed class TopView : IView
             new('s', "metric", 2, static state => state.Top.CycleMetric(1)),
             new('S', "", 0, static state => state.Top.CycleMetric(-1))
         },
-        { "change the time range (1m to 30d)", PageKey.ForZoom(static (state, by) => state.Top.Zoom(by), 3, "range") },
+        { "change the time range (1m to 30d)", ViewKey.ForZoom(static (state, offset) => state.Top.Zoom(offset), 3, "range") },
         {
             "rank by mean, max, min or last; reverse the order",
             new('b', "rank", 7, static state => state.Top.CycleAggregation()),
             new('r', "reverse", 8, static state => state.Top.Reverse())
         },
-        { "", new(Key.Enter, "open", 1, OpenSelected), PageKeys.NewAlert.WithPosition(4), PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6) },
-        { "", PageKeys.Time.WithPosition(9), PageKeys.NextView.WithPosition(10), PageKeys.Processes },
-        { "", new(Key.Esc, "", 0, PageKeys.ReturnToLive), PageKey.ForRowSelection(static state => state.Top.Entries) },
+        { "", new(Key.Enter, "open", 1, OpenSelected), CommonKeys.NewAlert.WithPosition(4), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6) },
+        { "", CommonKeys.Time.WithPosition(9), CommonKeys.NextView.WithPosition(10), CommonKeys.Processes },
+        { "", new(Key.Esc, "", 0, CommonKeys.ReturnToLive), ViewKey.ForRowSelection(static state => state.Top.Entries) },
     };
 
     public string Name => "top";

@@ -15,7 +15,7 @@ internal static class WorkloadColumns
         WorkloadOrder.Write, WorkloadOrder.Age, null,
     ];
 
-    public static PageTable<WorkloadLine> CreateTable() => new()
+    public static ViewTable<WorkloadLine> CreateTable() => new()
     {
         { new("NAME", 10, 24, 48, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.NameStyle) },
         { new("NODE", 8, 14, 24, 1), (cell, workload, _) => cell.DrawText(workload.Node, cell.DefaultStyle) },

@@ -6,7 +6,7 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
     private static readonly WorkloadOrder?[] SortOrders =
         [WorkloadOrder.Name, WorkloadOrder.Node, WorkloadOrder.State, WorkloadOrder.Age, null, null, null];
 
-    private static PageTable<WorkloadLine> CreateTable() => new()
+    private static ViewTable<WorkloadLine> CreateTable() => new()
     {
         { new("NAME", 10, 24, 48, 0), (cell, job, _) => cell.DrawText(job.Name, cell.NameStyle) },
         { new("NODE", 8, 14, 24, 1), (cell, job, _) => cell.DrawText(job.Node, cell.DefaultStyle) },

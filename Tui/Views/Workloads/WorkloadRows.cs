@@ -57,7 +57,7 @@ internal sealed class WorkloadRows : RowList<WorkloadLine>
     {
         var workloads = (_list?.Workloads ?? []).Where(MatchesFilter).ToList();
         workloads.Sort(Compare);
-        Show(workloads);
+        SetRows(workloads);
     }
 
     private bool MatchesFilter(WorkloadLine workload) =>

@@ -15,7 +15,7 @@ internal abstract class WorkloadsView : IView
 
     private readonly WorkloadKind _kind;
     private readonly WorkloadRows _rows = new();
-    private readonly PageTable<WorkloadLine> _table;
+    private readonly ViewTable<WorkloadLine> _table;
     private readonly WorkloadOrder?[] _sortOrders;
     private string _nodeName = "";
     private string _loadedNodeName = "?";
@@ -23,7 +23,7 @@ internal abstract class WorkloadsView : IView
     private string _error = "";
 
     /// <param name="sortOrders">The sort order for each column, or null for a column that cannot be sorted.</param>
-    protected WorkloadsView(string name, WorkloadKind kind, PageTable<WorkloadLine> table, WorkloadOrder?[] sortOrders)
+    protected WorkloadsView(string name, WorkloadKind kind, ViewTable<WorkloadLine> table, WorkloadOrder?[] sortOrders)
     {
         Name = name;
         _kind = kind;
@@ -31,12 +31,12 @@ internal abstract class WorkloadsView : IView
         _sortOrders = sortOrders;
         Keys = new KeyMap
         {
-            { "", PageKey.ForRowSelection(_ => _rows), new(Key.Enter, "node", 1, OpenNode) },
+            { "", ViewKey.ForRowSelection(_ => _rows), new(Key.Enter, "node", 1, OpenNode) },
             { "", new('s', "sort", 2, _ => _rows.CycleSortOrder(1)), new('S', "", 0, _ => _rows.CycleSortOrder(-1)), new('r', "", 0, _ => _rows.Reverse()) },
-            { "", new PageKey('/', "filter", 3, BeginFilter) },
+            { "", new ViewKey('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 3), ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
-            { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, PageKeys.ShowNodesView) },
-            { "", PageKeys.Help.WithPosition(5), PageKeys.Quit.WithPosition(6), PageKeys.NextView.WithPosition(7) },
+            { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
+            { "", CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), CommonKeys.NextView.WithPosition(7) },
         };
     }
 

@@ -166,10 +166,10 @@ public sealed class DiskHealthTests : IDisposable
 
     private CollectorDriver CreateDriver() => new(CreateCollector(_tree));
 
-    private void SetDisks(params (string Name, string Answer)[] disks)
+    private void SetDisks(params (string Name, string Response)[] disks)
     {
         var devices = disks.Select(d => $$"""{"name":"/dev/{{d.Name}}"}""");
         _tree.WithFile("answers/--scan", $$"""{"devices":[{{string.Join(',', devices)}}]}""");
-        Array.ForEach(disks, d => _tree.WithFile($"answers/{d.Name}", d.Answer));
+        Array.ForEach(disks, d => _tree.WithFile($"answers/{d.Name}", d.Response));
     }
 }

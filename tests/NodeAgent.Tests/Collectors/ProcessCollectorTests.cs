@@ -20,7 +20,7 @@ public sealed class ProcessCollectorTests
         Assert.True(ProcessStat.TryParse(ProcFixture.Read("vm-6.18", "1/stat"), out var stat));
         Assert.Equal(11, stat.Threads);
         Assert.True(stat.ResidentPages > 0);
-        Assert.True(ProcessStat.ParseRunTime(ProcFixture.Read("vm-6.18", "1/schedstat")) > 0);
+        Assert.True(ProcessStat.ParseRunTimeNs(ProcFixture.Read("vm-6.18", "1/schedstat")) > 0);
     }
 
     [Theory]

@@ -51,7 +51,7 @@ public sealed class SystemdBusTests : IDisposable
             while (!timeout.IsCancellationRequested && (expected.Except(GetJobStates()).Any() || GetCrashCount() < 3))
             {
                 watch.Refresh();
-                await watch.Looking;
+                await watch.PendingRefresh;
                 Assert.Null(watch.LastError);
             }
 

@@ -316,7 +316,7 @@ public sealed class SystemdTests : IDisposable
             foreach (var collector in collectors)
             {
                 collector.Read(tick);
-                Assert.True(_watch.Looking.Wait(TimeSpan.FromSeconds(10)));
+                Assert.True(_watch.PendingRefresh.Wait(TimeSpan.FromSeconds(10)));
             }
         }
 

@@ -43,7 +43,7 @@ public sealed class AlertPropertyTests
         var step = from operation in Gen.Elements(Operations.Keys.ToArray())
                    from node in Gen.Elements(NodeNames)
                    from seconds in Gen.Choose(1, 20)
-                   select (Act: operation, Node: node, Seconds: seconds);
+                   select (Handler: operation, Node: node, Seconds: seconds);
         Prop.ForAll(Gen.NonEmptyListOf(step).ToArbitrary(), steps =>
         {
             var scenario = new AlertScenario(Rules).AddNodes(NodeNames).Advance(2);

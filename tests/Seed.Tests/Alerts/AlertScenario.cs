@@ -88,14 +88,14 @@ internal sealed class AlertScenario
     public AlertScenario SetCheckState(string name, AvailabilityState state, string node = "", CheckWarning? warning = null)
     {
         var status = new NodeStanding { State = state, SinceMs = WallMs, Reason = "refused" };
-        _engine.Apply(new ServiceStatusChanged(name, new Dictionary<string, string>(), node, status) { Warning = warning }, Now);
+        _engine.Apply(new CheckStatusChanged(name, new Dictionary<string, string>(), node, status) { Warning = warning }, Now);
         return this;
     }
 
     /// <summary>Replaces the set of configured checks.</summary>
     public AlertScenario SetKnownChecks(params string[] names)
     {
-        _engine.Apply(new ServicesKnown(names), Now);
+        _engine.Apply(new ChecksConfigured(names), Now);
         return this;
     }
 

@@ -52,7 +52,7 @@ public sealed class RuleSetReaderTests
               nodes { group = web, name = ["web-*", "!web-test*"] }
             }
             """).Rules);
-        Assert.Equal("python3 advertiseserver.py", rule.Process);
+        Assert.Equal("python3 advertiseserver.py", rule.ProcessCommand);
         Assert.Equal(60_000, rule.ForMs);
         Assert.Equal(Severity.Critical, rule.Severity);
         var webLabels = new Dictionary<string, string> { ["group"] = "web" };
@@ -133,7 +133,7 @@ public sealed class RuleSetReaderTests
     [Fact]
     public void Quiet_hours_with_equal_start_and_end_cover_the_whole_day()
     {
-        var quietHours = AlertScenario.ParseRules("receivers.a { quiet { from = \"00:00\", to = \"00:00\" } }").Quiet["a"];
+        var quietHours = AlertScenario.ParseRules("receivers.a { quiet { from = \"00:00\", to = \"00:00\" } }").QuietHoursByReceiver["a"];
         Assert.All([0L, 43_200_000, 86_399_999], ms => Assert.True(quietHours.ShouldHold(Severity.Warning, ms)));
         Assert.False(quietHours.ShouldHold(Severity.Critical, 0));
     }

@@ -20,7 +20,7 @@ public sealed class TrendTests
     {
         // The value starts at 10% and rises by 1% per minute, so 85 minutes remain after 5 minutes.
         var trend = CreateTrend(i => 0.1 + (i / 6000.0), 300);
-        Assert.InRange(trend.SecondsTo(1, 0.15), 5_000, 5_200);
+        Assert.InRange(trend.EstimateSecondsTo(1, 0.15), 5_000, 5_200);
         Assert.Equal("full in 1h 25m", trend.Format(0.15, 1));
     }
 
@@ -47,14 +47,14 @@ public sealed class TrendTests
     {
         var random = new Random(1);
         var trend = CreateTrend(_ => 0.5 + (random.NextDouble() * 0.01), 7_200);
-        Assert.True(trend.SecondsTo(1, 0.5) > 86_400);
+        Assert.True(trend.EstimateSecondsTo(1, 0.5) > 86_400);
     }
 
     [Fact]
     public void Decreasing_value_never_becomes_full()
     {
         var trend = CreateTrend(i => 0.9 - (i * 1e-5), 3_600);
-        Assert.Equal(double.PositiveInfinity, trend.SecondsTo(1, 0.86));
+        Assert.Equal(double.PositiveInfinity, trend.EstimateSecondsTo(1, 0.86));
         Assert.Equal("falling", trend.Format(0.86, 1));
     }
 
@@ -85,6 +85,6 @@ public sealed class TrendTests
         trend.Backfill(Enumerable.Range(0, 361).Select(i => (NowMs - (6 * HourMs) + (i * 60_000L), GetValueAt(NowMs - (6 * HourMs) + (i * 60_000L)))));
         trend.Add(NowMs + 30_000, GetValueAt(NowMs));
         Assert.InRange(trend.SpanMs, 5 * HourMs, 6 * HourMs);
-        Assert.InRange(trend.SecondsTo(1, 0.9), 9.5 * 3600, 10.5 * 3600);
+        Assert.InRange(trend.EstimateSecondsTo(1, 0.9), 9.5 * 3600, 10.5 * 3600);
     }
 }

@@ -18,7 +18,7 @@ public sealed class UnmatchedNameTests
         _monitor = new UnmatchedNameMonitor(NoLogger.Instance, _warnings.Add);
         _monitor.Reset(default);
         _evaluator.UpdateIdentity("1", new NodeIdentity { Name = "web-1", Labels = { ["dc"] = "fra" } }, default);
-        _evaluator.UpdateCheckStatus(new ServiceStatusChanged("shop", new Dictionary<string, string>(), "", new NodeStanding()), default);
+        _evaluator.UpdateCheckStatus(new CheckStatusChanged("shop", new Dictionary<string, string>(), "", new NodeStanding()), default);
     }
 
     [Theory]

@@ -16,7 +16,7 @@ public sealed class WebUsersTests : DataFolderTestBase
         var (signedIn, user) = users.SignIn("link", "session", Now);
         Assert.Equal("ann", user?.Name);
         Assert.Equal("ann", signedIn.Find("session", Now)?.Name);
-        Assert.Null(signedIn.SignIn("link", "other", Now).Guest);
+        Assert.Null(signedIn.SignIn("link", "other", Now).User);
     }
 
     [Theory]
@@ -26,7 +26,7 @@ public sealed class WebUsersTests : DataFolderTestBase
     {
         var users = WebUsers.Empty.Add(CreateInvitedUser("ann", "link"));
         Assert.Null(users.Find(secret, Now));
-        Assert.Null(users.SignIn(secret, "session", Now).Guest);
+        Assert.Null(users.SignIn(secret, "session", Now).User);
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class WebUsersTests : DataFolderTestBase
         var users = WebUsers.Empty.Add(CreateInvitedUser("ann", "link"));
         var (signedIn, _) = users.SignIn("link", "session", Now);
         Assert.Null(signedIn.Find("session", Now.AddDays(31)));
-        Assert.Null(users.SignIn("link", "session", Now.AddDays(31)).Guest);
+        Assert.Null(users.SignIn("link", "session", Now.AddDays(31)).User);
         Assert.Empty(signedIn.Prune(Now.AddDays(31)).Guests);
     }
 

@@ -158,7 +158,7 @@ public sealed class EnrollmentTests : DataFolderTestBase
         Assert.True(byName.IsRevoked("01") && byName.IsRevoked("02"));
         Assert.False(byName.IsRevoked("03") || byName.IsRevoked("04"));
         Assert.Empty(byName.RevokeCertificates("web-1", Now).Revoked);
-        Assert.True(registry.RevokeCertificates("03", Now).Book.IsRevoked("03"));
+        Assert.True(registry.RevokeCertificates("03", Now).Document.IsRevoked("03"));
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class EnrollmentTests : DataFolderTestBase
     [Fact]
     public async Task The_registry_round_trips_through_its_file_without_storing_secrets()
     {
-        var registry = CreateRegistry(pattern: "web-*").AddCertificate(CreateCertificate("01", "web-1")).RevokeCertificates("01", Now).Book;
+        var registry = CreateRegistry(pattern: "web-*").AddCertificate(CreateCertificate("01", "web-1")).RevokeCertificates("01", Now).Document;
         Assert.True(await CreateStore().UpdateAsync(_ => (registry, true)));
         var read = CreateStore().Read();
         Assert.Equal(registry.Tokens, read.Tokens);

@@ -146,7 +146,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
             Checks.Tell(ChecksScenario.CreateReport(id, task, _probeTimeMs, outcome, reason, consecutiveCount, durationUs: 7_000), TestActor);
 
         public NodeStanding WaitForState(AvailabilityState state) =>
-            Alerts.FishForMessage<ServiceStatusChanged>(s => s.Status.State == state, WaitTimeout).Status;
+            Alerts.FishForMessage<CheckStatusChanged>(s => s.Status.State == state, WaitTimeout).Status;
 
         public T Ask<T>(object request)
         {

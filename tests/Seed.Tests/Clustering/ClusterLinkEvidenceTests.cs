@@ -150,7 +150,7 @@ public sealed class ClusterLinkEvidenceTests : IDisposable
         var (killed, partitioned) = (new RemoteActorRefStub(), new RemoteActorRefStub(host: 3));
         _evidence.RecordLink("web", AgentAddress, killed.Path.Address);
         _evidence.RecordReport(killed, CreateReport());
-        Assert.False(_evidence.AgentsAreDelayed);
+        Assert.False(_evidence.AreAgentsDelayed);
         for (var second = 1; second <= 18; second++)
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
@@ -161,9 +161,9 @@ public sealed class ClusterLinkEvidenceTests : IDisposable
             }
         }
 
-        Assert.Equal((1_000, true), (_evidence.GetIdleMs(AgentAddress), _evidence.AgentsAreDelayed));
+        Assert.Equal((1_000, true), (_evidence.GetIdleMs(AgentAddress), _evidence.AreAgentsDelayed));
         _clock.Advance(TimeSpan.FromSeconds(3));
-        Assert.Equal((11_000, false), (_evidence.GetIdleMs(AgentAddress), _evidence.AgentsAreDelayed));
+        Assert.Equal((11_000, false), (_evidence.GetIdleMs(AgentAddress), _evidence.AreAgentsDelayed));
     }
 
     [Fact]
@@ -211,7 +211,7 @@ public sealed class ClusterLinkEvidenceTests : IDisposable
     {
         _evidence.RecordReport(_localReporter, new SeedSight { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
         _evidence.RecordReport(new RemoteActorRefStub(), new SeedSight { Address = "b:1", HistoryBytes = 101, HistoryExpectedBytes = 200, Warnings = { "x" } });
-        Assert.Equal((101, 500, "seed b:1: x"), (_evidence.History.Bytes, _evidence.History.ExpectedBytes, _evidence.Warnings));
+        Assert.Equal((101, 500, "seed b:1: x"), (_evidence.HistorySize.Bytes, _evidence.HistorySize.ExpectedBytes, _evidence.Warnings));
     }
 
     private static SeedSight CreateReport(params (Address Agent, long Ms)[] silentAgents) =>

@@ -26,7 +26,7 @@ public sealed class ShardedNodeProxyTests : TestKit
     public void Resends_the_name_until_acknowledged_and_then_sends_the_latest_commands()
     {
         _proxy.Tell(new AgentAdmitted(new NodeHello { Incarnation = 1 }, TestActor));
-        _proxy.Tell(new AgentGone("n1", 1));
+        _proxy.Tell(new AgentTerminated("n1", 1));
         _proxy.Tell(new AgentAdmitted(new NodeHello { Incarnation = 2 }, TestActor));
         _proxy.Tell(new AggregateQuery("n1"));
         Assert.True(ExpectCommand().Values);
@@ -39,7 +39,7 @@ public sealed class ShardedNodeProxyTests : TestKit
         Assert.Equal(2UL, ExpectCommand().Admitted.Hello.Incarnation);
 
         ((TestScheduler)Sys.Scheduler).Advance(TimeSpan.FromMinutes(1));
-        _proxy.Tell(new AgentGone("n1", 2));
+        _proxy.Tell(new AgentTerminated("n1", 2));
         Assert.Equal(2UL, ExpectCommand().Gone);
     }
 

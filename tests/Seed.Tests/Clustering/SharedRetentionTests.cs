@@ -14,7 +14,7 @@ public sealed class SharedRetentionTests
         var database = HistoryDatabase.CreatePostgres(schema.ConnectionString);
         schema.Execute("CREATE TABLE journal()");
         var metadata = new StoreMetadata(database);
-        metadata.Set(StoreMetadata.MonitorName, "a");
+        metadata.Set(StoreMetadata.SharedSeedNameKey, "a");
         new SeedTable(database).Register(new StoredSeed("b", "b:1", 1));
         var retention = new SharedRetention(database, s_defaults);
 
@@ -23,7 +23,7 @@ public sealed class SharedRetentionTests
         Assert.True(retention.Current.GetRawCutoffMs(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) < 0);
 
         retention.Publish("a", new RetentionConfig(Days(7), Days(3), null));
-        metadata.Set(StoreMetadata.Issuer, "a");
+        metadata.Set(StoreMetadata.IssuerKey, "a");
         Assert.Equal("a", retention.Refresh());
         Assert.Equal(new ArchiveRetention(Days(7), Days(5), Days(730)), retention.Current);
 

@@ -197,7 +197,7 @@ public sealed class ConfigCommandHandlerTests : TestKit
     private IActorRef CreateHandler(HoconObject config)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), config);
-        var dependencies = new SetupDependencies(_folder, settings, _folder.RulesFile, _ => null, TimeProvider.System, new Random(1))
+        var dependencies = new ConfigCommandDependencies(_folder, settings, _folder.RulesFile, _ => null, TimeProvider.System, new Random(1))
         {
             Peers = _peers.Ref,
         };

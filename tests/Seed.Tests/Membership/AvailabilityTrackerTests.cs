@@ -121,7 +121,7 @@ public sealed class AvailabilityTrackerTests
 
     private sealed class DelayedPeerEvidence : IPeerEvidence
     {
-        public bool AgentsAreDelayed => true;
+        public bool AreAgentsDelayed => true;
 
         public long? GetIdleMs(Address address) => null;
     }
@@ -235,7 +235,7 @@ public sealed class AvailabilityTrackerTests
         RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
         var effects = RecordEffects(_tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
         Assert.Null(refusal);
-        Assert.Equal([new AgentGone("id-b", 1)], effects.TerminatedAgents);
+        Assert.Equal([new AgentTerminated("id-b", 1)], effects.TerminatedAgents);
         Assert.Equal([AddressB], effects.MembersToDown);
     }
 

@@ -72,7 +72,7 @@ public sealed class MembershipActorTests : IDisposable
         harness.AwaitAssert(() => Assert.Contains(MembershipHarness.AddressB, harness.DownedAddresses), TimeSpan.FromSeconds(10));
         harness.Membership.Tell(new MemberStatusChanged(MembershipHarness.AddressB, MemberStatus.Removed, IsSeed: false), harness.TestActor);
         harness.WaitForState(AvailabilityDown);
-        Assert.Equal(new AgentGone("id-b", 1), harness.Nodes.FishForMessage<AgentGone>(_ => true));
+        Assert.Equal(new AgentTerminated("id-b", 1), harness.Nodes.FishForMessage<AgentTerminated>(_ => true));
         Assert.Equal(
             [AvailabilityDown, AvailabilityUnreachable, AvailabilitySuspect, AvailabilityUp],
             harness.GetAvailability().Transitions.Select(t => t.To).Take(4));

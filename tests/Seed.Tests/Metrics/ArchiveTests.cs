@@ -34,7 +34,7 @@ public sealed class ArchiveTests : ArchiveTestBase
 
         // The agent is reported as gone, so the seed seals and compacts the live samples. The agent then reconnects and sends its own
         // blocks for the same hour.
-        Harness.Registry.Tell(new AgentGone("n1", 7), Harness.Membership.Ref);
+        Harness.Registry.Tell(new AgentTerminated("n1", 7), Harness.Membership.Ref);
         await NodeRegistryHarness.WaitUntilAsync(async () => (await Harness.GetHistoryAsync()).Count > 0);
         Compact(NextDayMs);
         var sealedPoints = await Harness.GetHistoryAsync();

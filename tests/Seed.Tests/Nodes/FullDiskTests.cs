@@ -47,7 +47,7 @@ public sealed class FullDiskTests : IDisposable
         await FillDiskAsync();
         _harness.SendBlock(aggregate, 1, 0);
         Assert.Equal(0, _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout).Window);
-        _harness.Registry.Tell(new AgentGone("n1", 7), _harness.Membership.Ref);
+        _harness.Registry.Tell(new AgentTerminated("n1", 7), _harness.Membership.Ref);
         FreeDisk();
         _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, WaitTimeout);
         _harness.Fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, WaitTimeout);
@@ -62,7 +62,7 @@ public sealed class FullDiskTests : IDisposable
     {
         var aggregate = _harness.ConnectAgent();
         _harness.SendLiveSamples(aggregate, 0, count: 5);
-        _harness.Registry.Tell(new AgentCutOff("n1", 7), _harness.Membership.Ref);
+        _harness.Registry.Tell(new AgentDisconnected("n1", 7), _harness.Membership.Ref);
         await NodeRegistryHarness.WaitUntilAsync(async () => (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == 1);
         await _harness.RestartWithNodeAsync();
         await _harness.AssertHistoryAsync(0, 5);

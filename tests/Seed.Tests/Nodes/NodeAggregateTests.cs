@@ -159,7 +159,7 @@ public sealed class NodeAggregateTests : IDisposable
         var aggregate = _harness.ConnectAgent();
         _harness.Ingest(aggregate, 1);
         _harness.SendLiveSamples(aggregate, 10, count: 7);
-        _harness.Registry.Tell(new AgentGone("n1", 7), _harness.Membership.Ref);
+        _harness.Registry.Tell(new AgentTerminated("n1", 7), _harness.Membership.Ref);
         await WaitForStoredBlocksAsync(2);
         await _harness.RestartWithNodeAsync();
 
@@ -171,7 +171,7 @@ public sealed class NodeAggregateTests : IDisposable
     {
         var aggregate = _harness.ConnectAgent();
         _harness.SendLiveSamples(aggregate, 0, count: 7);
-        _harness.Registry.Tell(new AgentGone("n1", 7), _harness.Membership.Ref);
+        _harness.Registry.Tell(new AgentTerminated("n1", 7), _harness.Membership.Ref);
         await WaitForStoredBlocksAsync(1);
         aggregate = _harness.ConnectAgent();
         _harness.Ingest(aggregate, 2);

@@ -90,7 +90,7 @@ public sealed class MailMessageTests
     public void Uses_one_subject_per_alert_group_when_configured()
     {
         string GetSubject(string key, NotificationKind kind) =>
-            ParsedMail.Parse(MailMessage.Create(NotificationTestData.Create(key, kind: kind) with { GroupId = "i1" }, "m@x.y", ["o@x.y"], MailSubject.Incident))
+            ParsedMail.Parse(MailMessage.Create(NotificationTestData.Create(key, kind: kind) with { GroupId = "i1" }, "m@x.y", ["o@x.y"], MailSubject.AlertGroup))
                 .GetHeader("Subject");
 
         Assert.Equal("Alert i1", GetSubject("i1-1f/ops/0", NotificationKind.Firing));

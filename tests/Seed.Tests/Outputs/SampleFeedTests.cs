@@ -22,7 +22,7 @@ public sealed class SampleFeedTests
             feed.Collect(); // No new samples.
         }
 
-        Assert.Equal(4, feed.Dropped);
+        Assert.Equal(4, feed.DroppedCount);
         for (var i = 5; i <= 10; i++)
         {
             Assert.Equal(i, Assert.Single(await feed.PeekBatchAsync(default)).GetValue(1));
@@ -30,7 +30,7 @@ public sealed class SampleFeedTests
             feed.CompleteBatch(isSent: i < 10);
         }
 
-        Assert.Equal(5, feed.Dropped);
+        Assert.Equal(5, feed.DroppedCount);
     }
 
     [Theory]

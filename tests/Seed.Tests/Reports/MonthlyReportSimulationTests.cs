@@ -16,7 +16,7 @@ public sealed class MonthlyReportSimulationTests : TestKit
     private static readonly TimeZoneInfo Berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
 
     private readonly Dictionary<string, NodeSampled> _running = [];
-    private readonly List<(long AtMs, Action Act)> _schedule = [];
+    private readonly List<(long AtMs, Action Handler)> _schedule = [];
     private MembershipState _state = new();
     private AvailabilityTracker _tracker = null!;
     private ClockReading _now = new(ParseLocalTime("02-28 22:00"), 5_000);
@@ -135,14 +135,14 @@ public sealed class MonthlyReportSimulationTests : TestKit
 
     private void RunUntil(long toMs)
     {
-        var due = new Queue<(long AtMs, Action Act)>(_schedule.OrderBy(p => p.AtMs));
+        var due = new Queue<(long AtMs, Action Handler)>(_schedule.OrderBy(p => p.AtMs));
         var evidence = new NullPeerEvidence();
         for (var i = 0; _now.WallMs < toMs; i++)
         {
             _now = new ClockReading(_now.WallMs + StepMs, _now.MonoMs + StepMs);
             while (due.TryPeek(out var next) && next.AtMs <= _now.WallMs)
             {
-                due.Dequeue().Act();
+                due.Dequeue().Handler();
             }
 
             if (_tracker is null)

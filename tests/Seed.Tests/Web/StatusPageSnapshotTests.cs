@@ -66,7 +66,7 @@ public sealed class StatusPageSnapshotTests
     public void Normalizes_line_endings_and_tabs_and_rejects_other_control_characters()
     {
         var store = OpenIncident(CreateMaintenance("2026-11-09T06:00+01:00", "New\r\ndisks\n", "One\r\ntwo\tthree\rfour"));
-        store = store.AddUpdate(1, new IncidentUpdate(At("2026-11-09T06:10+01:00"), "Five\r\nsix", "ann")).Book;
+        store = store.AddUpdate(1, new IncidentUpdate(At("2026-11-09T06:10+01:00"), "Five\r\nsix", "ann")).Document;
         var incident = Assert.Single(store.Incidents);
         Assert.Equal("New disks", incident.Title);
         Assert.Equal(["One\ntwo three\nfour", "Five\nsix"], incident.Updates.Select(u => u.Text));
@@ -83,7 +83,7 @@ public sealed class StatusPageSnapshotTests
         Assert.Equal(before[1], GetFeedIds(a)[1]);
         Assert.Equal(a, a.EnsureFeedId("c"));
         var later = CreateMaintenance("2026-12-09T06:00+01:00", "Cables", "New ones.");
-        Assert.Empty(GetFeedIds(a.Open(later, later.From).Book).Intersect(GetFeedIds(b.Open(later, later.From).Book)));
+        Assert.Empty(GetFeedIds(a.Open(later, later.From).Document).Intersect(GetFeedIds(b.Open(later, later.From).Document)));
     }
 
     private static Past CreateOutageHistory(long fromMs, long toMs)
@@ -105,7 +105,7 @@ public sealed class StatusPageSnapshotTests
     private static StatusPageSnapshot CreateState(StatusIncidents incidents, Past history) =>
         new(s_settings, history, incidents, At("2026-11-10T12:00+01:00"), s_berlin);
 
-    private static StatusIncidents OpenIncident(Incident incident) => StatusIncidents.Empty.Open(incident, incident.From).Book;
+    private static StatusIncidents OpenIncident(Incident incident) => StatusIncidents.Empty.Open(incident, incident.From).Document;
 
     private static Incident CreateMaintenance(string from, string title, string text) =>
         new(0, title, [], "", At(from), At(from).AddHours(1), null, [new IncidentUpdate(At(from), text, "ann")]);

@@ -32,7 +32,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private ImmutableArray<TrackedContainer> _reported = [];
     private ImmutableArray<TrackedContainer> _withHealth = [];
     private ImmutableArray<string> _units = [];
-    private (long All, long Open, long Noticed) _oomKills = (MetricValue.Missing, 0, -1);
+    private (long All, long Open, long DetectedAtTick) _oomKills = (MetricValue.Missing, 0, -1);
     private double _elapsedSeconds;
     private long _nextDiscoveryTick;
     private long _seriesChangedAt;
@@ -41,7 +41,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public IReadOnlyList<string> Errors => _status?.Faults ?? [];
+    public IReadOnlyList<string> Errors => _status?.Errors ?? [];
 
     private long NowSeconds => (long)_elapsedSeconds;
 
@@ -60,14 +60,14 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             return;
         }
 
-        var ended = _reported.Where(c => c.ReadCpu(_buffer, NowSeconds)).ToList();
-        if (ended.Count > 0)
+        var exitedContainers = _reported.Where(c => c.ReadCpu(_buffer, NowSeconds)).ToList();
+        if (exitedContainers.Count > 0)
         {
             _nextDiscoveryTick = Math.Min(_nextDiscoveryTick, tick.Number + FastDiscoveryIntervalTicks);
             _status?.SchedulePoll(tick.Number + FastDiscoveryIntervalTicks);
         }
 
-        if (ended.Count > 0 || tick.Number % UsageIntervalTicks == 0)
+        if (exitedContainers.Count > 0 || tick.Number % UsageIntervalTicks == 0)
         {
             UpdateOomKills(tick.Number);
         }
@@ -81,13 +81,13 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             }
 
             if (container.ExitedAt is null
-                && ((tick.Number + i) % UsageIntervalTicks == 0 || _oomKills.Noticed == tick.Number || container.Usage == CgroupUsage.None))
+                && ((tick.Number + i) % UsageIntervalTicks == 0 || _oomKills.DetectedAtTick == tick.Number || container.Usage == CgroupUsage.None))
             {
                 _oomKills.Open -= container.ReadUsage(_buffer, _disks, (long)(_elapsedSeconds * 1000));
             }
         }
 
-        foreach (var container in ended.Where(_ => _oomKills.Open > 0))
+        foreach (var container in exitedContainers.Where(_ => _oomKills.Open > 0))
         {
             container.RecordOomKill();
             _oomKills.Open--;
@@ -157,8 +157,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         var knownPaths = _containers.Select(c => c.Cgroup.Path).ToHashSet(StringComparer.Ordinal);
 
         // New containers can be short-lived and are reported after a delay. Units are reported immediately.
-        var since = watched is null ? NowSeconds : 0;
-        _containers.AddRange(discovered.Where(c => !knownPaths.Contains(c.Path)).Select(c => new TrackedContainer(_tree, c, since)));
+        var firstSeenAt = watched is null ? NowSeconds : 0;
+        _containers.AddRange(discovered.Where(c => !knownPaths.Contains(c.Path)).Select(c => new TrackedContainer(_tree, c, firstSeenAt)));
         foreach (var container in _containers)
         {
             if (!_reported.Contains(container))
@@ -207,19 +207,19 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     /// </summary>
     private bool ResolveNames()
     {
-        var hasEnded = _reported.Any(c => c.ExitedAt is { } ended && NowSeconds - ended is >= 2 and < 2 * DiscoveryIntervalTicks);
-        var isWaiting = hasEnded;
+        var hasRecentExit = _reported.Any(c => c.ExitedAt is { } exitedAt && NowSeconds - exitedAt is >= 2 and < 2 * DiscoveryIntervalTicks);
+        var isChangePending = hasRecentExit;
         foreach (var container in _containers.Where(c => c.ExitedAt is null && (c.Name is null || c.Name == c.Cgroup.Name.FallbackName)).ToList())
         {
             var age = NowSeconds - container.FirstSeenAt;
-            if (container.FirstSeenAt > 0 && age < NameResolutionDelaySeconds && !hasEnded)
+            if (container.FirstSeenAt > 0 && age < NameResolutionDelaySeconds && !hasRecentExit)
             {
                 continue;
             }
 
             var directory = _tree.GetDirectory(container.Cgroup.Path);
             var name = names.Resolve(container.Cgroup.Name, directory, container.FirstSeenAt == 0 ? TimeSpan.MaxValue : TimeSpan.FromSeconds(age));
-            isWaiting |= name is null;
+            isChangePending |= name is null;
             if (name is null || name == container.Name)
             {
                 continue;
@@ -237,13 +237,13 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             }
         }
 
-        return isWaiting;
+        return isChangePending;
     }
 
     private void RemoveStaleContainers()
     {
         var stale = _containers
-            .Where(c => !ShouldMonitor(c.Cgroup.Name) || (c.ExitedAt is { } ended && NowSeconds - ended > DiscoveryIntervalTicks && !c.HasProblem(NowSeconds)))
+            .Where(c => !ShouldMonitor(c.Cgroup.Name) || (c.ExitedAt is { } exitedAt && NowSeconds - exitedAt > DiscoveryIntervalTicks && !c.HasProblem(NowSeconds)))
             .Where(c => !_selector.Names.Contains(c.Name ?? ""))
             .ToList();
         foreach (var container in stale)
@@ -266,7 +266,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
         else
         {
-            _oomKills = (totalKills, tick - _oomKills.Noticed < UsageIntervalTicks ? _oomKills.Open : 0, _oomKills.Noticed);
+            _oomKills = (totalKills, tick - _oomKills.DetectedAtTick < UsageIntervalTicks ? _oomKills.Open : 0, _oomKills.DetectedAtTick);
         }
     }
 }

@@ -17,7 +17,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
     /// <summary>
     /// Gets an error message if the container engine is unreachable while its containers are running; otherwise, an empty list.
     /// </summary>
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
     public void PollIfDue(long tick, List<TrackedContainer> containers)
     {
@@ -71,7 +71,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             }
         }
 
-        Faults = engines.OutageReason is { } outage && HasEngineContainers(containers) ? [$"container engine ({outage})"] : [];
+        Errors = engines.OutageReason is { } outage && HasEngineContainers(containers) ? [$"container engine ({outage})"] : [];
     }
 
     private static bool HasEngineContainers(List<TrackedContainer> containers) =>

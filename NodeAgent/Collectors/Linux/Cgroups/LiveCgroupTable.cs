@@ -35,11 +35,11 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         using var uptime = new KernelFile($"{root}/proc/uptime");
         var bootTimeMs = nowMs - (new KernelTextReader(uptime.Read()).ReadFixedPoint(2) * TickMs);
-        var snapshots = new Dictionary<string, CgroupCounters>(StringComparer.Ordinal);
+        var countersByPath = new Dictionary<string, CgroupCounters>(StringComparer.Ordinal);
         var rows = new List<WorkloadLine>();
         foreach (var cgroup in _tree.Find(listUnits))
         {
-            if (Look(cgroup, snapshots, seconds, bootTimeMs) is { } row)
+            if (CreateRow(cgroup, countersByPath, seconds, bootTimeMs) is { } row)
             {
                 rows.Add(row);
             }
@@ -55,7 +55,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         }
 
         rows.ForEach(l => l.InTrouble = l is { Health: "unhealthy", State: "running" } || l.State is "failed" or "restarting" or "dead");
-        _previous = snapshots;
+        _previous = countersByPath;
         _lastRefreshTimestamp = now;
         return WorkloadLimit.Apply(rows, nowMs);
     }
@@ -76,7 +76,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         _ => "docker",
     };
 
-    private WorkloadLine? Look(Cgroup cgroup, Dictionary<string, CgroupCounters> snapshots, double seconds, long bootTimeMs)
+    private WorkloadLine? CreateRow(Cgroup cgroup, Dictionary<string, CgroupCounters> countersByPath, double seconds, long bootTimeMs)
     {
         using var files = new CgroupFiles(_tree, cgroup.Path);
         var cpu = files.ReadCpu(_buffer);
@@ -92,9 +92,9 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         }
 
         // Compare start times because a new cgroup can reuse the same path.
-        var now = new CgroupCounters(startTicks, cpu, usage);
-        snapshots[cgroup.Path] = now;
-        var previous = _previous is not null && _previous.TryGetValue(cgroup.Path, out var existing) && existing.StartTicks == startTicks ? existing : now;
+        var current = new CgroupCounters(startTicks, cpu, usage);
+        countersByPath[cgroup.Path] = current;
+        var previous = _previous is not null && _previous.TryGetValue(cgroup.Path, out var existing) && existing.StartTicks == startTicks ? existing : current;
         return new WorkloadLine
         {
             Engine = GetEngineName(cgroup.Name.Kind),

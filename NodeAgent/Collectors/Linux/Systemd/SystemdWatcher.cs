@@ -45,13 +45,13 @@ internal sealed class SystemdWatcher : IUnitSource
 
     public IReadOnlyList<string> AliasTargets { get; private set; } = [];
 
-    public IReadOnlyList<string> Errors => _timers.Faults;
+    public IReadOnlyList<string> Errors => _timers.Errors;
 
     /// <summary>Gets the error from the last query, or null if the query succeeded.</summary>
     public string? LastError { get; private set; }
 
     /// <summary>Gets the refresh in progress, or a completed task if there is none.</summary>
-    public Task Looking { get; private set; } = Task.CompletedTask;
+    public Task PendingRefresh { get; private set; } = Task.CompletedTask;
 
     public void Watch(ImmutableArray<string> names) => _watchedUnits = names;
 
@@ -60,10 +60,10 @@ internal sealed class SystemdWatcher : IUnitSource
     /// <summary>Starts a refresh unless one is already in progress.</summary>
     public void Refresh()
     {
-        if (Looking.IsCompleted && _systemd.IsAvailable)
+        if (PendingRefresh.IsCompleted && _systemd.IsAvailable)
         {
             var watched = _watchedUnits;
-            Looking = Task.Run(() => RefreshAsync(watched));
+            PendingRefresh = Task.Run(() => RefreshAsync(watched));
         }
     }
 

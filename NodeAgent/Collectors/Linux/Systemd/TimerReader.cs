@@ -22,7 +22,7 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
     /// <summary>Gets the timer-activated units, whose failures are reported as job failures.</summary>
     public HashSet<string> TriggeredUnits { get; private set; } = [];
 
-    public IReadOnlyList<string> Faults { get; private set; } = [];
+    public IReadOnlyList<string> Errors { get; private set; } = [];
 
     /// <summary>
     /// Returns true for the transient units, named after the container ID, that Podman uses for health checks. A single failed probe is not
@@ -44,7 +44,7 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
         var byName = units.ToDictionary(u => u.Name, StringComparer.Ordinal);
         var timers = units.Where(IsTimer).OrderBy(u => u.ActiveState != "active").ThenBy(u => u.Name, StringComparer.Ordinal).ToList();
         var statuses = new Dictionary<string, TimerStatus>(StringComparer.Ordinal);
-        var (stoppedSince, faults) = (new Dictionary<string, long>(StringComparer.Ordinal), new List<string>());
+        var (stoppedSince, errors) = (new Dictionary<string, long>(StringComparer.Ordinal), new List<string>());
         foreach (var unit in timers.Take(MaxTimers))
         {
             try
@@ -59,18 +59,18 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
             catch (DBusErrorReplyException e) when (e.ErrorName.StartsWith("org.freedesktop.systemd1.", StringComparison.Ordinal)
                 || e.ErrorName is "org.freedesktop.DBus.Error.UnknownObject" or "org.freedesktop.DBus.Error.AccessDenied")
             {
-                faults.Add($"{unit.Name} ({e.ErrorMessage})");
+                errors.Add($"{unit.Name} ({e.ErrorMessage})");
             }
         }
 
         if (timers.Count > MaxTimers)
         {
-            faults.Add($"timers (limit of {MaxTimers} exceeded by {timers.Count - MaxTimers})");
+            errors.Add($"timers (limit of {MaxTimers} exceeded by {timers.Count - MaxTimers})");
         }
 
         // Disabling a timer resolves its alert, so the last failure must not reappear as a failed unit.
         TriggeredUnits = [.. statuses.Keys, .. TriggeredUnits.Where(name => byName.GetValueOrDefault(name)?.ActiveState == "failed")];
-        Faults = faults.SequenceEqual(Faults) ? Faults : faults;
+        Errors = errors.SequenceEqual(Errors) ? Errors : errors;
         _relatedUnits = [.. units.Where(IsRelated)];
         _firstSeenStopped = stoppedSince;
         _lastReadTimestamp = time.GetTimestamp();

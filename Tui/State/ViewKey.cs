@@ -14,9 +14,9 @@ namespace ClusterMonitor.Tui.State;
 /// <param name="Bindings">
 /// The keys and their handlers. Shared keys that are handled elsewhere, such as history navigation, have no handler.
 /// </param>
-internal sealed record PageKey(string Name, string Label, int Position, params (Key Key, Action<AppState>? Act)[] Bindings)
+internal sealed record ViewKey(string Name, string Label, int Position, params (Key Key, Action<AppState>? Handler)[] Bindings)
 {
-    public PageKey(Key key, string label, int position, Action<AppState>? handler = null)
+    public ViewKey(Key key, string label, int position, Action<AppState>? handler = null)
         : this(key.TypedRune is { Value: > ' ' } typed ? typed.ToString() : key.ToString(), label, position, (key, handler))
     {
     }
@@ -27,16 +27,16 @@ internal sealed record PageKey(string Name, string Label, int Position, params (
     /// <summary>The key that is sent when the hint is clicked, or null if the hint covers several keys.</summary>
     public Key? ClickKey => Bindings is [var (key, _)] ? key : null;
 
-    public PageKey WithPosition(int position) => this with { Position = position };
+    public ViewKey WithPosition(int position) => this with { Position = position };
 
     /// <param name="getList">Returns the Terminal.Gui view that handles the navigation commands.</param>
-    public static PageKey ForRowSelection(Func<AppState, View> getList, int position = 0) =>
+    public static ViewKey ForRowSelection(Func<AppState, View> getList, int position = 0) =>
         new("↑↓", "select", position, CreateNavigationBindings(command => state => getList(state).InvokeCommand(command)));
 
     /// <summary>Creates the navigation keys for a view that scrolls without a selection.</summary>
     /// <param name="scroll">Scrolls by the given number of lines, clamping at either end.</param>
     /// <param name="getPageSize">Returns the number of lines that PageUp and PageDown scroll.</param>
-    public static PageKey ForScrolling(Action<int> scroll, Func<int> getPageSize, int position) =>
+    public static ViewKey ForScrolling(Action<int> scroll, Func<int> getPageSize, int position) =>
         new("↑↓", "scroll", position, CreateNavigationBindings(command => _ => scroll(command switch
         {
             Command.Up => -1,
@@ -48,7 +48,7 @@ internal sealed record PageKey(string Name, string Label, int Position, params (
         })));
 
     /// <param name="zoom">Called with -1 to zoom in and 1 to zoom out.</param>
-    public static PageKey ForZoom(Action<AppState, int> zoom, int position = 0, string label = "zoom") => new(
+    public static ViewKey ForZoom(Action<AppState, int> zoom, int position = 0, string label = "zoom") => new(
         "+ -",
         label,
         position,
@@ -57,7 +57,7 @@ internal sealed record PageKey(string Name, string Label, int Position, params (
         ('-', state => zoom(state, 1)),
         ('_', state => zoom(state, 1)));
 
-    private static (Key Key, Action<AppState>? Act)[] CreateNavigationBindings(Func<Command, Action<AppState>> createHandler) =>
+    private static (Key Key, Action<AppState>? Handler)[] CreateNavigationBindings(Func<Command, Action<AppState>> createHandler) =>
     [
         (Key.CursorUp, createHandler(Command.Up)),
         ('k', createHandler(Command.Up)),

@@ -9,24 +9,24 @@ using ClusterMonitor.Tui.Views.Workloads;
 
 namespace ClusterMonitor.Tui.Views;
 
-internal static class PageKeys
+internal static class CommonKeys
 {
-    public static readonly PageKey Help = new('?', "help", 0);
-    public static readonly PageKey Quit = new('q', "quit", 0);
-    public static readonly PageKey NextView = new(Key.Tab, "view", 0);
-    public static readonly PageKey Command = new(':', "command", 0);
-    public static readonly PageKey Filter = new('/', "filter", 0, static state => state.ShowPrompt(
+    public static readonly ViewKey Help = new('?', "help", 0);
+    public static readonly ViewKey Quit = new('q', "quit", 0);
+    public static readonly ViewKey NextView = new(Key.Tab, "view", 0);
+    public static readonly ViewKey Command = new(':', "command", 0);
+    public static readonly ViewKey Filter = new('/', "filter", 0, static state => state.ShowPrompt(
         new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { OnTextChanged = state.FilterNodes }, state.Nodes.FilterText));
 
-    public static readonly PageKey Time = new("←→", "time", 0);
-    public static readonly PageKey Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
+    public static readonly ViewKey Time = new("←→", "time", 0);
+    public static readonly ViewKey Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
 
-    public static readonly PageKey NewAlert = new('w', "new alert", 0, static state => state.Form = CreateRuleForm(state)) { RequiresOperator = true };
+    public static readonly ViewKey NewAlert = new('w', "new alert", 0, static state => state.Form = CreateRuleForm(state)) { RequiresOperator = true };
 
-    public static readonly PageKey AddNode =
+    public static readonly ViewKey AddNode =
         new('a', "add node", 0, static state => state.Form = new TokenForm()) { RequiresOperator = true };
 
-    public static readonly PageKey Processes = new('p', "processes", 0, static state =>
+    public static readonly ViewKey Processes = new('p', "processes", 0, static state =>
     {
         if ((state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id) is { } id)
         {
@@ -38,7 +38,7 @@ internal static class PageKeys
     /// <summary>
     /// Shows the containers of the open node when pressed in the node view, or of all nodes otherwise. The letter stands for Docker.
     /// </summary>
-    public static readonly PageKey Containers = new('d', "containers", 0, static state =>
+    public static readonly ViewKey Containers = new('d', "containers", 0, static state =>
     {
         var view = state.Views.OfType<ContainersView>().First();
         view.ApplyArgument(state, state.View is NodeView ? state.Fleet.Find(state.Node.Id)?.Name ?? "" : "");

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>Provides the live job list with the last run of each job. Unhealthy jobs are listed first.</summary>
-internal sealed class RunningJobs(JobRegistry jobs) : ILiveTable
+internal sealed class LiveJobTable(JobRegistry jobs) : ILiveTable
 {
     private static readonly string[] HealthyStates = ["good", "running", "waiting"];
 

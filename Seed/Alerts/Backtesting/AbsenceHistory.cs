@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerts.Backtesting;
 /// Reads history for absence conditions. Produces one point for each step in which the node reported any data, with NaN if the series was
 /// absent and 0 if it was present. If the series was present for only part of a step, the minimum is NaN and the maximum is 0.
 /// </summary>
-internal static class Absences
+internal static class AbsenceHistory
 {
     public static SpanReader CreateReader(NodeHistoryReader history, Func<MetricSchema, int[]> columns, CancellationToken cancellationToken)
     {

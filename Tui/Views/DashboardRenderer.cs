@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui.Views;
 
-internal static class Page
+internal static class DashboardRenderer
 {
     /// <summary>The minimum screen size. Smaller screens show only the node count and a size warning.</summary>
     private const int MinWidth = 20;

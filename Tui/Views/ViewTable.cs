@@ -3,7 +3,7 @@ using System.Collections;
 namespace ClusterMonitor.Tui.Views;
 
 /// <summary>A table in which each column has a layout and a callback that draws its cell.</summary>
-internal sealed class PageTable<T> : IEnumerable
+internal sealed class ViewTable<T> : IEnumerable
     where T : class
 {
     private readonly List<(Column Layout, Action<TableCell, T, AppState> Draw)> _columns = [];
