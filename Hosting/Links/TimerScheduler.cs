@@ -7,7 +7,7 @@ namespace ClusterMonitor.Hosting.Links;
 /// </summary>
 public sealed class TimerScheduler : SchedulerBase, IDisposable
 {
-#pragma warning disable RS0030 // Akka makes the scheduler by its name: nobody can hand it a clock.
+#pragma warning disable RS0030 // Akka instantiates the scheduler by name, so a TimeProvider cannot be injected.
     private static readonly TimerThread s_timerThread = new(TimeProvider.System);
     private readonly TimeProvider _time = TimeProvider.System;
 #pragma warning restore RS0030

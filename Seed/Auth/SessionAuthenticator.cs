@@ -1,12 +1,11 @@
 using System.Net.Http.Headers;
-using ClusterMonitor.Seed.Web;
 using Microsoft.AspNetCore.Http;
 using CookieHeaderValue = Microsoft.Net.Http.Headers.CookieHeaderValue;
 
 namespace ClusterMonitor.Seed.Auth;
 
 /// <summary>Authenticates web requests and validates their origin.</summary>
-internal sealed class SessionAuthenticator(WebSettings settings, WebUserStore userStore, TimeProvider time)
+internal sealed class SessionAuthenticator(Uri? publicUrl, WebUserStore userStore, TimeProvider time)
 {
     /// <summary>
     /// The prefix of the session cookie name. Each seed appends its ID because browsers share cookies across all ports of a host. Legacy
@@ -78,7 +77,7 @@ internal sealed class SessionAuthenticator(WebSettings settings, WebUserStore us
 
         // A proxy may not forward the original port or scheme, so also compare with monitor.seed.web.address.
         return Uri.TryCreate(origin, UriKind.Absolute, out var originUri)
-            && (MatchesOrigin(settings.PublicUrl)
+            && (MatchesOrigin(publicUrl)
                 || ((originUri.Scheme == Uri.UriSchemeHttps || !IsSecure(request))
                     && Uri.TryCreate($"{originUri.Scheme}://{request.Host}", UriKind.Absolute, out var requestUri) && MatchesOrigin(requestUri)));
 
@@ -88,6 +87,6 @@ internal sealed class SessionAuthenticator(WebSettings settings, WebUserStore us
 
     /// <summary>Returns true if the browser connection uses HTTPS, including behind a proxy that does not forward the scheme.</summary>
     private bool IsSecure(HttpRequest request) => request.IsHttps
-        || (settings.PublicUrl is { } address && address.Scheme == Uri.UriSchemeHttps
+        || (publicUrl is { } address && address.Scheme == Uri.UriSchemeHttps
             && address.Host.Equals(request.Host.Host, StringComparison.OrdinalIgnoreCase));
 }

@@ -2,7 +2,6 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 using ClusterMonitor.Seed.Storage;
-using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Auth;
 
@@ -67,7 +66,7 @@ internal sealed record WebUsers(ImmutableArray<WebUser> Guests) : IVersionedDocu
 internal sealed class WebUserStore(DataFolder folder, TimeProvider time)
 {
     private readonly JsonFileStore<WebUsers> _file = new(
-        Path.Combine(folder.SeedDirectory, "web.json"), WebJsonContext.Default.WebUsers, WebUsers.Empty, "delete the file and invite all users again");
+        Path.Combine(folder.SeedDirectory, "web.json"), WebUsersJsonContext.Default.WebUsers, WebUsers.Empty, "delete the file and invite all users again");
 
     public WebUsers Read() => _file.Read();
 

@@ -66,22 +66,7 @@ internal static class WebCommand
         });
     }
 
-    /// <summary>Returns the base URL of the web UI, or null if the web UI is disabled or its port is assigned dynamically.</summary>
-    public static string? GetBaseUrl(MonitorSettings settings)
-    {
-        if (!settings.GetBoolean("monitor.seed.web.enabled"))
-        {
-            return null;
-        }
-
-        var scheme = settings.GetOptionalString("monitor.seed.web.certificate") is null ? "http" : "https";
-        return settings.GetOptionalString("monitor.seed.web.address") is { } address ? address.TrimEnd('/') + "/"
-            : settings.GetPort("monitor.seed.web.port") is > 0 and var port
-                ? string.Create(CultureInfo.InvariantCulture, $"{scheme}://localhost:{port}/")
-            : null;
-    }
-
-    private static string GetSignInUrl(ProgramRun run, string secret) => GetBaseUrl(run.Settings) is { } address
+    private static string GetSignInUrl(ProgramRun run, string secret) => WebSettings.GetBaseUrl(run.Settings) is { } address
         ? $"{address}signin?k={secret}"
         : throw new UserError("cannot determine the web UI URL: monitor.seed.web.enabled must be on and monitor.seed.web.port must not be 0");
 

@@ -28,7 +28,7 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
         var config = new DeadMansSwitchConfig(
             fields.GetUrl("url"),
             fields.GetDuration("every", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(5), TimeSpan.FromDays(1)),
-            TlsTrust.Read(fields),
+            fields.ReadTlsTrust(),
             dependencies);
         fields.RejectUnknownKeys();
         return config;

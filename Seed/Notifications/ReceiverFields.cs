@@ -60,6 +60,8 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
         : Path.IsPathFullyQualified(path) ? path
         : throw InvalidValueError(key, "an absolute path");
 
+    public TlsTrust ReadTlsTrust() => new(OptionalPath("tls-ca"));
+
     protected override string ReadString(string key, HoconValue value) =>
         value is HoconScalar { IsNull: false, Text.Length: > 0 } scalar && !scalar.Text.Any(char.IsControl)
             ? scalar.Text

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Outbound;
 
@@ -8,8 +7,6 @@ namespace ClusterMonitor.Seed.Outbound;
 /// <param name="CaFile">The path of a PEM file with CA certificates, or null to use the system trust store.</param>
 internal sealed record TlsTrust(string? CaFile)
 {
-    public static TlsTrust Read(ReceiverFields fields) => new(fields.GetOptionalPath("tls-ca"));
-
     /// <summary>Creates the TLS options for a connection to the given host. Host name validation cannot be disabled.</summary>
     /// <exception cref="IOException">The CA file cannot be read.</exception>
     public SslClientAuthenticationOptions CreateClientOptions(string host)

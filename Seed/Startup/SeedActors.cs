@@ -1,7 +1,6 @@
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
-using ClusterMonitor.Seed.Cli;
 using ClusterMonitor.Seed.Clustering.Replication;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.Fleet;
@@ -58,7 +57,7 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             clock.GetUtcNow().ToUnixTimeMilliseconds(),
             incarnation)
         {
-            WebUrl = WebCommand.GetBaseUrl(options.Settings) ?? "",
+            WebUrl = WebSettings.GetBaseUrl(options.Settings) ?? "",
         };
         var actorRefs = new SeedActorRefs(actorFactory, singleton?.Path ?? SeedActorRefs.UserGuardianPath);
         INodeHistory history = new NodeHistory(actorRefs.Nodes, database, text => system.Log.Warning("{Text}", text));

@@ -42,7 +42,7 @@ internal sealed class WebServer : IAsyncDisposable
     {
         _settings = settings;
         _router = router;
-        _authenticator = new SessionAuthenticator(settings, userStore, time);
+        _authenticator = new SessionAuthenticator(settings.PublicUrl, userStore, time);
         _certificate = settings.Certificate is { } files ? ReloadingCertificate.Open(files.Certificate, files.Key) : null;
 
         // The empty builder ignores configuration from the working directory and ASPNETCORE_ variables, and adds no console logging that

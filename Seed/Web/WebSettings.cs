@@ -21,6 +21,21 @@ internal sealed record WebSettings(
     public bool IsTrustedProxy(IPAddress remoteAddress) =>
         (remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress) is var address && (IPAddress.IsLoopback(address) || TrustedProxies.Contains(address));
 
+    /// <summary>Returns the base URL of the web UI, or null if the web UI is disabled or its port is assigned dynamically.</summary>
+    public static string? GetBaseUrl(MonitorSettings settings)
+    {
+        if (!settings.GetBoolean("monitor.seed.web.enabled"))
+        {
+            return null;
+        }
+
+        var scheme = settings.GetOptionalString("monitor.seed.web.certificate") is null ? "http" : "https";
+        return settings.GetOptionalString("monitor.seed.web.address") is { } address ? address.TrimEnd('/') + "/"
+            : settings.GetPort("monitor.seed.web.port") is > 0 and var port
+                ? string.Create(CultureInfo.InvariantCulture, $"{scheme}://localhost:{port}/")
+            : null;
+    }
+
     /// <summary>Reads the settings, or returns null if the web UI is disabled.</summary>
     /// <exception cref="UserError">A setting is invalid, or the web UI would be exposed to other hosts without TLS.</exception>
     public static WebSettings? From(MonitorSettings settings)

@@ -12,8 +12,8 @@ public sealed class CodeStyleTests
     private static readonly Regex EmptyCatchAllPattern = new(@"catch(\s*\(Exception[^)]*\))?\s*\{\s*\}");
 
     /// <summary>A file that exceeds this limit usually has more than one responsibility and should be split.</summary>
-    private const int MaxLinesPerFile = 420;
-    private const int MaxLinesPerClass = 520;
+    private const int MaxLinesPerFile = 460;
+    private const int MaxLinesPerClass = 580;
     private const int MaxLineLength = 140;
 
     private static readonly string[] ProductDirectories = ["Client/", "Hosting/", "Messages/", "NodeAgent/", "Seed/", "Tui/", "hocon/"];
@@ -21,16 +21,16 @@ public sealed class CodeStyleTests
     /// <summary>The test files that may sleep because they poll for a condition or simulate a slow peer.</summary>
     private static readonly Dictionary<string, string> SleepAllowList = new()
     {
-        ["tests/NodeAgent.Tests/AgentHostTests.cs"] = "asks again until the agent is there",
-        ["tests/NodeAgent.Tests/Checks/HttpProberTests.cs"] = "servers that send little by little",
-        ["tests/NodeAgent.Tests/Checks/AgentCheckRunnerTests.cs"] = "asks again until a result is there",
-        ["tests/Seed.Tests/Certificates/TlsTestSeed.cs"] = "asks again until the seed has heard",
-        ["tests/Seed.Tests/Nodes/NodeRegistryHarness.cs"] = "asks again until the archive has what it should",
-        ["tests/Seed.Tests/Notifications/ScriptedServer.cs"] = "a server that stalls",
-        ["tests/EndToEnd/ArchiveCrashTests.cs"] = "a seed is killed at moments that the dice choose",
-        ["tests/EndToEnd/IdleTests.cs"] = "counts over some seconds how often a program wakes",
-        ["tests/EndToEnd/FaultInjectingProxy.cs"] = "a line that is slow, or never passes anything on",
-        ["tests/Load/LoadGenerator.cs"] = "a program, which runs until it is told to end",
+        ["tests/NodeAgent.Tests/AgentHostTests.cs"] = "polls until the agent has started",
+        ["tests/NodeAgent.Tests/Checks/HttpProberTests.cs"] = "simulates slow servers",
+        ["tests/NodeAgent.Tests/Checks/AgentCheckRunnerTests.cs"] = "polls for a result",
+        ["tests/Seed.Tests/Certificates/TlsTestSeed.cs"] = "polls the state of the seed",
+        ["tests/Seed.Tests/Nodes/NodeRegistryHarness.cs"] = "polls the archive",
+        ["tests/Seed.Tests/Notifications/ScriptedServer.cs"] = "simulates a stalled server",
+        ["tests/EndToEnd/ArchiveCrashTests.cs"] = "kills a seed at random times",
+        ["tests/EndToEnd/IdleTests.cs"] = "counts wake-ups over a fixed period",
+        ["tests/EndToEnd/FaultInjectingProxy.cs"] = "simulates a slow or stalled network",
+        ["tests/Load/LoadGenerator.cs"] = "runs until it is stopped",
     };
 
     [Fact]

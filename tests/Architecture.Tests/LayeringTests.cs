@@ -1,124 +1,147 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
+using ArchUnitNET.Loader;
 
 namespace ClusterMonitor.Architecture.Tests;
 
-/// <summary>
-/// Verifies that dependencies between the folders of a program are acyclic, so that each folder can be understood without the later ones.
-/// </summary>
+/// <summary>Checks the dependencies between the folders of each program, based on the compiled assemblies.</summary>
 public sealed class LayeringTests
 {
-    private static readonly Regex CommentPattern = new(@"//.*");
-    private static readonly Regex NamespacePattern = new(@"^namespace (?<name>[\w.]+)", RegexOptions.Multiline);
-    private static readonly Regex TypeDeclarationPattern = new(
-        @"^(internal|public) [a-z ]*\b(class|record|struct|enum|interface) (?<name>\w+)", RegexOptions.Multiline);
+    private const string RootNamespace = "ClusterMonitor.";
 
-    // A type reference follows a keyword or punctuation and precedes a member access, a bracket or a declared name.
-    private static readonly Regex TypeReferencePattern = new(
-        @"(\b(new|is|as|return|throw|static|readonly|private|public|internal|protected|sealed|override|in|and|not|or|case)\s"
-            + @"|[(<,:=?>]\s?|^\s+)((?<space>[A-Z]\w+\.)*(?<before>[A-Z]\w+)\.)?(?<name>[A-Z]\w+)(?=[.<?>\[(),]| \w| \{)",
-        RegexOptions.Multiline);
-
-    /// <summary>
-    /// The dependencies allowed for each folder, all of which must be listed earlier. Files in the root of a program parse the command line
-    /// and start the application, so they may use any folder and no folder may use them.
-    /// </summary>
-    private static readonly (string Program, string Folder, string[] Uses)[] AllowedDependencies =
+    /// <summary>Each layer and the layers that it may use, which must be listed before it. A layer includes its subfolders.</summary>
+    private static readonly (string Layer, string Uses)[] Layers =
     [
-        ("NodeAgent", "Helper", []),
-        ("NodeAgent", "Actions", ["Helper"]),
-        ("NodeAgent", "Collectors", ["Helper"]),
-        ("NodeAgent", "Checks", ["Collectors"]),
-        ("NodeAgent", "Profile", ["Collectors"]),
-        ("NodeAgent", "Outbox", ["Profile"]),
-        ("NodeAgent", "Sampling", ["Actions", "Collectors", "Checks", "Profile", "Outbox"]),
-        ("NodeAgent", "Uplink", ["Collectors", "Profile", "Outbox", "Sampling"]),
-        ("NodeAgent", "Host", ["Profile", "Sampling", "Uplink"]),
-        ("Seed", "Common", []),
-        ("Seed", "Upgrade", []),
-        ("Seed", "Journal", ["Common"]),
-        ("Seed", "Peers", ["Common"]),
-        ("Seed", "Nodes", ["Common"]),
-        ("Seed", "Membership", ["Common", "Journal"]),
-        ("Seed", "Trust", ["Common", "Nodes"]),
-        ("Seed", "Alerts", ["Common", "Upgrade", "Journal", "Nodes"]),
-        ("Seed", "Checks", ["Common", "Journal", "Membership", "Alerts"]),
-        ("Seed", "Fleet", ["Common", "Nodes", "Membership", "Alerts"]),
-        ("Seed", "Sharding", ["Common", "Nodes", "Membership", "Fleet"]),
-        ("Seed", "Setup", ["Common", "Alerts", "Trust"]),
-        ("Seed", "Care", ["Common", "Nodes", "Trust", "Sharding"]),
-        ("Seed", "Reports", ["Common", "Nodes", "Alerts"]),
-        ("Seed", "Outputs", ["Common", "Alerts"]),
-        ("Seed", "Web", ["Common", "Upgrade", "Reports"]),
-        ("Tui", "Screen", []),
-        ("Tui", "Widgets", ["Screen"]),
-        ("Tui", "Fleet", ["Screen", "Widgets"]),
-        ("Tui", "State", ["Screen", "Widgets", "Fleet"]),
-        ("Tui", "Link", ["State"]),
-        ("Tui", "Past", ["Screen", "Widgets", "State"]),
-        ("Tui", "Forms", ["Screen", "Widgets", "Fleet", "State"]),
-        ("Tui", "Pages", ["Screen", "Widgets", "Fleet", "State", "Past", "Forms"]),
-        ("Tui", "Terminal", ["Screen", "State", "Link", "Forms", "Pages"]),
-        ("Tui", "Commands", ["Screen", "State", "Link", "Pages", "Terminal"]),
+        ("NodeAgent.Helper", ""),
+        ("NodeAgent.Actions", "Helper"),
+        ("NodeAgent.Collectors", "Helper"),
+        ("NodeAgent.Checks", "Collectors"),
+        ("NodeAgent.Profile", "Collectors"),
+        ("NodeAgent.Buffering", "Profile"),
+        ("NodeAgent.Sampling", "Actions Collectors Checks Profile Buffering"),
+        ("NodeAgent.Uplink", "Actions Collectors Checks Profile Buffering Sampling"),
+        ("NodeAgent.Host", "Collectors Profile Buffering Sampling Uplink"),
+        ("NodeAgent.Cli", "Helper Actions Collectors Checks Profile Buffering Sampling Host"),
+        ("Seed.Common", ""),
+        ("Seed.Outbound", ""),
+        ("Seed.Storage", ""),
+        ("Seed.Storage.Legacy", ""),
+        ("Seed.Auth", "Storage"),
+        ("Seed.Clustering.Replication", "Common"),
+        ("Seed.Maintenance", "Common"),
+        ("Seed.Metrics", "Common Storage"),
+        ("Seed.Notifications", "Common Outbound"),
+        ("Seed.Storage.Journal", "Common Storage"),
+        ("Seed.Alerts", "Common Storage.Legacy Maintenance Metrics Notifications Storage.Journal"),
+        ("Seed.Membership", "Common Storage.Journal"),
+        ("Seed.Nodes", "Common Storage Metrics"),
+        ("Seed.Outputs", "Common Outbound Storage Notifications"),
+        ("Seed.Certificates", "Common Storage Nodes"),
+        ("Seed.Checks", "Common Storage.Journal Alerts Membership"),
+        ("Seed.Fleet", "Common Metrics Membership"),
+        ("Seed.Reports", "Common Metrics Notifications Alerts"),
+        ("Seed.Actions", "Common Nodes Fleet"),
+        ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
+        ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates"),
+        ("Seed.Web", "Common Storage Storage.Legacy Auth Reports"),
+        ("Seed.Api", "Common Metrics Alerts Nodes Fleet Actions"),
+        ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding"),
+        ("Seed.Startup", "Common Storage Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes Outputs "
+            + "Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup"),
+        ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
+            + "Configuration Web Storage.Backup Startup"),
+        ("Tui.Rendering", ""),
+        ("Tui.Widgets", "Rendering"),
+        ("Tui.Fleet", "Rendering Widgets"),
+        ("Tui.State", "Rendering Widgets Fleet"),
+        ("Tui.Connection", "State"),
+        ("Tui.Forms", "Rendering Widgets Fleet State"),
+        ("Tui.TimeTravel", "Rendering Widgets State"),
+        ("Tui.Views", "Rendering Widgets Fleet State Forms TimeTravel"),
+        ("Tui.Terminal", "Rendering Widgets State Connection Forms Views"),
+        ("Tui.Commands", "Rendering State Connection Views Terminal"),
     ];
 
-    private static readonly SourceFile[] Sources =
-        [.. Repository.Sources.Where(f => AllowedDependencies.Any(a => f.StartsWith(a.Program + "/"))).Select(ReadSource)];
+    private static readonly ArchUnitNET.Domain.Architecture Assemblies = new ArchLoader()
+        .LoadAssemblies([.. new[] { "Seed", "NodeAgent", "Tui", "ClusterMonitor.Client" }.Select(Assembly.Load)])
+        .Build();
+
+    private static readonly (string Source, string Target)[] Dependencies =
+    [
+        .. Assemblies.Types
+            .SelectMany(type => type.Dependencies, (type, dependency) => (Source: type, dependency.Target))
+            .Where(d => !d.Target.IsGenericParameter) // ArchUnitNET attributes these to an arbitrary type with the same parameter name
+            .Select(d => (d.Source.FullName, d.Target.FullName))
+            .Distinct(),
+    ];
 
     [Fact]
-    public void Allowed_dependencies_refer_only_to_earlier_folders() => Violations.AssertNone(
-        from row in AllowedDependencies.Index()
-        from used in row.Item.Uses
-        where !AllowedDependencies[..row.Index].Any(earlier => earlier.Program == row.Item.Program && earlier.Folder == used)
-        select $"{row.Item.Program}/{row.Item.Folder} -> {used}");
+    public void Layers_have_no_cycles() => Violations.AssertNone(
+        from row in Layers.Index()
+        from used in GetAllowedLayers(row.Item.Layer)
+        where !Layers[..row.Index].Any(earlier => earlier.Layer == used)
+        select $"{row.Item.Layer} uses {used}, which is not listed before it");
 
     [Fact]
-    public void Every_folder_is_listed_in_the_dependency_table() => Assert.Equal(
-        AllowedDependencies.Select(row => $"{row.Program}/{row.Folder}").Order(StringComparer.Ordinal),
-        Sources.Where(s => s.Folder.Length > 0).Select(s => $"{s.Program}/{s.Folder}").Distinct().Order(StringComparer.Ordinal));
+    public void Every_folder_belongs_to_a_layer() => Violations.AssertNone(
+        from file in Repository.Sources
+        let parts = file.Split('/')
+        where parts.Length > 2 && Layers.Any(row => row.Layer.StartsWith(parts[0] + ".", StringComparison.Ordinal))
+        where FindLayer(RootNamespace + file.Replace('/', '.')) is null
+        select file);
 
     [Fact]
-    public void Folders_reference_only_their_allowed_dependencies()
+    public void Layers_use_only_their_allowed_dependencies() => Violations.AssertNone(
+        from dependency in Dependencies
+        let source = FindLayer(dependency.Source)
+        let target = FindLayer(dependency.Target)
+        where source is not null && target is not null && source != target && GetProgram(source) == GetProgram(target)
+        where !GetAllowedLayers(source).Contains(target)
+        select $"{source} may not use {target}: {dependency.Source} -> {dependency.Target}");
+
+    [Fact]
+    public void Every_allowed_dependency_is_used()
     {
-        var types = (from source in Sources from match in TypeDeclarationPattern.Matches(source.Code) select (match.Groups["name"].Value, source))
-            .ToLookup(t => (t.source.Program, t.Value), t => t.source);
-        var violations =
-            from file in Sources
-            where file.Folder.Length > 0
-            let allowed = AllowedDependencies.Single(row => (row.Program, row.Folder) == (file.Program, file.Folder)).Uses
-            from match in TypeReferencePattern.Matches(file.Code)
-            let qualifier = match.Groups["before"].Value
-            from name in match.Groups["space"].Success ? [match.Groups["name"].Value] : new[] { qualifier, match.Groups["name"].Value }
-            from used in types[(file.Program, name)]
-            where used.Folder != file.Folder && !allowed.Contains(used.Folder)
-                && (name == qualifier || qualifier.Length == 0 ? file.ImportsNamespace(used.DeclaredNamespace) : used.Folder == qualifier)
-            select $"{file.Path} uses {name} of {used.Path}: move what both need to a folder above, or allow it here";
-        Violations.AssertNone(violations.Distinct());
+        var used = Dependencies.Select(d => (FindLayer(d.Source), FindLayer(d.Target))).ToHashSet();
+        Violations.AssertNone(
+            from row in Layers
+            from target in GetAllowedLayers(row.Layer)
+            where !used.Contains((row.Layer, target))
+            select $"{row.Layer} does not use {target}");
     }
 
     [Fact]
-    public void Only_the_embedded_dashboard_of_the_seed_references_Tui() => Assert.Equal(
-        ["Seed/Startup/EmbeddedDashboard.cs"], Sources.Where(s => s.Program == "Seed" && s.Code.Contains("ClusterMonitor.Tui")).Select(s => s.Path));
+    public void Namespaces_follow_folders() => Violations.AssertNone(
+        from file in Repository.Sources
+        let declared = Regex.Match(Repository.Read(file), @"^namespace (?<name>[\w.]+);", RegexOptions.Multiline)
+        let folder = Path.GetDirectoryName(file)!.Replace("tests/", "").Replace('/', '.')
+        let expected = folder.StartsWith("hocon", StringComparison.OrdinalIgnoreCase) ? "H" + folder[1..] : RootNamespace + folder
+        where declared.Success && !declared.Groups["name"].Value.Equals(expected, StringComparison.OrdinalIgnoreCase)
+        select $"{file} must be in the namespace {expected}");
 
     [Fact]
-    public void Client_does_not_reference_UI_libraries()
-    {
-        var project = Repository.Read("Client/Client.csproj");
-        Assert.DoesNotContain("Terminal.Gui", project, StringComparison.Ordinal);
-        Assert.DoesNotContain("Tui.csproj", project, StringComparison.Ordinal);
-    }
+    public void Only_the_embedded_dashboard_of_the_seed_uses_Tui() => Assert.Equal(
+        ["ClusterMonitor.Seed.Startup.EmbeddedDashboard"],
+        Dependencies
+            .Where(d => IsIn(d.Source, "Seed") && IsIn(d.Target, "Tui"))
+            .Select(d => d.Source.Split('+', '/')[0])
+            .Distinct());
 
-    private static SourceFile ReadSource(string path)
-    {
-        var code = CommentPattern.Replace(Repository.Read(path), "");
-        var parts = path.Split('/');
-        return new SourceFile(path, parts[0], parts.Length > 2 ? parts[1] : "", NamespacePattern.Match(code).Groups["name"].Value, code);
-    }
+    [Fact]
+    public void Client_does_not_use_UI_libraries() => Violations.AssertNone(
+        from dependency in Dependencies
+        where IsIn(dependency.Source, "Client")
+        where IsIn(dependency.Target, "Tui") || dependency.Target.StartsWith("Terminal.Gui", StringComparison.Ordinal)
+        select $"{dependency.Source} -> {dependency.Target}");
 
-    private sealed record SourceFile(string Path, string Program, string Folder, string DeclaredNamespace, string Code)
-    {
-        /// <summary>
-        /// Returns true if the types of a namespace are in scope in this file. Otherwise, a matching identifier may be a member name.
-        /// </summary>
-        public bool ImportsNamespace(string typeNamespace) => $"{DeclaredNamespace}.".StartsWith($"{typeNamespace}.") || Code.Contains($" {typeNamespace};") || Code.Contains($" {typeNamespace}.");
-    }
+    private static bool IsIn(string typeName, string layer) => typeName.StartsWith($"{RootNamespace}{layer}.", StringComparison.Ordinal);
+
+    private static string? FindLayer(string typeName) =>
+        Layers.Select(row => row.Layer).Where(layer => IsIn(typeName, layer)).MaxBy(layer => layer.Length);
+
+    private static string GetProgram(string layer) => layer.Split('.')[0];
+
+    private static IEnumerable<string> GetAllowedLayers(string layer) => Layers.Single(row => row.Layer == layer).Uses
+        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        .Select(name => $"{GetProgram(layer)}.{name}");
 }

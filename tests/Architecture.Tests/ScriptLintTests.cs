@@ -13,7 +13,7 @@ public sealed class ScriptLintTests : IDisposable
     public void Every_exempt_script_exists() =>
         Violations.AssertNone(Repository.ReadLines(".ci/linters/exempt.txt").Where(line => !line.StartsWith('#') && !Repository.Exists(line)));
 
-    [FactWith("MONITOR_TEST_LINTERS git")]
+    [FactRequires("MONITOR_TEST_LINTERS git")]
     public async Task New_scripts_are_linted_and_exempt_scripts_are_skipped()
     {
         await RunAsync("git", "init", "--quiet", _workTree);

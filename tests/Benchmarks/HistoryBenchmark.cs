@@ -70,7 +70,7 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
         Log($"both: {FormatCost(_ingestCpu + _compactionCpu)}");
         Log(
             "both, of the last hour alone, when all code is compiled: "
-                + $"{FormatCost(_ingestCpu + _compactionCpu - _cpuBeforeLastHour, (double)nodes * _lastHourSeconds * source.ValuesPerSecond)}");
+                + FormatCost(_ingestCpu + _compactionCpu - _cpuBeforeLastHour, (double)nodes * _lastHourSeconds * source.ValuesPerSecond));
         Log($"fresh: {_uncompactedBytes / _uncompactedSamples:0.000} B a sample, all of the database and its log");
         Log(
             $"at rest, as the seed leaves it: {GetDatabaseSize() / TotalSamples:0.000} B a sample, all of the database and its log ({GetTierBytesPerSample(0):0.000} and "

@@ -1,13 +1,17 @@
 using System.Diagnostics;
 using ClusterMonitor.Benchmarks;
 
-// Usage: dotnet run -c Release --project tests/Benchmarks [filter]. Runs the alert benchmarks and reports the best of several rounds. On a
-// busy host, CPU time per operation is more reliable than throughput. Other commands: `history REC.csv [nodes=50] [seconds=all]` measures
-// storage size, cost and latency (bench/history.sh). `series REC.csv nodes seconds influx|openmetrics` exports the same samples as text
-// (bench/rivals.py). `past JOURNAL.DB [days=30] [last-hour]` generates history for a stopped seed (bench/past.py, bench/fleet-at.py). `ask
-// JOURNAL.DB` measures a last-hour query on generated history. `outbox [metrics=120] [hours=24]` measures outbox retention during a seed
-// outage. `collectors [root]` measures CPU time per collector. `fleet DATA PORT NODES` runs a seed with synthetic nodes
-// (bench/dashboard.py).
+// Usage: dotnet run -c Release --project tests/Benchmarks [FILTER]
+// Runs the alert benchmarks and reports the best of several rounds. On a busy host, CPU time per operation is more reliable than rate.
+//
+// Other commands:
+//   history REC.csv [nodes=50] [seconds=all]         storage size, cost and latency (bench/history.sh)
+//   series REC.csv nodes seconds influx|openmetrics  exports the same samples as text (bench/rivals.py)
+//   past JOURNAL.DB [days=30] [last-hour]            generates history for a stopped seed (bench/past.py, bench/fleet-at.py)
+//   ask JOURNAL.DB                                   cost of a last-hour query on generated history
+//   outbox [metrics=120] [hours=24]                  outbox retention during a seed outage
+//   collectors [root]                                CPU time per collector
+//   fleet DATA PORT NODES                            runs a seed with synthetic nodes (bench/dashboard.py)
 const int Rounds = 5;
 var invariant = System.Globalization.CultureInfo.InvariantCulture;
 switch (args)

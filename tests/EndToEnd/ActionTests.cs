@@ -10,7 +10,7 @@ public sealed class ActionTests : ChromiumTestBase
 
     private readonly int _webPort = MonitoredFleet.GetFreePort();
 
-    [FactWith(SystemdContainer.Requirements + " tmux chromium nginx")]
+    [FactRequires(SystemdContainer.Requirements + " tmux chromium nginx")]
     public async Task Restarts_a_hung_web_server_from_the_dashboard_the_web_UI_and_a_remediation_rule()
     {
         var (port, seed) = (MonitoredFleet.GetFreePort(), MonitoredFleet.GetFreePort());
@@ -65,7 +65,7 @@ public sealed class ActionTests : ChromiumTestBase
         Assert.Equal(["ann", "rule service-down"], actions.Skip(1).Select(a => GetString(a, "who")));
     }
 
-    [FactWith(SystemdContainer.Requirements)]
+    [FactRequires(SystemdContainer.Requirements)]
     public async Task Reports_a_clear_error_and_records_one_event_for_each_failed_action()
     {
         await Fleet.StartSeedAsync("--no-agent");
@@ -110,7 +110,7 @@ public sealed class ActionTests : ChromiumTestBase
         Assert.Equal(7, (await GetActionsAsync()).Count);
     }
 
-    [FactWith(SystemdContainer.Requirements)]
+    [FactRequires(SystemdContainer.Requirements)]
     public async Task Runs_command_unit_process_and_log_actions_within_the_agent_policy()
     {
         await Fleet.StartSeedAsync("--no-agent");

@@ -6,17 +6,17 @@ public sealed class BrowserTests : ChromiumTestBase
     /// <summary>The audit dominates the run time and does not depend on the transport, so only one test enables it.</summary>
     private bool _runAccessibilityAudit;
 
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public Task Invited_operator_can_view_live_data_and_silence_an_alert() => VisitAllPagesAsync($"port = {MonitoredFleet.GetFreePort()}");
 
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Serves_all_pages_over_TLS()
     {
         var (certificate, key) = await CreateCertificateAsync(Fleet.Folder);
         await VisitAllPagesAsync($"port = {MonitoredFleet.GetFreePort()}, certificate = \"{certificate}\", key = \"{key}\"");
     }
 
-    [FactWith("chromium nginx")]
+    [FactRequires("chromium nginx")]
     public async Task Serves_all_pages_behind_the_documented_nginx_config_with_a_path_prefix()
     {
         var (port, seedPort) = (MonitoredFleet.GetFreePort(), MonitoredFleet.GetFreePort());
@@ -26,7 +26,7 @@ public sealed class BrowserTests : ChromiumTestBase
     }
 
     /// <summary>Simulates a client whose clock is one year behind and whose connection is silently dropped by a firewall.</summary>
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Shows_the_disconnected_state_and_reconnects_when_the_connection_is_silently_dropped()
     {
         var seedPort = MonitoredFleet.GetFreePort();

@@ -7,7 +7,7 @@ public sealed class CheckTests
 {
     private const int ShopHost = 3;
 
-    [FactWith("python3 ip own-networks")]
+    [FactRequires("python3 ip own-networks")]
     public async Task Notifies_once_when_all_locations_fail_and_keeps_the_outage_across_a_seed_restart()
     {
         await using var network = await NamespaceNetwork.CreateAsync(agentHostCount: 3);
@@ -80,7 +80,7 @@ public sealed class CheckTests
                 () => seed.Transcript);
     }
 
-    [FactWith("ip own-networks")]
+    [FactRequires("ip own-networks")]
     public async Task Mesh_reports_agent_and_seed_latency_and_lists_unreachable_pairs_first()
     {
         await using var network = await NamespaceNetwork.CreateAsync();

@@ -44,7 +44,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(Fleet.Data, "checks.conf"), $$"""shop { http = "{{address}}", every = 1s }""");
         _browser = await Puppeteer.LaunchAsync(new LaunchOptions
         {
-            ExecutablePath = FactWithAttribute.FindExecutable("chromium"),
+            ExecutablePath = FactRequiresAttribute.FindExecutable("chromium"),
             Args = ["--no-sandbox", "--ignore-certificate-errors"],
             UserDataDir = Path.Combine(Fleet.Folder, "browser"),
             Timeout = (int)Wait.DefaultTimeout.TotalMilliseconds,

@@ -20,7 +20,7 @@ public sealed class ContainerTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [FactWith("root own-mounts podman runc busybox")]
+    [FactRequires("root own-mounts podman runc busybox")]
     public async Task Tracks_a_container_by_name_across_replacement_and_raises_one_alert_for_its_restarts()
     {
         _engineCommand = (await RunAsync(Path.Combine(RepositoryPaths.Root, ".ci/container-engine"), "start", _folder)).Trim().Split(' ');

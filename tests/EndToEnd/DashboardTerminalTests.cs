@@ -15,7 +15,7 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _fleet.DisposeAsync();
 
-    [FactWith("tmux screen sshd ssh ssh-keygen")]
+    [FactRequires("tmux screen sshd ssh ssh-keygen")]
     public async Task Renders_handles_keys_and_restores_the_terminal_in_tmux_screen_and_SSH()
     {
         await using var terminal = await TmuxTerminal.StartAsync(_fleet.Folder, 100, 30, $"XDG_STATE_HOME={_fleet.Folder}");
@@ -71,7 +71,7 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
             "StrictModes=no", "UsePAM=no", "PidFile=none",
         ];
         var server = RunningProgram.Start(
-            FactWithAttribute.FindExecutable("sshd")!,
+            FactRequiresAttribute.FindExecutable("sshd")!,
             _fleet.Folder,
             ["-D", "-e", "-f", "/dev/null", .. settings.SelectMany(s => new[] { "-o", s })]);
         await server.WaitForOutputAsync("Server listening on");

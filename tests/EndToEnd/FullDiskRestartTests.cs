@@ -26,7 +26,7 @@ public sealed class FullDiskRestartTests
         kill $seed; wait $seed
         """;
 
-    [FactWith("own-mounts")]
+    [FactRequires("own-mounts")]
     public async Task Sends_alerts_and_revokes_access_after_a_restart_on_a_full_disk()
     {
         await using var fleet = new MonitoredFleet();

@@ -11,7 +11,7 @@ public sealed class IdleTests
 {
     private static readonly TimeSpan MeasurementWindow = TimeSpan.FromSeconds(4);
 
-    [FactWith("script")]
+    [FactRequires("script")]
     public async Task Idle_seed_agent_and_dashboard_stay_below_their_wakeup_thresholds()
     {
         await using var fleet = new MonitoredFleet();

@@ -124,7 +124,7 @@ public sealed class InstallTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [FactWith("own-mounts")]
+    [FactRequires("own-mounts")]
     public async Task Uninstall_after_repeated_installs_leaves_only_configuration_and_state()
     {
         var install = await RunningProgram.RunAsync("unshare", _folder, "-m", "bash", "-c", InstallScript, "install-test", _folder, RepositoryPaths.Root);
@@ -141,7 +141,7 @@ public sealed class InstallTests : IDisposable
     }
 
     /// <summary>Builds packages from stub executables and the real maintainer scripts.</summary>
-    [FactWith("own-mounts dpkg dpkg-deb git xz systemctl")]
+    [FactRequires("own-mounts dpkg dpkg-deb git xz systemctl")]
     public async Task Packages_share_a_user_and_state_and_can_be_purged_and_reinstalled()
     {
         var result = await RunningProgram.RunAsync("bash", _folder, "-c", PackagesScript, "package-test", _folder, RepositoryPaths.Root);
@@ -162,7 +162,7 @@ public sealed class InstallTests : IDisposable
         Assert.Contains("The user clustermonitor stays.", result.Error, StringComparison.Ordinal);
     }
 
-    [FactWith("own-mounts systemctl")]
+    [FactRequires("own-mounts systemctl")]
     public async Task Upgrade_preserves_the_running_state_and_a_locally_modified_unit()
     {
         var result = await RunningProgram.RunAsync("bash", _folder, "-c", UpgradeScript, "upgrade-test", _folder, RepositoryPaths.Root);

@@ -3,7 +3,7 @@ namespace ClusterMonitor.EndToEnd;
 /// <summary>Tests enrollment across three hosts using the commands in docs/OPERATIONS.md.</summary>
 public sealed class JoinTests
 {
-    [FactWith("ip own-networks")]
+    [FactRequires("ip own-networks")]
     public async Task Enrolled_agents_stay_trusted_across_restarts_and_copied_or_revoked_keys_are_rejected()
     {
         await using var network = await NamespaceNetwork.CreateAsync();

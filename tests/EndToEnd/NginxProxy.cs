@@ -37,6 +37,6 @@ internal static class NginxProxy
               }
             }
             """);
-        return RunningProgram.Start(FactWithAttribute.FindExecutable("nginx")!, folder, "-e", "stderr", "-p", folder, "-c", configPath);
+        return RunningProgram.Start(FactRequiresAttribute.FindExecutable("nginx")!, folder, "-e", "stderr", "-p", folder, "-c", configPath);
     }
 }

@@ -2,7 +2,7 @@ namespace ClusterMonitor.EndToEnd;
 
 public sealed class PipeTests
 {
-    [FactWith("bash")]
+    [FactRequires("bash")]
     public async Task Sample_command_exits_cleanly_when_the_pipe_reader_closes()
     {
         string[] sample = [.. Programs.GetCommand(Programs.NodeAgent), "sample", "--json", "--count", "3600"];

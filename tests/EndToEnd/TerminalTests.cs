@@ -7,7 +7,7 @@ public sealed class TerminalTests
 
     private static string[] SeedArgs(MonitoredFleet fleet) => ["--port", $"{fleet.Port}", "--data", fleet.Data, "--name", "seed"];
 
-    [FactWith("script")]
+    [FactRequires("script")]
     public async Task Seed_on_a_terminal_shows_its_local_node_and_exits_on_q()
     {
         await using var fleet = new MonitoredFleet();
@@ -21,7 +21,7 @@ public sealed class TerminalTests
         Assert.Contains("Listens on", await File.ReadAllTextAsync(Path.Combine(fleet.Data, "seed.log")), StringComparison.Ordinal);
     }
 
-    [FactWith("script")]
+    [FactRequires("script")]
     public async Task Seed_keeps_running_when_its_terminal_closes()
     {
         await using var fleet = new MonitoredFleet();
@@ -37,7 +37,7 @@ public sealed class TerminalTests
         await Wait.ForAsync("it stops when it is asked to", () => fleet.FindProcessIds("Seed.dll"), p => p.Count == 0);
     }
 
-    [FactWith("script")]
+    [FactRequires("script")]
     public async Task Second_seed_attaches_a_dashboard_to_the_running_seed_and_q_only_detaches()
     {
         await using var fleet = new MonitoredFleet();

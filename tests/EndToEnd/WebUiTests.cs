@@ -4,9 +4,9 @@ namespace ClusterMonitor.EndToEnd;
 public sealed class WebUiTests : ChromiumTestBase
 {
     public override Task InitializeAsync() =>
-        FactWithAttribute.FindExecutable("chromium") is null ? Task.CompletedTask : StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        FactRequiresAttribute.FindExecutable("chromium") is null ? Task.CompletedTask : StartAsync($"port = {MonitoredFleet.GetFreePort()}");
 
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Operator_can_undo_an_acknowledgement_and_a_silence_from_the_alerts_page()
     {
         await SignInAsync("operator");
@@ -28,7 +28,7 @@ public sealed class WebUiTests : ChromiumTestBase
         Assert.Empty(BrowserErrors);
     }
 
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Lists_a_job_reported_through_the_API_with_its_output()
     {
         await SignInAsync("operator");
@@ -47,7 +47,7 @@ public sealed class WebUiTests : ChromiumTestBase
         Assert.Empty(BrowserErrors);
     }
 
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Hides_operator_actions_from_viewers()
     {
         await SignInAsync("viewer");
@@ -59,7 +59,7 @@ public sealed class WebUiTests : ChromiumTestBase
     }
 
     /// <summary>The client clock is off by one hour, and the chart page is the first page loaded.</summary>
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Initial_chart_range_uses_the_seed_clock()
     {
         await SignInAsync("viewer");
@@ -86,7 +86,7 @@ public sealed class WebUiTests : ChromiumTestBase
         }
     }
 
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Resumes_live_updates_after_the_tab_is_frozen_in_the_background()
     {
         await SignInAsync("viewer");
@@ -101,7 +101,7 @@ public sealed class WebUiTests : ChromiumTestBase
         await WaitForLiveUpdateAsync();
     }
 
-    [FactWith("chromium")]
+    [FactRequires("chromium")]
     public async Task Alert_link_shows_that_alert_and_the_unknown_node_page_fits_a_phone_screen()
     {
         await SignInAsync("operator");

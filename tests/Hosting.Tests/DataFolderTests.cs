@@ -110,7 +110,7 @@ public sealed class DataFolderTests : IDisposable
         Assert.Empty(Directory.GetFiles(_folder.Path));
     }
 
-    [FactWith("root")]
+    [FactRequires("root")]
     public void Files_created_by_root_inherit_the_owner_of_the_parent_directory()
     {
         var data = new DataFolder(_folder.Path);
@@ -126,7 +126,7 @@ public sealed class DataFolderTests : IDisposable
         }
     }
 
-    [FactWith("root")]
+    [FactRequires("root")]
     public void Does_not_change_the_owner_of_a_symbolic_link_target()
     {
         var data = new DataFolder(_folder.Path);

@@ -50,7 +50,7 @@ public sealed class TrustedPathTests : IDisposable
         Assert.Contains("can't be resolved", TrustedPath.Validate(File.CreateSymbolicLink(_folder.File("loop"), "loop").FullName));
     }
 
-    [FactWith("root chown")]
+    [FactRequires("root chown")]
     public void Rejects_a_directory_owned_by_another_user()
     {
         using var chown = System.Diagnostics.Process.Start("chown", ["65534", _folder.File("etc")]);

@@ -18,7 +18,8 @@ internal static class TestJournal
         command.ExecuteNonQuery();
     }
 
-    public static ActorSystemSetup CreateSetup(string provider, string connection) => MonitorSystem.CreateSetup(ConfigurationFactory.ParseString($$"""
+    public static ActorSystemSetup CreateSetup(string provider, string connection) => MonitorSystem.CreateSetup(
+        ConfigurationFactory.ParseString($$"""
         akka.loggers = []
         akka.stdout-loglevel = OFF
         akka.loglevel = INFO

@@ -11,7 +11,7 @@ public sealed class AnsiWriterTests
     public void The_terminal_matches_the_screen_after_any_sequence_of_frames() =>
         Check.One(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(300), Prop.ForAll(ArbMap.Default.ArbFor<int>(), seed => ReplayRandomFrames(seed)));
 
-    [FactWith("tmux")]
+    [FactRequires("tmux")]
     public void Tmux_output_matches_the_screen()
     {
         var random = new Random(20261121);

@@ -26,7 +26,7 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
     public string Destination => $"Discord by {Address.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
-        new DiscordChannel(fields.GetUrl("url"), TlsTrust.Read(fields), dependencies);
+        new DiscordChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {

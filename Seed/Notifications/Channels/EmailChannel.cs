@@ -64,7 +64,7 @@ internal sealed partial record EmailChannel(
             : new EmailChannel(
                 fields.GetEndpoint("server", tls == MailTls.Implicit ? 465 : 587),
                 tls,
-                TlsTrust.Read(fields),
+                fields.ReadTlsTrust(),
                 user,
                 password,
                 fields.GetValidatedString("from", ValidateAddress),

@@ -21,7 +21,7 @@ internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust T
     public string Destination => $"Gotify at {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
-        new GotifyChannel(fields.GetUrl("url"), fields.GetSecret("token"), TlsTrust.Read(fields), dependencies);
+        new GotifyChannel(fields.GetUrl("url"), fields.GetSecret("token"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {

@@ -30,7 +30,7 @@ internal sealed partial record IrcChannel(
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
         var useTls = fields.GetBoolean("tls", true);
-        var trust = TlsTrust.Read(fields);
+        var trust = fields.ReadTlsTrust();
         var nick = fields.GetOptionalString("nick") is null
             ? "monitor"
             : fields.GetValidatedString("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a letter followed by up to 15 letters, digits, - or _");

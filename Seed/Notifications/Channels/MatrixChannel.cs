@@ -27,7 +27,7 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
         fields.GetUrl("url"),
         fields.GetSecret("token"),
         fields.GetValidatedString("room", r => r.StartsWith('!') ? null : "must be a room ID from the room settings, such as !abc:example.org"),
-        TlsTrust.Read(fields),
+        fields.ReadTlsTrust(),
         dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)

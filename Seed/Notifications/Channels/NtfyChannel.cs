@@ -39,7 +39,7 @@ internal sealed partial record NtfyChannel(
         fields.GetUrl("url", "https://ntfy.sh"),
         fields.GetValidatedString("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _"),
         fields.GetOptionalSecret("token"),
-        TlsTrust.Read(fields),
+        fields.ReadTlsTrust(),
         dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)

@@ -26,7 +26,7 @@ internal sealed record OpsgenieChannel(WebAddress Server, Secret Key, TlsTrust T
     public bool TracksIncidents => true;
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new OpsgenieChannel(
-        fields.GetUrl("url", "https://api.opsgenie.com"), fields.GetSecret("key"), TlsTrust.Read(fields), dependencies);
+        fields.GetUrl("url", "https://api.opsgenie.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {

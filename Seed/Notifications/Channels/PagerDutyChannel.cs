@@ -23,7 +23,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
     public bool TracksIncidents => true;
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PagerDutyChannel(
-        fields.GetUrl("url", "https://events.pagerduty.com"), fields.GetSecret("key"), TlsTrust.Read(fields), dependencies);
+        fields.GetUrl("url", "https://events.pagerduty.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {

@@ -30,7 +30,7 @@ internal sealed record PushoverChannel(
         fields.GetSecret("user"),
         fields.GetOptionalString("device"),
         fields.GetBoolean("emergency", defaultValue: false),
-        TlsTrust.Read(fields),
+        fields.ReadTlsTrust(),
         dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)

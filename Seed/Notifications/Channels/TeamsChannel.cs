@@ -24,7 +24,7 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
     public string Destination => $"Teams via {Address.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
-        new TeamsChannel(fields.GetUrl("url"), TlsTrust.Read(fields), dependencies);
+        new TeamsChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {

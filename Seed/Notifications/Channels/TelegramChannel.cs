@@ -37,7 +37,7 @@ internal sealed partial record TelegramChannel(
         fields.GetSecret("token"),
         fields.GetValidatedString("chat", c => ChatIdRegex().IsMatch(c) ? null : "must be a numeric chat ID such as -1001234567890, or a channel @username"),
         fields.GetInt32("topic", 0, 0, int.MaxValue),
-        TlsTrust.Read(fields),
+        fields.ReadTlsTrust(),
         dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)

@@ -49,7 +49,7 @@ internal sealed partial record TwilioChannel(
             new Recipients(fields.GetValidatedStrings(
                 "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a phone number in international format, such as +4930123456")),
             fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),
-            TlsTrust.Read(fields),
+            fields.ReadTlsTrust(),
             dependencies);
     }
 

@@ -51,7 +51,7 @@ internal sealed record WebhookChannel(
         fields.GetUrl("url"),
         format,
         fields.GetOptionalSecret("authorization"),
-        TlsTrust.Read(fields),
+        fields.ReadTlsTrust(),
         dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)

@@ -43,7 +43,7 @@ internal sealed record OtlpOutput(
         return new OtlpOutput(
             fields.GetUrl("url"),
             headers,
-            TlsTrust.Read(fields),
+            fields.ReadTlsTrust(),
             SampleIntervalSetting.Read(fields) ?? throw fields.InvalidValueError("samples", "an interval such as 10s (OTLP outputs only send samples)"),
             dependencies);
     }

@@ -30,7 +30,7 @@ internal sealed record RabbitMqOutput(
     public static IOutput FromConfig(ReceiverFields fields, ChannelDependencies dependencies)
     {
         var useTls = fields.GetBoolean("tls", defaultValue: true);
-        var trust = TlsTrust.Read(fields);
+        var trust = fields.ReadTlsTrust();
         var user = fields.GetOptionalString("user");
         var servers = fields.GetEndpoints("server", useTls ? 5671 : 5672);
         return new RabbitMqOutput(

@@ -70,7 +70,7 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     public static StatusIncidents Empty { get; } = new(0, []);
 
     public static JsonFileStore<StatusIncidents> OpenStore(DataFolder folder) =>
-        new(Path.Combine(folder.SeedDirectory, "incidents.json"), WebJsonContext.Default.StatusIncidents, Empty, "remove the file and post the incidents again");
+        new(Path.Combine(folder.SeedDirectory, "incidents.json"), IncidentsJsonContext.Default.StatusIncidents, Empty, "remove the file and post the incidents again");
 
     /// <summary>Adds an incident and assigns its ID.</summary>
     public (StatusIncidents Document, Incident Opened) Open(Incident incident, DateTimeOffset now)

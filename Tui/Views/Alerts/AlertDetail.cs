@@ -48,7 +48,8 @@ internal static class AlertDetail
         if (alert.Acknowledged is { } acknowledgment)
         {
             parts.Add(
-                $"acknowledged by {acknowledgment.Who} at {state.Clock.FormatLongTime(acknowledgment.TimeMs, buffer)}{(acknowledgment.Why.Length > 0 ? $": {acknowledgment.Why}" : "")}");
+                $"acknowledged by {acknowledgment.Who} at {state.Clock.FormatLongTime(acknowledgment.TimeMs, buffer)}"
+                    + $"{(acknowledgment.Why.Length > 0 ? $": {acknowledgment.Why}" : "")}");
         }
 
         if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { } silence)

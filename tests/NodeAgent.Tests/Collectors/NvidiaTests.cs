@@ -27,7 +27,7 @@ public sealed class NvidiaTests : IDisposable
 
     private string LogPath => Path.Combine(_tree.Root, "log");
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void Reads_a_healthy_GPU_and_reports_a_lost_GPU_as_failed()
     {
         AddGpu("0000:65:00.0", "active", "on").AddGpu("0000:66:00.0", "active", "on");
@@ -45,7 +45,7 @@ public sealed class NvidiaTests : IDisposable
         Assert.True(gpus.IsOpen);
     }
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void Does_not_wake_a_suspended_GPU_and_releases_an_idle_one()
     {
         AddGpu("0000:65:00.0", "suspended", "auto");
@@ -74,7 +74,7 @@ public sealed class NvidiaTests : IDisposable
         Assert.False(gpus.IsOpen);
     }
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void Unknown_error_clears_the_values_and_fails_the_GPU_on_the_second_poll()
     {
         AddGpu("0000:65:00.0", "active", "on");
@@ -89,7 +89,7 @@ public sealed class NvidiaTests : IDisposable
         Assert.Equal(PartState.Good, Assert.Single(gpus.Poll()).State);
     }
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void GPU_not_found_by_NVML_is_failed_only_if_it_was_previously_known()
     {
         AddGpu("0000:65:00.0", "active", "on");
@@ -103,7 +103,7 @@ public sealed class NvidiaTests : IDisposable
         Assert.Equal(("NVIDIA RTX A4000", PartState.Failed), (gpu.Name, gpu.State));
     }
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void Initialization_error_includes_the_NVML_error_text()
     {
         AddGpu("0000:65:00.0", "active", "on");

@@ -37,7 +37,7 @@ public sealed class PodmanRestartTests : IDisposable
         Assert.Equal(expectedRestarts, actualRestarts);
     }
 
-    [FactWith("root own-mounts podman runc busybox")]
+    [FactRequires("root own-mounts podman runc busybox")]
     public async Task Distinguishes_crashes_from_planned_restarts_with_real_Podman()
     {
         var script = Path.Combine(RepositoryPaths.Root, ".ci/container-engine");

@@ -31,7 +31,7 @@ public sealed class SystemdBusTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [FactWith("root own-mounts systemd-nspawn dbus-daemon pgrep")]
+    [FactRequires("root own-mounts systemd-nspawn dbus-daemon pgrep")]
     public async Task Reads_job_results_crashes_and_aliases_from_real_systemd()
     {
         var dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));

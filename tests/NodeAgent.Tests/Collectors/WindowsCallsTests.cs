@@ -55,7 +55,7 @@ public sealed class WindowsCallsTests
 
     private static readonly Lazy<nint> s_library = new(CompileAndLoadLibrary);
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void Reads_all_cores_with_a_small_buffer()
     {
         foreach (var cores in new[] { 8, 96, 512 })
@@ -67,7 +67,7 @@ public sealed class WindowsCallsTests
         }
     }
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void Query_fails_at_the_size_limit_when_every_buffer_is_rejected()
     {
         _ = s_library.Value;
@@ -76,7 +76,7 @@ public sealed class WindowsCallsTests
         Assert.Contains("64 MiB", error.Message, StringComparison.Ordinal);
     }
 
-    [FactWith("cc")]
+    [FactRequires("cc")]
     public void Reads_a_service_list_larger_than_256_KiB_in_pages()
     {
         _ = s_library.Value;

@@ -82,7 +82,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     /// Container engines prefix each log frame with an 8-byte header unless the container has a TTY. See
     /// https://github.com/ehazlett/shipyard/issues/643 and https://github.com/softprops/shiplift/issues/295.
     /// </summary>
-    [FactWith("root own-mounts podman runc busybox")]
+    [FactRequires("root own-mounts podman runc busybox")]
     public async Task Stops_and_starts_real_containers_and_returns_their_logs_as_plain_text()
     {
         var script = Path.Combine(RepositoryPaths.Root, ".ci/container-engine");

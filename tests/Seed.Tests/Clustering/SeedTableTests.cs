@@ -13,7 +13,7 @@ public sealed class SeedTableTests
     private static readonly StoredSeed s_a = new("a", "a:1", 1);
     private static readonly StoredSeed s_b = new("b", "b:1", 2);
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task An_abandoned_transaction_does_not_block_lease_acquisition()
     {
         using var schema = new PostgresSchema();
@@ -30,7 +30,7 @@ public sealed class SeedTableTests
         HistoryDatabase.Execute(readOnly, "COMMIT");
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_seed_registers_despite_its_own_abandoned_transaction_and_a_running_backup()
     {
         using var schema = new PostgresSchema();
@@ -49,7 +49,7 @@ public sealed class SeedTableTests
         HistoryDatabase.Execute(backup, "COMMIT");
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public void A_revoked_seed_cannot_acquire_a_lease_and_registers_only_with_a_new_certificate()
     {
         using var schema = new PostgresSchema();

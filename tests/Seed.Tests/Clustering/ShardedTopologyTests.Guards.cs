@@ -11,7 +11,7 @@ public sealed partial class ShardedTopologyTests
 {
     private const string StoreVariable = "MONITOR_SEED_STORE";
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Only_seeds_of_the_same_cluster_can_use_its_database()
     {
         using var server = new PostgresSchema();
@@ -45,7 +45,7 @@ public sealed partial class ShardedTopologyTests
         Assert.False(File.Exists(GetDataFolder("a").SeedDatabaseFile));
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Move_lists_the_standby_seed_which_then_shuts_down()
     {
         using var server = new PostgresSchema();
@@ -67,7 +67,7 @@ public sealed partial class ShardedTopologyTests
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_revoked_seed_stops_and_cannot_restart()
     {
         using var server = new PostgresSchema();
@@ -107,7 +107,7 @@ public sealed partial class ShardedTopologyTests
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_joined_seed_uses_the_retention_of_the_first_seed_and_reports_its_address()
     {
         using var server = new PostgresSchema();
@@ -127,7 +127,7 @@ public sealed partial class ShardedTopologyTests
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_seed_that_cannot_load_its_journals_rejects_requests_and_sends_a_notification()
     {
         using var server = new PostgresSchema();
@@ -144,7 +144,7 @@ public sealed partial class ShardedTopologyTests
         await a.StopAsync();
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_database_that_rejects_writes_fires_an_alert_and_fails_readiness()
     {
         using var server = new PostgresSchema();

@@ -21,7 +21,7 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
 
     public ShardedTopologyTests() => _writer = TextWriter.Synchronized(_log);
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_joined_seed_inherits_the_database_lists_all_nodes_and_takes_over_on_failover()
     {
         using var server = new PostgresSchema();
@@ -46,7 +46,7 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
         await b.StopAsync();
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Startup_completes_a_partial_schema_and_is_not_blocked_by_a_backup()
     {
         const string UniqueConstraintSql = "FROM pg_constraint WHERE conrelid = to_regclass('journal') AND contype = 'u'";
@@ -72,7 +72,7 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
             : HistoryDatabase.QueryInt64(other, "SELECT MAX(ordering) FROM journal");
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_seed_with_local_history_requires_a_move_before_using_a_shared_store()
     {
         using var server = new PostgresSchema();
@@ -81,7 +81,7 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
         Assert.Contains("Seed move", error.Message, StringComparison.Ordinal);
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task A_standalone_seed_rejects_a_database_shared_by_other_seeds()
     {
         using var server = new PostgresSchema();

@@ -7,7 +7,7 @@ public sealed class SharedRetentionTests
 {
     private static readonly ArchiveRetention s_defaults = new(Days(1), Days(30), Days(730));
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public void Uses_the_longest_configured_period_and_defaults_only_after_the_first_seed_starts()
     {
         using var schema = new PostgresSchema();

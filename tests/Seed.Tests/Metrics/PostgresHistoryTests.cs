@@ -10,7 +10,7 @@ public sealed class PostgresHistoryTests
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Archives_reads_and_deletes_history()
     {
         using var postgres = new PostgresSchema();
@@ -41,7 +41,7 @@ public sealed class PostgresHistoryTests
         Assert.Empty(warnings);
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Instant_reads_match_across_the_journal_indexed_rows_and_unindexed_rows()
     {
         using var postgres = new PostgresSchema();
@@ -85,7 +85,7 @@ public sealed class PostgresHistoryTests
         }
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public void Rejects_a_database_with_foreign_objects_but_ignores_extension_objects()
     {
         using var postgres = new PostgresSchema();

@@ -13,7 +13,7 @@ public sealed class EmailChannelTests
     private readonly ConcurrentQueue<string> _receivedCommands = new();
     private readonly ConcurrentQueue<string> _receivedMessages = new();
 
-    [FactWith(SmtpServerVariable)]
+    [FactRequires(SmtpServerVariable)]
     public async Task Delivers_to_a_real_server_with_STARTTLS_and_authentication()
     {
         var notification = NotificationTestData.CreateWithInjectionPayload() with { Key = CreateUniqueKey() };
@@ -28,7 +28,7 @@ public sealed class EmailChannelTests
         Assert.DoesNotContain("<script", mail.HtmlBody, StringComparison.Ordinal);
     }
 
-    [FactWith(SmtpServerVariable)]
+    [FactRequires(SmtpServerVariable)]
     public async Task Retries_only_the_recipient_that_a_real_server_deferred()
     {
         var receiver = CreateRealServerReceiver("\"ops@mail.test\", \"later@mail.test\"");
@@ -45,7 +45,7 @@ public sealed class EmailChannelTests
         Assert.Single(ReadMailbox(), m => m.GetHeader("Message-ID") == id);
     }
 
-    [FactWith(SmtpServerVariable)]
+    [FactRequires(SmtpServerVariable)]
     public async Task Reports_recipients_that_a_real_server_rejects_as_unknown()
     {
         var allRejected = await CreateRealServerReceiver("\"nobody@mail.test\"").TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
@@ -57,10 +57,10 @@ public sealed class EmailChannelTests
         Assert.Contains("but not to nobody@mail.test", partiallyRejected.Reason, StringComparison.Ordinal);
     }
 
-    [FactWith(SmtpServerVariable)]
+    [FactRequires(SmtpServerVariable)]
     public async Task Retries_when_a_real_server_requires_authentication()
     {
-        var parts = FactWithAttribute.GetServerSettings(SmtpServerVariable);
+        var parts = FactRequiresAttribute.GetServerSettings(SmtpServerVariable);
         var anonymousConfig = $"type = email, server = \"{parts[0]}\", from = \"monitor@mail.test\", to = \"ops@mail.test\", tls-ca = \"{parts[1]}\"";
 
         var delivery = await NotificationTestData.TrySendAsync(anonymousConfig, CreateDependencies(), NotificationTestData.Create(CreateUniqueKey()));
@@ -68,11 +68,11 @@ public sealed class EmailChannelTests
         Assert.Equal(DeliveryResult.Retry("the server refused ops@mail.test: 550 log in first"), delivery);
     }
 
-    [FactWith(SmtpServerVariable)]
+    [FactRequires(SmtpServerVariable)]
     public async Task Reports_and_retries_a_wrong_password_or_an_untrusted_certificate()
     {
         var wrongPassword = await CreateRealServerReceiver("\"ops@mail.test\"").TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "not sesame")));
-        var untrustedCertificate = await NotificationTestData.TrySendAsync(FormatConfig(FactWithAttribute.GetServerSettings(SmtpServerVariable)[0], "\"ops@mail.test\""), CreateDependencies());
+        var untrustedCertificate = await NotificationTestData.TrySendAsync(FormatConfig(FactRequiresAttribute.GetServerSettings(SmtpServerVariable)[0], "\"ops@mail.test\""), CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, wrongPassword.Outcome);
         Assert.Contains("refused the login: 535", wrongPassword.Reason, StringComparison.Ordinal);
@@ -265,7 +265,7 @@ public sealed class EmailChannelTests
 
     private static Receiver CreateRealServerReceiver(string to)
     {
-        var parts = FactWithAttribute.GetServerSettings(SmtpServerVariable);
+        var parts = FactRequiresAttribute.GetServerSettings(SmtpServerVariable);
         return NotificationTestData.ParseReceiver(FormatConfig(parts[0], to, parts[1]), CreateDependencies());
     }
 
@@ -294,7 +294,7 @@ public sealed class EmailChannelTests
 
     private static IEnumerable<ParsedMail> ReadMailbox()
     {
-        var folder = Path.Combine(FactWithAttribute.GetServerSettings(SmtpServerVariable)[2], "new");
+        var folder = Path.Combine(FactRequiresAttribute.GetServerSettings(SmtpServerVariable)[2], "new");
         return Directory.Exists(folder) ? Directory.GetFiles(folder).Select(f => ParsedMail.Parse(File.ReadAllBytes(f))) : [];
     }
 

@@ -9,7 +9,7 @@ public sealed class IrcChannelTests
 
     private readonly ConcurrentQueue<string> _receivedLines = new();
 
-    [FactWith(IrcServerVariable)]
+    [FactRequires(IrcServerVariable)]
     public async Task Delivers_messages_to_channel_members_on_a_real_server()
     {
         using var listener = await ChannelListener.JoinAsync("#ops");
@@ -25,7 +25,7 @@ public sealed class IrcChannelTests
         Assert.All(messages, line => Assert.DoesNotContain(line, char.IsControl));
     }
 
-    [FactWith(IrcServerVariable)]
+    [FactRequires(IrcServerVariable)]
     public async Task Handles_a_nick_collision_and_keeps_line_order_beyond_the_burst_on_a_real_server()
     {
         using var listener = await ChannelListener.JoinAsync("#many");
@@ -38,7 +38,7 @@ public sealed class IrcChannelTests
         Assert.Equal(["node-00001", "node-00002", "node-00003", "node-00004", "node-00005"], messages.Skip(1).Select(l => l.Split(':')[0]));
     }
 
-    [FactWith(IrcServerVariable)]
+    [FactRequires(IrcServerVariable)]
     public async Task Reports_rejections_from_a_real_server()
     {
         var withoutKey = await CreateRealServerReceiver("to = \"#closed\"").TrySendAsync(NotificationTestData.Create(), CreateDependencies());
@@ -240,7 +240,7 @@ public sealed class IrcChannelTests
 
     private static Receiver CreateRealServerReceiver(string extraConfig)
     {
-        var parts = FactWithAttribute.GetServerSettings(IrcServerVariable);
+        var parts = FactRequiresAttribute.GetServerSettings(IrcServerVariable);
         return NotificationTestData.ParseReceiver(
             $"type = irc, server = \"{parts[0]}\", tls-ca = \"{parts[1]}\", password = \"env:PASSWORD\", stay = 0s, {extraConfig}", CreateDependencies());
     }
@@ -257,7 +257,7 @@ public sealed class IrcChannelTests
         public static async Task<ChannelListener> JoinAsync(string channel, string? nick = null)
         {
             var listener = new ChannelListener();
-            var address = FactWithAttribute.GetServerSettings(IrcServerVariable)[2].Split(':');
+            var address = FactRequiresAttribute.GetServerSettings(IrcServerVariable)[2].Split(':');
             await listener._client.ConnectAsync(address[0], int.Parse(address[1], CultureInfo.InvariantCulture));
             var stream = listener._client.GetStream();
             listener._reader = new StreamReader(stream);

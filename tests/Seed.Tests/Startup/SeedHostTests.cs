@@ -134,7 +134,7 @@ public sealed class SeedHostTests : DataFolderTestBase
         Assert.False(File.Exists(Folder.SeedDatabaseFile));
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Concurrent_seeds_create_the_PostgreSQL_tables_without_conflicts()
     {
         using var server = new PostgresSchema();

@@ -23,7 +23,7 @@ public sealed class LegacyJournalTests : DataFolderTestBase
         await AssertRecoversAndAppendsAsync("SQLite.MS", connection);
     }
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Recovers_and_appends_to_a_legacy_PostgreSQL_journal()
     {
         foreach (var writtenBy in new[] { "akka", "embedded" })

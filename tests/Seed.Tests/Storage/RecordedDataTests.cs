@@ -26,7 +26,7 @@ public sealed partial class RecordedDataTests : IDisposable
     [Fact]
     public Task Seed_and_agents_resume_with_data_from_version_0_1_0() => AssertUpgradeSucceedsAsync();
 
-    [FactWith(PostgresSchema.EnvironmentVariableName)]
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task Seed_and_agents_resume_after_the_data_is_moved_to_a_shared_database()
     {
         using var server = new PostgresSchema();

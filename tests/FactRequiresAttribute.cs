@@ -10,7 +10,7 @@ namespace ClusterMonitor.Tests;
 /// name.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
-internal sealed class FactWithAttribute : FactAttribute
+internal sealed class FactRequiresAttribute : FactAttribute
 {
     private const string OverlayMountScript =
         "mount --make-rprivate / && mount -t tmpfs tmpfs /mnt && mkdir /mnt/up /mnt/work && mount -t overlay overlay -o "
@@ -24,7 +24,7 @@ internal sealed class FactWithAttribute : FactAttribute
     /// <c>MONITOR_TEST_SMTP</c>.
     /// </param>
     /// <param name="testName">The test method name, supplied by the compiler.</param>
-    public FactWithAttribute(string requirements, [CallerMemberName] string testName = "")
+    public FactRequiresAttribute(string requirements, [CallerMemberName] string testName = "")
     {
         var missing = requirements.Split(' ').Where(n => !s_availabilityCache.GetOrAdd(n, IsAvailable)).ToList();
         if (missing.Count > 0)

@@ -1,16 +1,13 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterMonitor.Seed.Auth;
-using ClusterMonitor.Seed.Web.StatusPage;
 
-namespace ClusterMonitor.Seed.Web;
+namespace ClusterMonitor.Seed.Web.StatusPage;
 
-/// <summary>Source-generated JSON serialization for the web user and incident files.</summary>
+/// <summary>Defines the JSON format of <c>incidents.json</c>.</summary>
 [JsonSourceGenerationOptions(
     WriteIndented = true,
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(WebUsers))]
 [JsonSerializable(typeof(StatusIncidents))]
-internal sealed partial class WebJsonContext : JsonSerializerContext;
+internal sealed partial class IncidentsJsonContext : JsonSerializerContext;

@@ -2,7 +2,7 @@ using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Auth;
-using ClusterMonitor.Seed.Cli;
+using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Outputs;
@@ -11,7 +11,7 @@ using ClusterMonitor.Seed.Storage.Backup;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
 
-namespace ClusterMonitor.Seed.Startup;
+namespace ClusterMonitor.Seed.Cli;
 
 /// <summary>
 /// Implements the default <c>Seed</c> command, which runs the service and shows the dashboard when attached to a terminal.
