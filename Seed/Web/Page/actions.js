@@ -22,12 +22,12 @@ async function run(dialog, path, words) {
   const state = dialog.querySelector('p');
   const isLog = words.verb === 'log';
   dialog.querySelector('pre').replaceChildren();
-  write(state, isLog ? 'live' : `${words.verb} goes on`, '');
+  write(state, isLog ? 'live' : `${words.verb} in progress`, '');
   try {
     const { ticket } = await get(path);
     const end = await print(dialog, path, await send(path, { ...words, ticket, follow: isLog }));
     if (end) {
-      const outcome = end.exit_code ? `failed with exit code ${end.exit_code}` : 'done';
+      const outcome = end.exit_code ? `failed with exit code ${end.exit_code}` : 'succeeded';
       write(state, `${outcome}: ${end.text}`, end.exit_code ? 'down' : 'up');
     }
   } catch (error) {
@@ -38,7 +38,7 @@ async function run(dialog, path, words) {
 // Opens the dialog. target: a unit or container; empty: all that the machine allows. alert: the id of the one that it is done for.
 async function open(title, node, target, alert) {
   const path = `nodes/${encodeURIComponent(node)}/actions`;
-  const state = make('p', 'quiet', 'asking the machine');
+  const state = make('p', 'quiet', 'loading allowed actions');
   state.role = 'status';
   const choices = make('div', 'choices');
   const close = make('button', '', 'Close');
@@ -58,7 +58,7 @@ async function open(title, node, target, alert) {
       button.onclick = () => run(dialog, path, { verb: action.verb, target: action.target, alert });
       return button;
     }));
-    const none = problem ?? 'Its owner allows nothing of this: monitor.agent.deeds in the machine\'s agent.conf lists what is allowed.';
+    const none = problem ?? 'No actions are allowed. To allow actions, edit monitor.agent.actions in the node\'s agent.conf.';
     write(state, found.length ? target && found[0].state : none, found.length ? '' : 'problem');
   } catch (error) {
     write(state, error.message, 'problem');

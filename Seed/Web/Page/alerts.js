@@ -34,17 +34,21 @@ function subjectOf(alert) {
 
 // The button that acts on the unit or container of an alert, or on its machine.
 function actOf({ id, text, node_id: node, machine_id: machine, attributes: { unit, container } }) {
-  return actButton('Act', 'ask', text, { node: machine ?? node, target: unit ?? (container ? `container:${container}` : ''), alert: id });
+  return actButton('Actions', 'ask', text, {
+    node: machine ?? node,
+    target: unit ?? (container ? `container:${container}` : ''),
+    alert: id,
+  });
 }
 
 // The forms of an alert that nobody has acknowledged.
 function formsOf({ id }) {
   const path = `alerts/${encodeURIComponent(id)}`;
   const forms = [
-    ask('Acknowledge', [], { why: 'why' }, words => act(`${path}/acknowledge`, words)),
-    ask('Silence', ['30m', '2h', '12h'], { why: 'why' }, words => act(`${path}/silence`, words)),
+    ask('Acknowledge', [], { why: 'reason' }, words => act(`${path}/acknowledge`, words)),
+    ask('Silence', ['30m', '2h', '12h'], { why: 'reason' }, words => act(`${path}/silence`, words)),
   ];
-  return isPublic ? [...forms, askIncident('Tell the public', id)] : forms;
+  return isPublic ? [...forms, askIncident('Post incident', id)] : forms;
 }
 
 // The line of an alert: what is wrong, how bad it is, and for how long.
@@ -68,7 +72,7 @@ function actionsOf({ actions }, tag) {
 // An alert that nobody has acknowledged.
 function causeOf(alert) {
   const about = make('ul', 'parts', make('li', '', subjectOf(alert), make('span', '', alert.rule)));
-  const told = make('p', 'told quiet', alert.told.length ? `told ${alert.told.join(', ')}` : 'told to nobody');
+  const told = make('p', 'told quiet', alert.told.length ? `notified ${alert.told.join(', ')}` : 'no notifications sent');
   const forms = make('div', 'acts', ...alert.id ? [...formsOf(alert), actOf(alert)] : []);
   const whole = make('article', 'cause', headOf(alert), make('div', 'body', about, told, ...actionsOf(alert, 'p'), forms));
   whole.dataset.id = alert.id;
@@ -99,7 +103,7 @@ function reasonOf({ silence, silenced_until: until, maintenance, cause }) {
   if (until) {
     return `silence ${silence} until ${moment(Date.parse(until))}`;
   }
-  return maintenance ? 'maintenance' : `a consequence of ${cause}`;
+  return maintenance ? 'maintenance' : `inhibited by ${cause}`;
 }
 
 // The subject of a silence: all its parts must match.
@@ -115,13 +119,13 @@ const showAcknowledged = notesIn('acknowledged', alert => [
   ` ${alert.text} `,
   wordOf(alert.acknowledged),
   ...actionsOf(alert, 'span'),
-  ask('Take back', [], {}, () => act(`alerts/${encodeURIComponent(alert.id)}/unacknowledge`, {})),
+  ask('Unacknowledge', [], {}, () => act(`alerts/${encodeURIComponent(alert.id)}/unacknowledge`, {})),
 ]);
 const showMuted = notesIn('muted', alert => [subjectOf(alert), ` ${alert.text} `, make('span', 'quiet', reasonOf(alert))]);
 const showSilences = notesIn('silenced', silence => [
   `${silence.about} until ${moment(Date.parse(silence.until))} `,
   wordOf(silence),
-  ask('End', [], {}, () => act(`silences/${encodeURIComponent(silence.id)}/end`, {})),
+  ask('Expire', [], {}, () => act(`silences/${encodeURIComponent(silence.id)}/end`, {})),
 ]);
 const showOver = notesIn('over', alert => [
   `${moment(Date.parse(alert.resolved))} `,
@@ -133,15 +137,15 @@ const showOver = notesIn('over', alert => [
 // The first sentence. loud: alerts that nobody is on; open: all that are not over.
 function answer(loud, open, isLinked) {
   const worst = loud[0]?.severity;
-  let text = 'No alert fires';
+  let text = 'No active alerts';
   if (loud.length) {
-    text = loud.length > 1 ? `${loud.length} alerts fire; nobody is on them` : '1 alert fires; nobody is on it';
+    text = loud.length > 1 ? `${loud.length} alerts firing; unacknowledged` : '1 alert firing; unacknowledged';
   } else if (part('filter').value.trim()) {
-    text = 'No alert that fires fits this filter';
+    text = 'No firing alerts match the filter';
   } else if (open.length) {
     text = 'All alerts are acknowledged or silenced';
   } else if (isLinked) {
-    text = 'What this link is about is over';
+    text = 'The linked alert or alert group is resolved';
   }
   writeAnswer(part('answer'), worst ?? 'up', worst ? severities[worst] : '●', text);
 }

@@ -5,10 +5,10 @@ const patience = 60_000; // milliseconds
 async function call(path, request) {
   try {
     const answer = await fetch(`api/v1/${path}`, { signal: AbortSignal.timeout(patience), ...request });
-    const body = await answer.json().catch(() => ({ error: `the seed or a proxy before it answers ${answer.status}` }));
+    const body = await answer.json().catch(() => ({ error: `the seed or a proxy returned HTTP ${answer.status}` }));
     return body.error ? { error: body.error, status: answer.status } : body;
   } catch {
-    return { error: 'the seed does not answer: try again' };
+    return { error: 'no response from the seed; try again' };
   }
 }
 

@@ -14,7 +14,7 @@ function choiceOf(time, isChosen) {
 // times: choices of how long, none if that is no question; fields: { name: what it asks for }; act: takes the words.
 export function ask(title, times, fields, act) {
   const choices = times.map((time, index) => choiceOf(time, index === 0));
-  const choice = make('fieldset', 'choice', make('legend', 'unseen', 'For how long'), ...choices);
+  const choice = make('fieldset', 'choice', make('legend', 'unseen', 'Duration'), ...choices);
   choice.hidden = !times.length;
   const form = make('form', '', choice, ...Object.entries(fields).map(([name, text]) => fieldOf(name, text)), make('button', '', title));
   const whole = make('details', 'ask', make('summary', '', title), form);

@@ -13,14 +13,14 @@ let names = new URLSearchParams(location.search).getAll('node').slice(0, mostNod
 function removerOf(name) {
   const button = make('button', '', `${name} ×`);
   button.type = 'button';
-  button.ariaLabel = `Without ${name}`;
+  button.ariaLabel = `Remove ${name}`;
   button.onclick = () => choose(names.filter(other => other !== name));
   return button;
 }
 
 // Rebuilds the page for the chosen nodes.
 function build() {
-  write(part('answer'), names.length ? new Intl.ListFormat('en-GB').format(names) : 'Choose nodes to compare');
+  write(part('answer'), names.length ? new Intl.ListFormat('en-GB').format(names) : 'Select nodes to compare');
   document.title = names.length ? part('answer').textContent : 'Compare';
   part('chosen').replaceChildren(...names.map(removerOf));
   const groups = names.length ? charts.map(shown =>

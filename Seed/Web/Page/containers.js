@@ -66,17 +66,17 @@ function draw() {
 // The first sentence.
 function answerText(workloads) {
   const [first] = workloads;
-  const what = { containers: 'containers', units: 'services', jobs: 'jobs' }[chosen('kind')];
+  const what = { containers: 'containers', units: 'units', jobs: 'jobs' }[chosen('kind')];
   if (!first) {
-    return `There are no ${what}`;
+    return `No ${what} found`;
   }
   const troubled = workloads.filter(({ trouble }) => trouble).length;
   if (what === 'jobs') {
     return troubled
-      ? `${troubled} of ${answer.total} jobs ${troubled === 1 ? 'needs' : 'need'} a look`
-      : `No job out of ${answer.total} is in trouble`;
+      ? `${troubled} of ${answer.total} ${answer.total === 1 ? 'job' : 'jobs'} ${troubled === 1 ? 'needs' : 'need'} attention`
+      : `${answer.total === 1 ? '1 job' : `All ${answer.total} jobs`} OK`;
   }
-  return `${first.name} on ${first.node} is the busiest of ${answer.total} ${what}`;
+  return `${answer.total} ${answer.total === 1 ? what.slice(0, -1) : what}; busiest: ${first.name} on ${first.node}`;
 }
 
 // Reads all of them.
@@ -87,7 +87,7 @@ async function read(isNewest) {
   }
   answer = found;
   write(part('answer'), answerText(answer.workloads));
-  write(part('more'), answer.silent ? `${answer.silent} nodes did not answer.` : '');
+  write(part('more'), answer.silent ? `${answer.silent} ${answer.silent === 1 ? 'node' : 'nodes'} did not respond.` : '');
   draw();
 }
 

@@ -36,14 +36,14 @@ function countOf(changes, states, ofServices) {
 function answer(changes) {
   const away = countOf(changes, ['down', 'unreachable'], false);
   const down = countOf(changes, ['down'], true);
-  const nodes = `${away || 'No'} ${away > 1 ? 'nodes were' : 'node was'} away`;
-  const services = down ? `, ${down} ${down > 1 ? 'services were' : 'service was'} down` : '';
+  const nodes = `${away || 'No'} ${away === 1 ? 'node was' : 'nodes were'} down`;
+  const services = down ? `, ${down} ${down > 1 ? 'checks were' : 'check was'} down` : '';
   const since = olderQuery ? ` since ${moment(Date.parse(changes.at(-1).time))}` : '';
   const range = chosen('range');
   write(part('answer'), `${nodes}${services}${since}`);
   write(part('more'), olderQuery
-    ? `The newest ${changes.length} changes of state in ${range}; there are more.`
-    : `${changes.length || 'No'} changes of state in ${range}`);
+    ? `Showing the latest ${changes.length} state ${changes.length === 1 ? 'change' : 'changes'} in ${range}. Older events are available.`
+    : `${changes.length || 'No'} state ${changes.length === 1 ? 'change' : 'changes'} in ${range}`);
 }
 
 // Shows the events that fit the filter.
@@ -72,7 +72,7 @@ async function readDeeds(query) {
   earlier.set('since', [query.get('since'), ...running].sort()[0]);
   const deeds = await get(`deeds?${earlier}`);
   return deeds.map(({ time, who, what, why, action }) =>
-    ({ time, node: who || 'somebody', to: '', reason: `${what}${why && `: ${why}`}`, action }));
+    ({ time, node: who || 'unknown user', to: '', reason: `${what}${why && `: ${why}`}`, action }));
 }
 
 // Keeps each event once; the outcome of an action replaces its beginning. Returns whether anything is new.

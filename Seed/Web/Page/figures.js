@@ -76,7 +76,7 @@ function draw() {
     chart(figure.canvas, { ...values, most: topOf(figure), limited: share, cursor: column, ticks, label: written });
     const { value, text } = problem ? { value: null, text: problem } : answerOf(figure, values, column);
     write(figure.answer, text, problem ? 'problem' : share ? level(value) : '');
-    figure.canvas.ariaLabel = `${figure.name} of ${figure.node}: ${text}`;
+    figure.canvas.ariaLabel = `${figure.node} ${figure.name}: ${text}`;
   }
   write(part('span'), spanText(columns, column), column === undefined ? 'quiet' : '');
 }

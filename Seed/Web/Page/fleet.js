@@ -73,7 +73,7 @@ function drawCounts() {
 // The answer before the table: the seed's sentence, which dashboards show too.
 function drawAnswer() {
   const { level, text, since, rest } = fleet.answer;
-  const hint = fleet.name.length < 2 ? 'Seed token create prints the line that another machine joins by.' : '';
+  const hint = fleet.name.length < 2 ? 'To add a node, run "Seed token create" and run the printed join command on that node.' : '';
   const shares = fleet.day.filter(share => share !== null);
   const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;
   writeAnswer(part('answer'), ...looks[level], `${text}${since ? moment(since) : ''}${rest}`);

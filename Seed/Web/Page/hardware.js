@@ -3,14 +3,14 @@ import { writerOf } from './units.js';
 
 // The states that are worth a word, the worst first: [state, word, look].
 const states = [
-  ['failed', 'failed', 'hot'], ['degraded', 'degraded', 'warm'], ['low', 'almost empty', 'warm'], ['discharging', 'on battery', 'warm'],
+  ['failed', 'failed', 'hot'], ['degraded', 'degraded', 'warm'], ['low', 'low battery', 'warm'], ['discharging', 'on battery', 'warm'],
   ['disconnected', 'unplugged', 'quiet'],
 ];
 
 // The figures of a part, in this order, and the words behind them.
 const figures = [
-  ['hw.gpu.utilization', ''], ['hw.gpu.memory.usage', ' of memory'], ['hw.power', ''], ['hw.fan.speed', ''], ['hw.battery.charge', ''],
-  ['hw.battery.time_left', ' left'], ['hw.ups.utilization', ' load'], ['hw.physical_disk.endurance_utilization', ' of its life left'],
+  ['hw.gpu.utilization', ''], ['hw.gpu.memory.usage', ' memory'], ['hw.power', ''], ['hw.fan.speed', ''], ['hw.battery.charge', ''],
+  ['hw.battery.time_left', ' remaining'], ['hw.ups.utilization', ' load'], ['hw.physical_disk.endurance_utilization', ' life remaining'],
 ];
 
 // The kind of part that a metric is about: gpu, raid, fan.
@@ -56,7 +56,7 @@ export function upkeepOf(metrics) {
   const waiting = valueOf('system.updates.waiting');
   const security = valueOf('system.updates.security');
   return [
-    waiting ? `${waiting} updates waiting${security ? `, ${security} for security` : ''}` : '',
-    valueOf('system.reboot.required') ? 'has to restart' : '',
+    waiting ? `${waiting} ${waiting === 1 ? 'update' : 'updates'} pending${security ? `, ${security} security-related` : ''}` : '',
+    valueOf('system.reboot.required') ? 'reboot required' : '',
   ].filter(Boolean).join(', ');
 }

@@ -6,7 +6,7 @@ import { pitch } from './columns.js';
 import { percent, rate } from './units.js';
 
 export const charts = [
-  { name: 'cpu', up: 'system.cpu.utilization', share: true, written: percent },
+  { name: 'CPU', up: 'system.cpu.utilization', share: true, written: percent },
   { name: 'memory', up: 'system.memory.utilization', share: true, written: percent },
   {
     name: 'network',
@@ -20,7 +20,7 @@ export const charts = [
     up: 'system.disk.io{direction=read}',
     down: 'system.disk.io{direction=write}',
     written: rate,
-    ways: ['↑ read', '↓ written'],
+    ways: ['↑ read', '↓ write'],
   },
 ];
 
@@ -97,7 +97,7 @@ export function answerOf({ written, ways }, { up, down }, cursor) {
   const column = cursor ?? up.findLastIndex(value => value !== null);
   const value = up[column] ?? null;
   if (value === null) {
-    return { value, text: 'no samples' };
+    return { value, text: 'no data' };
   }
   const text = down ? `${ways[0]} ${written(value)}   ${ways[1]} ${written(down[column] ?? null)}` : written(value);
   return { value, text };

@@ -5,7 +5,7 @@ import { moment } from './clock.js';
 import { make, part, write } from './elements.js';
 
 // The fields of a new incident.
-const fields = { title: 'title, for everybody to read', text: 'what is known' };
+const fields = { title: 'public title', text: 'description' };
 
 // Whether there is a public page.
 export const isPublic = (await visitor).public_page;
@@ -30,8 +30,8 @@ function lineOf({ id, title, state, kind, from, updates }) {
     '',
     `${title} `,
     make('span', 'quiet', `${start}: ${updates.at(-1)?.text ?? ''}`),
-    ask('Update', [], { text: 'what is new' }, words => act(`incidents/${id}/update`, words)),
-    ask('End', [], { text: 'how it ended' }, words => act(`incidents/${id}/end`, words)),
+    ask('Update', [], { text: 'status update' }, words => act(`incidents/${id}/update`, words)),
+    ask('End', [], { text: 'resolution' }, words => act(`incidents/${id}/end`, words)),
   );
 }
 
@@ -48,6 +48,6 @@ export async function showIncidents() {
   }
   part('told').replaceChildren(...current.map(lineOf));
   if (!part('open').childElementCount) {
-    part('open').append(askIncident('Open an incident'));
+    part('open').append(askIncident('Post incident'));
   }
 }

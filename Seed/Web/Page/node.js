@@ -16,7 +16,7 @@ const mostLines = 8; // of a table
 
 const name = new URLSearchParams(location.search).get('name') ?? '';
 const figures = charts.map(shown => figureOf(shown, name, make('h2', '', shown.name)));
-const endMaintenance = ask('End the maintenance', [], {}, () => maintain({ for: '0s' }));
+const endMaintenance = ask('End maintenance', [], {}, () => maintain({ for: '0s' }));
 
 // Announces or ends a maintenance, and shows the outcome.
 async function maintain(words) {
@@ -35,12 +35,12 @@ function showState({ state, since, reason, maintenance_until: until }) {
 function showFacts(node) {
   const facts = {
     address: node.address,
-    system: `${node.os}, ${node.kernel}`,
-    machine: `${node.cores} cores, ${size(node.memory_bytes)}`,
-    'runs for': node.booted ? length(Date.parse(node.time) - Date.parse(node.booted)) : 'unknown',
+    OS: `${node.os}, ${node.kernel}`,
+    hardware: `${node.cores} ${node.cores === 1 ? 'core' : 'cores'}, ${size(node.memory_bytes)}`,
+    uptime: node.booted ? length(Date.parse(node.time) - Date.parse(node.booted)) : 'unknown',
     labels: node.labels || 'none',
     agent: node.agent_version,
-    ...upkeepOf(node.metrics) && { upkeep: upkeepOf(node.metrics) },
+    ...upkeepOf(node.metrics) && { updates: upkeepOf(node.metrics) },
   };
   part('facts').replaceChildren(...Object.entries(facts).map(([key, text]) =>
     make('div', '', make('dt', '', key), make('dd', '', text))));
@@ -71,7 +71,7 @@ function showFilesystems({ metrics }) {
     .map(({ attributes, value }) => ({ path: attributes.mountpoint, used: value * 100 }))
     .sort((one, other) => other.used - one.used);
   const [fullest] = disks;
-  write(part('fullest'), fullest ? `${percent(fullest.used)} the fullest` : '', fullest ? level(fullest.used) : '');
+  write(part('fullest'), fullest ? `max ${percent(fullest.used)}` : '', fullest ? level(fullest.used) : '');
   part('filesystems').replaceChildren(...disks.slice(0, mostLines).map(({ path, used }) =>
     lineOf(['text', path], [level(used), percent(used)])));
 }
@@ -132,8 +132,8 @@ part('charts').append(...figures.map(({ element }) => element));
 showFigures(figures);
 if (!past) {
   part('acts').append(
-    ask('Announce maintenance', ['30m', '2h', '12h'], { why: 'why' }, maintain),
+    ask('Start maintenance', ['30m', '2h', '12h'], { why: 'reason' }, maintain),
     endMaintenance,
-    actButton('Act', 'ask', name, { node: name }));
+    actButton('Actions', 'ask', name, { node: name }));
 }
 follow(() => past ? `node-at ${past} ${name}` : `node ${name}`, show);

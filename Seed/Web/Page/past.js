@@ -6,7 +6,7 @@ import { part, write } from './elements.js';
 // Shows the moment, and the way back to now.
 export function showPast(time) {
   document.body.classList.add('past');
-  write(document.querySelector('#now .live'), 'PAST');
+  write(document.querySelector('#now .live'), 'HISTORY');
   write(time, moment(past, true));
   const live = new URL(location.href);
   live.searchParams.delete('at');

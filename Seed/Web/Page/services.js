@@ -10,6 +10,7 @@ import { worst } from './states.js';
 import { availability } from './units.js';
 
 const looks = { good: 'up', doubtful: 'suspect', bad: 'down', slow: 'down' }; // of what a place says
+const resultLabels = { good: 'OK', doubtful: 'retrying', bad: 'failed', slow: 'slow', 'not-done': 'skipped', nothing: 'pending' };
 const pause = 2000; // milliseconds between two questions
 const costShare = 20; // reading takes no more than a twentieth of the time, however many services there are
 
@@ -32,7 +33,13 @@ function row(name, state, since, number, reason) {
 const showServices = listIn(document.querySelector('#services tbody'), ({ name }) => name, ({ name, state, since, reason, share }) =>
   row(serviceLink(name), stateOf(state), since, share === null ? '' : availability(share), reason));
 const showPlaces = listIn(part('places'), ({ node }) => node, ({ node, says, since, duration, reason }) =>
-  row(nodeLink(node), make('span', looks[says] ?? 'quiet', says), since, duration === null ? '' : `${duration} ms`, reason));
+  row(
+    nodeLink(node),
+    make('span', looks[says] ?? 'quiet', resultLabels[says] ?? says),
+    since,
+    duration === null ? '' : `${duration} ms`,
+    reason,
+  ));
 
 // Shows one service, and what each place sees of it.
 function drawOne({ name, kind, target, places }) {
@@ -60,20 +67,20 @@ function answerText() {
   const down = services.filter(({ state }) => state === 'down').length;
   const up = services.filter(({ state }) => state === 'up').length;
   if (all < 2) {
-    return all ? `The only service is ${services[0].state}` : 'No service is checked';
+    return all ? `1 check is ${services[0].state}` : 'No checks configured';
   }
   if (down) {
-    return `${down} of ${all} services ${down === 1 ? 'is' : 'are'} down`;
+    return `${down} of ${all} checks ${down === 1 ? 'is' : 'are'} down`;
   }
-  return up < all ? `${up} of ${all} services ${up === 1 ? 'is' : 'are'} up` : `All ${all} services are up`;
+  return up < all ? `${up} of ${all} checks ${up === 1 ? 'is' : 'are'} up` : `All ${all} checks are up`;
 }
 
 // The next step: the file of checks has a fault, or there is none yet.
 function hintText(problem) {
   if (problem) {
-    return `The file of checks is not used as it is: ${problem}`;
+    return `Failed to load the checks file: ${problem}`;
   }
-  return services.length ? '' : 'Seed checks add https://shop.example/ on the seed\'s machine adds one.';
+  return services.length ? '' : 'To add a check, run "Seed checks add https://shop.example/" on the seed host.';
 }
 
 // Reads all services.

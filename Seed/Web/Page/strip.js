@@ -48,7 +48,7 @@ function columnOf(spells, from, name) {
   const isBefore = all.every(({ state }) => state === 'none' || state === 'joining');
   const column = make('i', isBefore ? 'unknown' : trouble?.state ?? '');
   const time = `${past && now() - past > dayLength ? `${day(from)} ` : ''}${clock(from, false)}`;
-  column.dataset.say = `${time}  ${isBefore ? 'not watched' : trouble ? textOf(trouble, name) : 'up'}`;
+  column.dataset.say = `${time}  ${isBefore ? 'not monitored' : trouble ? textOf(trouble, name) : 'up'}`;
   return column;
 }
 

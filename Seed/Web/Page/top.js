@@ -31,7 +31,7 @@ function nameOf({ node, attributes }) {
 // The time of a node's maximum, which leads there.
 function maximumLink({ node, max_time: time }) {
   const at = Date.parse(time);
-  return Object.assign(nodeLink(node, at, moment(at)), { ariaLabel: `${node} at its maximum, ${moment(at)}` });
+  return Object.assign(nodeLink(node, at, moment(at)), { ariaLabel: `View ${node} at peak time ${moment(at)}` });
 }
 
 // The line of a node; share is its part of the highest value.
@@ -55,10 +55,10 @@ function draw({ entries, unit, by, lowest, nodes, nodes_without: without, nodes_
   const written = writerOf(unit);
   const title = document.querySelector('[name=metric]:checked').parentElement.textContent;
   const [first] = entries;
-  const most = lowest ? 'least' : 'most';
-  const unread = failed ? `; the history of ${failed} could not be read` : '';
-  write(part('answer'), first ? `${first.node} had the ${most} ${title}: ${written(first[by])}` : 'No node has this metric');
-  write(part('more'), `${nodes - without} of ${nodes} nodes have it${unread}.`);
+  const most = lowest ? 'Bottom' : 'Top';
+  const unread = failed ? `; failed to read history for ${failed} ${failed === 1 ? 'node' : 'nodes'}` : '';
+  write(part('answer'), first ? `${most} node by ${title}: ${first.node} (${written(first[by])})` : 'No data for this metric');
+  write(part('more'), `${nodes - without} of ${nodes} ${nodes === 1 ? 'node' : 'nodes'} reporting${unread}.`);
   const highest = Math.max(...entries.map(entry => Math.abs(entry[by])));
   document.querySelector('tbody').replaceChildren(...entries.map((entry, index) =>
     rowOf(entry, index + 1, highest ? (Math.abs(entry[by]) / highest).toFixed(3) : 0, written)));
@@ -71,7 +71,7 @@ function draw({ entries, unit, by, lowest, nodes, nodes_without: without, nodes_
 async function read(isNewest) {
   const end = past ?? now();
   const span = chosen('range') * 1000;
-  write(part('more'), `Reading ${length(span)} of all nodes.`);
+  write(part('more'), `Loading ${length(span)} of history for all nodes.`);
   const query = new URLSearchParams({
     metric: chosen('metric'),
     by: chosen('by'),
