@@ -1,4 +1,4 @@
-# A seed, and an agent for the machine that both run on:
+# Runs a seed and an agent that monitors the container host. Usage:
 #   packaging/build.sh && docker compose --file packaging/container/compose.yaml up --detach
 #   docker compose --file packaging/container/compose.yaml exec seed clustermonitor-seed token create
 services:
@@ -8,7 +8,7 @@ services:
     network_mode: host
     volumes: ["state:/var/lib/clustermonitor"]
     healthcheck:
-      # The image has no curl. With a certificate or another port for the pages (monitor.seed.web), change this too.
+      # The image does not include curl. Update this command if you enable TLS or change the port in monitor.seed.web.
       test:
         - CMD
         - bash
@@ -22,7 +22,7 @@ services:
     build: {context: ../.., dockerfile: packaging/container/Containerfile, target: agent}
     restart: unless-stopped
     depends_on: [seed]
-    # It finds the certificate by which this machine's own agents may report, so it need not join.
+    # The agent uses the local agent certificate from the shared volume, so it does not need to join.
     command: [clustermonitor-agent, --seed, "127.0.0.1:4053"]
     network_mode: host
     pid: host
