@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Issues single-use tickets that each authorize one action within <see cref="Lifetime"/>. Tickets prevent delayed or duplicated messages from
-/// running an action late or twice.
+/// Issues single-use tickets that each authorize one action within <see cref="Lifetime"/>. Tickets prevent delayed or duplicated messages
+/// from running an action late or twice.
 /// </summary>
 public sealed class ActionTickets(TimeProvider time)
 {

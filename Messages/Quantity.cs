@@ -26,7 +26,8 @@ public static class Quantity
         : AppendSuffix('%', WriteNumber(Math.Floor(fraction * 100_00) / 100, "F2", buffer), buffer);
 
     /// <summary>Formats a data rate in decimal units with three significant digits, for example <c>912 B</c> or <c>9.31 MB</c>.</summary>
-    public static ReadOnlySpan<char> Rate(double bytesPerSecond, Span<char> buffer) => WriteScaled(bytesPerSecond, 1000, DecimalUnits, buffer);
+    public static ReadOnlySpan<char> Rate(double bytesPerSecond, Span<char> buffer) =>
+        WriteScaled(bytesPerSecond, 1000, DecimalUnits, buffer);
 
     /// <summary>Formats a memory or disk size in binary units with three significant digits, for example <c>15.6 GiB</c>.</summary>
     public static ReadOnlySpan<char> Size(double bytes, Span<char> buffer) => WriteScaled(bytes, 1024, BinaryUnits, buffer);

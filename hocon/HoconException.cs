@@ -50,7 +50,8 @@ public sealed partial class HoconException : Exception
             return problem;
         }
 
-        var text = LongWordRegex().Replace(problem, word => word.Value.Contains('@', StringComparison.Ordinal) ? "…" : $"{word.Value[..50]}…");
+        var text = LongWordRegex()
+            .Replace(problem, word => word.Value.Contains('@', StringComparison.Ordinal) ? "…" : $"{word.Value[..50]}…");
         return text.Length <= MaxLength ? text
             : $"{text[..(text.LastIndexOfAny(WordDelimiters, MaxLength / 2) + 1)]}…"
                 + $"{text[text.IndexOfAny(WordDelimiters, text.Length - (MaxLength / 2))..]}";

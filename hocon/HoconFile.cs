@@ -60,9 +60,11 @@ public static class HoconFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
-            throw CreateReadException(path, e is UnauthorizedAccessException ? "permission denied; grant the current user read access" : e.Message);
+            throw CreateReadException(
+                path, e is UnauthorizedAccessException ? "permission denied; grant the current user read access" : e.Message);
         }
     }
 
-    private static HoconException CreateReadException(string path, string reason) => new(new HoconOrigin(path, 0, 0), $"cannot read file: {reason}");
+    private static HoconException CreateReadException(string path, string reason) =>
+        new(new HoconOrigin(path, 0, 0), $"cannot read file: {reason}");
 }

@@ -30,9 +30,10 @@ public static partial class HoconPath
     /// <summary>Renders keys as a path expression that round-trips through <see cref="Parse"/>.</summary>
     public static string Render(IEnumerable<string> keys) => string.Join('.', keys.Select(RenderKey));
 
-    internal static string RenderKey(string key) => UnquotedPathRegex().IsMatch(key) && !key.Contains('.', StringComparison.Ordinal) && key != "include"
-        ? key
-        : HoconRenderer.Quote(key);
+    internal static string RenderKey(string key) =>
+        UnquotedPathRegex().IsMatch(key) && !key.Contains('.', StringComparison.Ordinal) && key != "include"
+            ? key
+            : HoconRenderer.Quote(key);
 
     [GeneratedRegex(@"\A[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*\z", RegexOptions.CultureInvariant)]
     private static partial Regex UnquotedPathRegex();

@@ -177,7 +177,9 @@ public sealed class HoconObject : HoconValue
         if (value.Size > HoconLimits.MaxResultSize)
         {
             throw new HoconException(
-                value.Origin, $"configuration exceeds the limit of {HoconLimits.MaxResultSize} characters; check for substitutions that expand exponentially");
+                value.Origin,
+                $"configuration exceeds the limit of {HoconLimits.MaxResultSize} characters; "
+                    + $"check for substitutions that expand exponentially");
         }
 
         return value;

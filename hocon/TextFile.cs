@@ -66,7 +66,10 @@ public static class TextFile
 
         // Unblock the waiting thread and close its handle, so that it cannot consume data from a later writer.
         var closeTask = openTask.ContinueWith(
-            completed => completed.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            completed => completed.Result.Dispose(),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
         try
         {
             using var writer = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);

@@ -49,7 +49,8 @@ internal sealed class FactRequiresAttribute : FactAttribute
         "root" => OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess,
         "own-networks" => TryRun("unshare", "--mount", "--net", "true"),
         "own-mounts" => TryRun("unshare", "--mount", "sh", "-c", OverlayMountScript),
-        _ when requirement.StartsWith("MONITOR_TEST_", StringComparison.Ordinal) => Environment.GetEnvironmentVariable(requirement) is not null,
+        _ when requirement.StartsWith("MONITOR_TEST_", StringComparison.Ordinal) =>
+            Environment.GetEnvironmentVariable(requirement) is not null,
         _ => FindExecutable(requirement) is not null,
     };
 

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Client.Connection;
 
 /// <summary>
-/// Tracks a single node action or log stream from request to completion. Send <see cref="NextMessage"/> to the seed and pass each response to
-/// <see cref="HandleResponse"/> until no message remains. Views use <see cref="CreateRequest"/> instead.
+/// Tracks a single node action or log stream from request to completion. Send <see cref="NextMessage"/> to the seed and pass each response
+/// to <see cref="HandleResponse"/> until no message remains. Views use <see cref="CreateRequest"/> instead.
 /// </summary>
 /// <param name="command">The command to run, without a ticket.</param>
 internal sealed class ActionSession(DoAction command, TimeProvider time)
@@ -50,7 +50,11 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
 
     /// <summary>Wraps the next message in a request for use by a view. Returns null if the action has finished.</summary>
     public SeedRequest? CreateRequest() => NextMessage is { } request
-        ? new SeedRequest($"action {_command.Node} {_command.Verb} {_command.Target} {_responseCount}", request, HandleResponse) { Timeout = RequestTimeout }
+        ? new SeedRequest(
+            $"action {_command.Node} {_command.Verb} {_command.Target} {_responseCount}",
+            request,
+            HandleResponse)
+        { Timeout = RequestTimeout }
         : null;
 
     /// <summary>Stops a log stream. A running action is not canceled.</summary>

@@ -53,7 +53,8 @@ internal sealed class SeedLink : IAsyncDisposable
         Open(run, seed, certificateOverride, SeedList.Read(new DataFolder(run.Settings.GetString("monitor.data")).DashboardSeedListFile));
 
     /// <summary>Opens a connection to the specified seed without failover.</summary>
-    public static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles certificateOverride) => Open(run, seed, certificateOverride, SeedRoster.Empty);
+    public static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles certificateOverride) =>
+        Open(run, seed, certificateOverride, SeedRoster.Empty);
 
     /// <summary>Verifies that the client certificate is readable and returns its files. Defaults to the dashboard certificate.</summary>
     /// <exception cref="UserError">The certificate cannot be read.</exception>
@@ -65,7 +66,8 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             folder.EnsureReadable(
                 file,
-                "on the seed host, pass the seed's --data directory; on other hosts, run `Seed token create --role dashboard` on the seed host "
+                "on the seed host, pass the seed's --data directory; on other hosts, "
+                    + "run `Seed token create --role dashboard` on the seed host "
                     + "and then run the printed join command");
         }
 
@@ -83,7 +85,8 @@ internal sealed class SeedLink : IAsyncDisposable
 
         // In a seed's own data directory, the seed maintains the seed list and renews the certificates.
         var hasJoined = certificateOverride is null && JoinedSeed.HasJoined(folder);
-        var failover = new SeedFailover(actors, new SeedList(SeedRoster.Create([seed], savedSeeds)), hasJoined ? folder.DashboardSeedListFile : null);
+        var failover = new SeedFailover(
+            actors, new SeedList(SeedRoster.Create([seed], savedSeeds)), hasJoined ? folder.DashboardSeedListFile : null);
         var renewalTask = hasJoined ? StartRenewal(actors, certificate, failover.AllAddresses, run.Context.Time) : Task.CompletedTask;
         return new SeedLink(actors, failover, run.Context, renewalTask);
     }
@@ -142,7 +145,8 @@ internal sealed class SeedLink : IAsyncDisposable
             var error = await _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout).ConfigureAwait(false);
             var detail = error.Text.Length > 0 ? $": {error.Text}" : "";
             throw new UserError(
-                $"no response from seed {seed} within {effectiveTimeout.TotalSeconds:0} s{detail}; check that the seed is running, or specify its address "
+                $"no response from seed {seed} within {effectiveTimeout.TotalSeconds:0} s{detail}; check that the seed is running, "
+                    + $"or specify its address "
                     + "with --seed HOST:PORT");
         }
 
@@ -244,7 +248,8 @@ internal sealed class SeedLink : IAsyncDisposable
         {
             var choices = rejection.Choices.Select(c => string.Join(
                 ' ', c.Attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => $"--attr {a.Key}={a.Value}")));
-            return new UsageError($"{rejection.Text.TrimEnd('.')}; choose one: {string.Join(" | ", choices.Order(StringComparer.Ordinal))}");
+            return new UsageError(
+                $"{rejection.Text.TrimEnd('.')}; choose one: {string.Join(" | ", choices.Order(StringComparer.Ordinal))}");
         }
 
         return rejection.Reason is QueryRefusal.BadRange or QueryRefusal.TooLarge

@@ -19,7 +19,13 @@ internal readonly struct SeriesDto(HistoryAnswer response, HistorySeries series)
         {
             for (var i = 0; i < series.TimeMs.Count; i++)
             {
-                yield return [series.TimeMs[i], Json.FiniteOrNull(series.MinOf(i)), Json.FiniteOrNull(series.Avg[i]), Json.FiniteOrNull(series.MaxOf(i))];
+                yield return
+                [
+                    series.TimeMs[i],
+                    Json.FiniteOrNull(series.MinOf(i)),
+                    Json.FiniteOrNull(series.Avg[i]),
+                    Json.FiniteOrNull(series.MaxOf(i)),
+                ];
             }
         }
     }

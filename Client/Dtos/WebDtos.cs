@@ -62,7 +62,8 @@ internal sealed record MaintenanceDto(
     string Name, string Nodes, string When, string Why, string Public, DateTimeOffset? From, DateTimeOffset? To)
 {
     public MaintenanceDto(PlannedMaintenance maintenance)
-        : this(maintenance.Name, maintenance.Nodes, maintenance.When, maintenance.Why, maintenance.Announcement, Json.ToTimestamp(maintenance.FromMs), Json.ToTimestamp(maintenance.ToMs))
+        : this(maintenance.Name, maintenance.Nodes, maintenance.When, maintenance.Why, maintenance.Announcement, Json.ToTimestamp(
+            maintenance.FromMs), Json.ToTimestamp(maintenance.ToMs))
     {
     }
 }

@@ -55,14 +55,16 @@ internal sealed class EventLog(int capacity = 2000)
     public IReadOnlyList<EventLine> Append(AlertsAnswer response)
     {
         var newLines = new List<EventLine>();
-        foreach (var action in response.Deeds.Select(d => d.Action).Where(a => a is not null && !a.Equals(_actions.GetValueOrDefault(a.Id))))
+        foreach (var action in response.Deeds.Select(d => d.Action)
+            .Where(a => a is not null && !a.Equals(_actions.GetValueOrDefault(a.Id))))
         {
             _actions[action.Id] = action;
             Lines.RemoveAll(l => l.Action?.Id == action.Id);
-            newLines.Add(new EventLine(action.Word.TimeMs, action.NodeId, action.Node, 0, 0, ActionWords.Sentence(action), IsRejected: false)
-            {
-                Action = action,
-            });
+            newLines.Add(
+                new EventLine(action.Word.TimeMs, action.NodeId, action.Node, 0, 0, ActionWords.Sentence(action), IsRejected: false)
+                {
+                    Action = action,
+                });
         }
 
         return Add(newLines);
@@ -105,5 +107,6 @@ internal sealed record EventLine(
     /// <summary>
     /// Formats the state before a transition. Returns "none" for the first transition to distinguish it from an unmonitored period.
     /// </summary>
-    public static string FormatPreviousState(AvailabilityState state) => state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();
+    public static string FormatPreviousState(AvailabilityState state) =>
+        state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();
 }

@@ -10,7 +10,8 @@ internal static class EventPager
 
     /// <param name="query">The query. The limit determines the page size.</param>
     /// <returns>The page and the exclusive end time of the next page, which is null if there are no older events.</returns>
-    public static async Task<(EventsAnswer Response, long? NextToMs)> ReadAsync(Func<EventsQuery, Task<EventsAnswer>> sendQuery, EventsQuery query)
+    public static async Task<(EventsAnswer Response, long? NextToMs)> ReadAsync(
+        Func<EventsQuery, Task<EventsAnswer>> sendQuery, EventsQuery query)
     {
         query = query.Clone();
         while (true)

@@ -30,7 +30,8 @@ internal static class HistoryRequests
             {
                 selected.Add(metric);
             }
-            else if (metric.Name == CpuMetricName && metric.Attributes.FirstOrDefault(a => a.Key == "cpu") is { } core && cores.Add(core.Value))
+            else if (metric.Name == CpuMetricName && metric.Attributes.FirstOrDefault(a => a.Key == "cpu") is { } core
+                && cores.Add(core.Value))
             {
                 var coreTotal = new MetricDescriptorProto { Name = CpuMetricName };
                 coreTotal.Attributes.Add(core.Clone());

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Hocon;
 
@@ -24,7 +23,12 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         return timeIndex < 0 || timeIndex + 1 >= parts.Length
             ? null
             : new MaintenanceDraft(
-                nodes, string.Join(' ', parts[..timeIndex]), parts[timeIndex], parts[timeIndex + 1], zone, string.Join(' ', parts[(timeIndex + 2)..]));
+                nodes,
+                string.Join(' ', parts[..timeIndex]),
+                parts[timeIndex],
+                parts[timeIndex + 1],
+                zone,
+                string.Join(' ', parts[(timeIndex + 2)..]));
     }
 
     /// <summary>Creates the command to send to the seed, which validates the days and the remaining fields.</summary>
@@ -48,7 +52,8 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         var end = duration > TimeSpan.FromDays(1) ? ("for", Duration) : ("to", FormatTime(from.Add(duration)));
         (string Key, string Value)[] fields =
         [
-            ("from", FormatTime(from)), end, ("zone", Zone), ("why", OperatorText.Truncate(Reason)), ("public", OperatorText.Truncate(Announcement)),
+            ("from", FormatTime(from)), end, ("zone", Zone), ("why", OperatorText.Truncate(Reason)),
+            ("public", OperatorText.Truncate(Announcement)),
         ];
         var origin = new HoconOrigin("", 0, 0);
         var terms = Split(Nodes, ' ', ',').ToLookup(term => term.Contains('=', StringComparison.Ordinal));
@@ -72,9 +77,15 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
                     .Select(f => new KeyValuePair<string, HoconValue>(f.Key, new HoconScalar(f.Value, quoted: true, origin))),
             ],
             origin);
-        return new KeepMaintenance { Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"), Maintenance = block.ToHocon(), Who = user };
+        return new KeepMaintenance
+        {
+            Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"),
+            Maintenance = block.ToHocon(),
+            Who = user,
+        };
 
-        HoconArray CreateArray(IEnumerable<string> items) => new([.. items.Select(item => new HoconScalar(item, quoted: true, origin))], origin);
+        HoconArray CreateArray(IEnumerable<string> items) =>
+            new([.. items.Select(item => new HoconScalar(item, quoted: true, origin))], origin);
     }
 
     private static string[] Split(string text, params char[] separators) =>

@@ -19,7 +19,8 @@ internal static class MetricSelectors
         if (name.AsSpan().ContainsAny("*?"))
         {
             throw new UsageError(
-                $"invalid metric \"{name}\": wildcards are only supported in node names; use the full metric name as printed by `NodeAgent sample`");
+                $"invalid metric \"{name}\": wildcards are only supported in node names; "
+                    + $"use the full metric name as printed by `NodeAgent sample`");
         }
 
         var selector = new MetricSelector { Metric = name };

@@ -66,14 +66,16 @@ internal sealed class NodeFilter
         var key = term[..separatorIndex];
         var value = term[(separatorIndex + 1)..];
         return value.EndsWith('*')
-            ? row => row.Identity.Labels.TryGetValue(key, out var actual) && actual.StartsWith(value[..^1], StringComparison.OrdinalIgnoreCase)
+            ? row =>
+                row.Identity.Labels.TryGetValue(key, out var actual) && actual.StartsWith(value[..^1], StringComparison.OrdinalIgnoreCase)
             : row => row.Identity.Labels.TryGetValue(key, out var actual) && actual.Equals(value, StringComparison.OrdinalIgnoreCase);
     }
 
     private static Func<FleetRow, bool>? TryParseComparison(string term)
     {
         var operatorIndex = term.AsSpan().IndexOfAny('<', '>');
-        if (operatorIndex <= 0 || SummaryColumn.Find(term[..operatorIndex]) is not { } column || !TryParseThreshold(term[(operatorIndex + 1)..], column.Unit, out var threshold))
+        if (operatorIndex <= 0 || SummaryColumn.Find(term[..operatorIndex]) is not { } column
+            || !TryParseThreshold(term[(operatorIndex + 1)..], column.Unit, out var threshold))
         {
             return null;
         }

@@ -31,9 +31,13 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
         if (input.Unavailable > 0)
         {
             var (singular, plural) = input.IsHistorical ? ("was", "were") : ("is", "are");
-            var subject = input.UnavailableNodeName.Length > 0 ? $"{input.UnavailableNodeName} {singular} down" : $"{input.Unavailable} of {input.Total} nodes {plural} down";
+            var subject = input.UnavailableNodeName.Length > 0
+                ? $"{input.UnavailableNodeName} {singular} down"
+                : $"{input.Unavailable} of {input.Total} nodes {plural} down";
             var labelText = input.CommonLabel.Key is { } key ? $", all in {key} {input.CommonLabel.Value}" : "";
-            var acknowledgment = !input.AreAlertsLoaded ? "" : input.AcknowledgedBy.Length > 0 ? $"; acknowledged by {input.AcknowledgedBy}" : "; unacknowledged";
+            var acknowledgment = !input.AreAlertsLoaded
+                ? ""
+                : input.AcknowledgedBy.Length > 0 ? $"; acknowledged by {input.AcknowledgedBy}" : "; unacknowledged";
             var others = FormatCount(input.Firing, "more alert firing", "more alerts firing");
             return new(StatusLevel.Critical, $"{subject}{labelText}, since ", input.SinceMs, acknowledgment + others);
         }

@@ -13,8 +13,10 @@ internal static class TopAggregations
     {
         { Count: 0 } => entry.Node,
         var attributes when attributes.TryGetValue("mountpoint", out var mountpoint) => $"{mountpoint} on {entry.Node}",
-        var attributes => $"{string.Join(' ', attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => a.Value))} on {entry.Node}",
+        var attributes =>
+            $"{string.Join(' ', attributes.OrderBy(a => a.Key, StringComparer.Ordinal).Select(a => a.Value))} on {entry.Node}",
     };
 
-    public static TopBy? Find(string name) => All.Any(aggregation => GetName(aggregation) == name) ? All.First(aggregation => GetName(aggregation) == name) : null;
+    public static TopBy? Find(string name) =>
+        All.Any(aggregation => GetName(aggregation) == name) ? All.First(aggregation => GetName(aggregation) == name) : null;
 }

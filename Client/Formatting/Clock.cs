@@ -51,15 +51,18 @@ internal sealed class Clock(TimeProvider time)
         buffer);
 
     /// <summary>Formats a timestamp as <c>18:02</c>, or as <c>Nov 19 18:02</c> if it is not within 20 hours of the current time.</summary>
-    public ReadOnlySpan<char> FormatShortTime(long timeMs, Span<char> buffer) => Format(timeMs, IsRecent(timeMs) ? "HH:mm" : "MMM dd HH:mm", buffer);
+    public ReadOnlySpan<char> FormatShortTime(long timeMs, Span<char> buffer) =>
+        Format(timeMs, IsRecent(timeMs) ? "HH:mm" : "MMM dd HH:mm", buffer);
 
     /// <summary>
     /// Formats a timestamp as <c>18:02:07</c>, or as <c>Nov 19 18:02:07</c> if it is not within 20 hours of the current time.
     /// </summary>
-    public ReadOnlySpan<char> FormatLongTime(long timeMs, Span<char> buffer) => Format(timeMs, IsRecent(timeMs) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
+    public ReadOnlySpan<char> FormatLongTime(long timeMs, Span<char> buffer) =>
+        Format(timeMs, IsRecent(timeMs) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
 
     /// <summary>Formats a timestamp unambiguously as <c>18:02:07</c>, or as <c>Nov 19 18:02:07</c> if the date is not today.</summary>
-    public ReadOnlySpan<char> FormatTimestamp(long timeMs, Span<char> buffer) => Format(timeMs, IsToday(timeMs) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
+    public ReadOnlySpan<char> FormatTimestamp(long timeMs, Span<char> buffer) =>
+        Format(timeMs, IsToday(timeMs) ? "HH:mm:ss" : "MMM dd HH:mm:ss", buffer);
 
     /// <summary>Parses a time entered by the user. Relative times are resolved against the seed's clock.</summary>
     public bool TryParse(string text, out long timeMs)
@@ -68,13 +71,16 @@ internal sealed class Clock(TimeProvider time)
         DateTimeOffset parsed = default;
         var success = !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
             && TimeParser.TryParse(text.TrimStart('-'), time, out parsed);
-        timeMs = success ? (parsed + (text == "now" || char.IsAsciiLetter(text[^1]) ? _seedClockOffset : TimeSpan.Zero)).ToUnixTimeMilliseconds() : 0;
+        timeMs = success
+            ? (parsed + (text == "now" || char.IsAsciiLetter(text[^1]) ? _seedClockOffset : TimeSpan.Zero)).ToUnixTimeMilliseconds()
+            : 0;
         return success;
     }
 
     private bool IsToday(long timeMs) => ToLocalTime(timeMs).Date == ToLocalTime(SeedNowMs).Date;
 
-    private DateTimeOffset ToLocalTime(long timeMs) => TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), time.LocalTimeZone);
+    private DateTimeOffset ToLocalTime(long timeMs) =>
+        TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(timeMs), time.LocalTimeZone);
 
     private bool IsRecent(long timeMs) => Math.Abs(SeedNowMs - timeMs) < 20 * 3_600_000L;
 

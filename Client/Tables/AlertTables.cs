@@ -53,7 +53,8 @@ internal static class AlertTables
 
         foreach (var receiverError in currentFrame.Troubles)
         {
-            yield return $"receiver {receiverError.Receiver} unreachable since {FormatTime(receiverError.SinceMs, clock)}: {receiverError.Error}";
+            yield return $"receiver {receiverError.Receiver} unreachable since {FormatTime(receiverError.SinceMs, clock)}: "
+                + $"{receiverError.Error}";
         }
 
         if (currentFrame.RulesProblem.Length > 0)

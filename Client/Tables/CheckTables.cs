@@ -1,5 +1,4 @@
 using ClusterMonitor.Client.Fleet;
-using ClusterMonitor.Client.Formatting;
 
 namespace ClusterMonitor.Client.Tables;
 
@@ -25,7 +24,11 @@ internal static class CheckTables
         if (rows.Count > 0)
         {
             ReportTables.Write(
-                context, ["CHECK", "STATE", "SINCE", "24h", "LATENCY", "TARGET", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 4);
+                context,
+                ["CHECK", "STATE", "SINCE", "24h", "LATENCY", "TARGET", "REASON"],
+                rows,
+                firstNumericColumn: 3,
+                lastNumericColumn: 4);
         }
         else if (frame.Problem.Length == 0)
         {
@@ -59,7 +62,8 @@ internal static class CheckTables
         {
             var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " (ongoing)" : "";
             context.Out.WriteLine(ControlCharEscaper.Escape(
-                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: {outage.Reason}"));
+                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: "
+                    + $"{outage.Reason}"));
         }
 
         if (check.Outages.Count == 0)
@@ -89,7 +93,11 @@ internal static class CheckTables
             p.Last?.Reason ?? "",
         }).ToList();
         ReportTables.Write(
-            context, ["LOCATION", "RESULT", "DNS", "CONNECT", "TLS", "FIRST BYTE", "TOTAL", "REASON"], rows, firstNumericColumn: 2, lastNumericColumn: 6);
+            context,
+            ["LOCATION", "RESULT", "DNS", "CONNECT", "TLS", "FIRST BYTE", "TOTAL", "REASON"],
+            rows,
+            firstNumericColumn: 2,
+            lastNumericColumn: 6);
     }
 
     /// <summary>Returns the highest latency in microseconds among the locations where the check passes, or 0 if there are none.</summary>

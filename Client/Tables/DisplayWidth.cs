@@ -104,8 +104,8 @@ internal static class DisplayWidth
         text[i] < 0x7F && (i + 1 == text.Length || text[i + 1] < 0x300) && text[i] != '\r';
 
     /// <summary>
-    /// Determines whether terminals may render the grapheme with a different width than <see cref="GetRuneWidth"/> reports, in which case the cursor
-    /// must be repositioned.
+    /// Determines whether terminals may render the grapheme with a different width than <see cref="GetRuneWidth"/> reports, in which case
+    /// the cursor must be repositioned.
     /// </summary>
     public static bool HasAmbiguousWidth(string grapheme) => grapheme.Length != 1 || HasAmbiguousWidth(grapheme[0]);
 

@@ -1,5 +1,4 @@
 using ClusterMonitor.Client.Fleet;
-using ClusterMonitor.Client.Formatting;
 using Spectre.Console;
 
 namespace ClusterMonitor.Client.Tables;
@@ -84,7 +83,8 @@ internal static class ReportTables
         var hasAttributes = response.Entries.Any(e => e.Attributes.Count > 0);
         context.Out.WriteLine(ControlCharEscaper.Escape(
             $"{selectorText} by {TopAggregations.GetName(query.By)}{(query.Lowest ? ", lowest first" : "")}: "
-                + $"{response.Entries.Count} {(hasAttributes ? "series on" : "of")} {response.Nodes} {(response.Nodes == 1 ? "node" : "nodes")}{noDataText}{failedText}"));
+                + $"{response.Entries.Count} {(hasAttributes ? "series on" : "of")} {response.Nodes} "
+                + $"{(response.Nodes == 1 ? "node" : "nodes")}{noDataText}{failedText}"));
 
         string FormatValue(double value) => Quantity.Measure(value, response.Unit, buffer).ToString();
     }
@@ -110,7 +110,8 @@ internal static class ReportTables
         foreach (var line in lines)
         {
             context.Out.WriteLine(
-                ControlCharEscaper.Escape($"{clock.FormatLongTime(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToStateName,-12}  {line.Reason}"));
+                ControlCharEscaper.Escape(
+                    $"{clock.FormatLongTime(line.TimeMs, buffer)}  {line.Name,-20}  {line.ToStateName,-12}  {line.Reason}"));
         }
     }
 
@@ -131,7 +132,8 @@ internal static class ReportTables
     /// <summary>Writes a table on a terminal, or plain columns when the output is redirected.</summary>
     /// <param name="firstNumericColumn">The index of the first right-aligned column, or -1 for none.</param>
     /// <param name="lastNumericColumn">The index of the last right-aligned column.</param>
-    public static void Write(ProgramContext context, string[] headers, List<string[]> rows, int firstNumericColumn = -1, int lastNumericColumn = -1)
+    public static void Write(
+        ProgramContext context, string[] headers, List<string[]> rows, int firstNumericColumn = -1, int lastNumericColumn = -1)
     {
         if (context.Terminals.Output)
         {
@@ -143,7 +145,8 @@ internal static class ReportTables
         }
     }
 
-    private static void WriteTable(ProgramContext context, string[] headers, List<string[]> rows, int firstNumericColumn, int lastNumericColumn)
+    private static void WriteTable(
+        ProgramContext context, string[] headers, List<string[]> rows, int firstNumericColumn, int lastNumericColumn)
     {
         var table = new Table().Border(TableBorder.Simple);
         for (var i = 0; i < headers.Length; i++)
@@ -171,7 +174,8 @@ internal static class ReportTables
         _ => Color.Grey,
     };
 
-    private static void WriteColumns(TextWriter output, string[] headers, List<string[]> rows, int firstNumericColumn, int lastNumericColumn)
+    private static void WriteColumns(
+        TextWriter output, string[] headers, List<string[]> rows, int firstNumericColumn, int lastNumericColumn)
     {
         var all = rows.Select(r => r.Select(ControlCharEscaper.Escape).ToArray()).Prepend(headers).ToList();
         var widths = headers.Select((_, i) => all.Max(r => DisplayWidth.GetTextWidth(r[i]))).ToArray();

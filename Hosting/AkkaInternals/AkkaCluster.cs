@@ -1,5 +1,3 @@
-using Akka.Remote;
-
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>Exposes internal Akka.NET cluster operations for a seed that hosts multiple actor systems.</summary>

@@ -114,7 +114,8 @@ internal readonly ref struct AkkaMessage
         var isCanonical = !anchor.IsEmpty && TryAppend(anchor.SequenceEqual("/"u8) ? default : anchor, path, ref length);
         for (var fields = new FieldReader(selection, ElementField); isCanonical && fields.MoveNext();)
         {
-            isCanonical = fields.Number != ElementField || (TryAppend("/"u8, path, ref length) && TryAppend(GetChildName(fields.Bytes), path, ref length));
+            isCanonical = fields.Number != ElementField
+                || (TryAppend("/"u8, path, ref length) && TryAppend(GetChildName(fields.Bytes), path, ref length));
         }
 
         return isCanonical ? path[..length] : default;

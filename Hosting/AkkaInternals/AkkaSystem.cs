@@ -31,7 +31,8 @@ internal static class AkkaSystem
     private static void DisposeThreadLocalCaches(ActorSystemImpl system)
     {
         if (system.Provider is RemoteActorRefProvider provider
-            && typeof(RemoteActorRefProvider).GetField("_actorRefResolveThreadLocalCache", NonPublicInstance)?.GetValue(provider) is { } caches)
+            && typeof(RemoteActorRefProvider).GetField("_actorRefResolveThreadLocalCache", NonPublicInstance)?.GetValue(
+                provider) is { } caches)
         {
             var type = Type.GetType("Akka.Remote.Serialization.ActorRefResolveThreadLocalCache, Akka.Remote");
             (type?.GetField("_current", NonPublicInstance)?.GetValue(caches) as IDisposable)?.Dispose();

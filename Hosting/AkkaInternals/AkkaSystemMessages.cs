@@ -30,7 +30,8 @@ internal static class AkkaSystemMessages
 
         if (message.LocalPath.SequenceEqual("/system/cluster/heartbeatReceiver"u8))
         {
-            return message.HasManifest("HB"u8) && WireAddress.MatchesMemberAddress(FieldReader.ReadFirstField(message.Bytes), remoteAddress);
+            return message.HasManifest("HB"u8)
+                && WireAddress.MatchesMemberAddress(FieldReader.ReadFirstField(message.Bytes), remoteAddress);
         }
 
         if (message.LocalPath.SequenceEqual("/system/cluster/core/daemon/heartbeatSender"u8))
@@ -39,9 +40,11 @@ internal static class AkkaSystemMessages
         }
 
         return message.LocalPath.SequenceEqual(ClusterDaemonPath)
-            && (message.HasManifest("Akka.Cluster.GossipStatus, Akka.Cluster"u8) || message.HasManifest("Akka.Cluster.GossipEnvelope, Akka.Cluster"u8)
+            && (message.HasManifest("Akka.Cluster.GossipStatus, Akka.Cluster"u8)
+                || message.HasManifest("Akka.Cluster.GossipEnvelope, Akka.Cluster"u8)
                 ? MatchesUniqueAddress(FieldReader.ReadFirstField(message.Bytes), remoteAddress)
-                : message.HasManifest("Akka.Cluster.InternalClusterAction+ExitingConfirmed, Akka.Cluster"u8) && MatchesUniqueAddress(message.Bytes, remoteAddress));
+                : message.HasManifest("Akka.Cluster.InternalClusterAction+ExitingConfirmed, Akka.Cluster"u8)
+                    && MatchesUniqueAddress(message.Bytes, remoteAddress));
     }
 
     /// <summary>Determines whether a message is an InitJoin request.</summary>

@@ -16,11 +16,13 @@ internal static class WireAddress
     {
         remainder = path;
         return TryConsume(ref remainder, address.Protocol) && TryConsume(ref remainder, "://") && TryConsume(ref remainder, address.System) && TryConsume(ref remainder, "@")
-            && TryConsume(ref remainder, address.Host) && TryConsume(ref remainder, ":") && TryConsumePort(ref remainder, address) && remainder is [(byte)'/', ..];
+            && TryConsume(ref remainder, address.Host) && TryConsume(ref remainder, ":") && TryConsumePort(ref remainder, address)
+            && remainder is [(byte)'/', ..];
     }
 
     /// <summary>Determines whether the <c>AddressData</c> in a cluster message matches the given address.</summary>
-    public static bool MatchesMemberAddress(ReadOnlySpan<byte> addressData, Address address) => Matches(addressData, address, address.Protocol);
+    public static bool MatchesMemberAddress(ReadOnlySpan<byte> addressData, Address address) =>
+        Matches(addressData, address, address.Protocol);
 
     /// <summary>Determines whether the <c>AddressData</c> in a handshake matches the given address.</summary>
     public static bool MatchesHandshakeOrigin(ReadOnlySpan<byte> addressData, Address address) =>

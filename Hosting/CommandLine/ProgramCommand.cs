@@ -30,7 +30,8 @@ public sealed class ProgramCommand
     /// <summary>Adds an option that is bound to a settings key.</summary>
     /// <param name="valueName">The placeholder shown in the help, such as <c>PORT</c>.</param>
     /// <param name="validate">A validator from <see cref="OptionValidators"/>.</param>
-    public void AddOption(string name, string key, string valueName, string description, Func<string, string?> validate, bool recursive = false)
+    public void AddOption(
+        string name, string key, string valueName, string description, Func<string, string?> validate, bool recursive = false)
     {
         var option = new Option<string>(name) { HelpName = valueName, Description = description, Recursive = recursive };
         Bind(option, key, null, validate);
@@ -95,7 +96,8 @@ public sealed class ProgramCommand
     /// The handler. Its second argument loads the settings, and takes the callback described in <see cref="SettingsLoader.Load"/>.
     /// </param>
     public void SetHandlerWithLoader(Func<ProgramContext, Func<Action<string>, MonitorSettings>, Task<int>> handler) => Command.SetAction(
-        arguments => handler(_context, beforeRead => SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments), beforeRead)));
+        arguments =>
+            handler(_context, beforeRead => SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments), beforeRead)));
 
     private void Bind(Option option, string key, string? @fixed, Func<string, string?> validate)
     {

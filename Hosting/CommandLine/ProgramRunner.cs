@@ -31,7 +31,12 @@ public sealed class ProgramRunner
 
         Root = new ProgramCommand(_root, context, []);
         Root.AddOption(
-            "--config", SettingsLoader.ConfigKey, "FILE", "Path to a HOCON configuration file", OptionValidators.ValidateNotEmpty, recursive: true);
+            "--config",
+            SettingsLoader.ConfigKey,
+            "FILE",
+            "Path to a HOCON configuration file",
+            OptionValidators.ValidateNotEmpty,
+            recursive: true);
         Root.AddOption(
             "--data",
             "monitor.data",
@@ -136,7 +141,8 @@ public sealed class ProgramRunner
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
         return unknownToken.StartsWith('-')
             ? $"unknown option {unknownToken}{DidYouMean.FormatHint(unknownToken.Split('=')[0], options)}"
-            : $"unknown command or argument \"{unknownToken}\"{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
+            : $"unknown command or argument "
+                + $"\"{unknownToken}\"{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
     }
 
     private void WriteExceptionDetails(ParseResult parseResult, Exception e)

@@ -55,7 +55,8 @@ public static class CertificateNames
     }
 
     /// <summary>Extracts the node ID from a certificate URI. Returns an empty string if the certificate is not bound to a node.</summary>
-    public static string GetNodeId(string uri) => uri.StartsWith(NodeUriPrefix, StringComparison.Ordinal) ? uri[NodeUriPrefix.Length..] : "";
+    public static string GetNodeId(string uri) =>
+        uri.StartsWith(NodeUriPrefix, StringComparison.Ordinal) ? uri[NodeUriPrefix.Length..] : "";
 
     /// <summary>Determines whether a certificate was issued by the given CA. The validity period is not checked.</summary>
     public static bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate) =>

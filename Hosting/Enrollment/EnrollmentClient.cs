@@ -15,7 +15,8 @@ public sealed record EnrollmentOptions(HostPort Seed, JoinToken Token, string Na
 /// <param name="Certificate">The issued certificate, without the private key.</param>
 /// <param name="Key">The locally generated private key.</param>
 /// <param name="Role">The role granted by the join token.</param>
-public sealed record EnrollmentCredentials(X509Certificate2 Certificate, LocalPrivateKey Key, X509Certificate2 CaCertificate, string Role) : IDisposable
+public sealed record EnrollmentCredentials(X509Certificate2 Certificate, LocalPrivateKey Key, X509Certificate2 CaCertificate, string Role)
+    : IDisposable
 {
     public void Dispose()
     {
@@ -42,7 +43,8 @@ public static class EnrollmentClient
     private static readonly TimeSpan EnrollmentTimeout = TimeSpan.FromSeconds(10);
 
     /// <exception cref="UserError">Enrollment failed or was rejected.</exception>
-    public static async Task<EnrollmentCredentials> RunAsync(EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task<EnrollmentCredentials> RunAsync(
+        EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
         var startTimestamp = time.GetTimestamp();
         try
@@ -57,7 +59,8 @@ public static class EnrollmentClient
         }
     }
 
-    private static async Task<EnrollmentCredentials> EnrollWithTimeoutAsync(EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task<EnrollmentCredentials> EnrollWithTimeoutAsync(
+        EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
         using var timeoutSource = new CancellationTokenSource(EnrollmentTimeout, time);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(timeoutSource.Token, cancellationToken);
@@ -79,7 +82,8 @@ public static class EnrollmentClient
         catch (Exception e) when (e is AuthenticationException or EndOfStreamException or IOException or InvalidProtocolBufferException
             or CryptographicException)
         {
-            throw CreateError(options, "the server did not respond with the ClusterMonitor protocol over TLS 1.3; check the host and port", e);
+            throw CreateError(
+                options, "the server did not respond with the ClusterMonitor protocol over TLS 1.3; check the host and port", e);
         }
         catch (InvalidDataException e)
         {
@@ -87,7 +91,8 @@ public static class EnrollmentClient
         }
     }
 
-    private static async Task<EnrollmentCredentials> EnrollAsync(EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task<EnrollmentCredentials> EnrollAsync(
+        EnrollmentOptions options, TimeProvider time, CancellationToken cancellationToken)
     {
         using var socket = new TcpClient { NoDelay = true };
         await socket.ConnectAsync(options.Seed.Host, options.Seed.Port, cancellationToken).ConfigureAwait(false);
@@ -111,7 +116,8 @@ public static class EnrollmentClient
         {
             var request = CreateRequest(options, key, greeting, time.GetUtcNow());
             await tls.WriteAsync(LinkFrame.Create(FrameKind.Enrollment, request.ToByteArray()), cancellationToken).ConfigureAwait(false);
-            var response = EnrolmentAnswer.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
+            var response = EnrolmentAnswer.Parser.ParseFrom(
+                (await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
             if (response.Refusal.Length > 0)
             {
                 throw new InvalidDataException($"the seed rejected the request: {ControlCharEscaper.Escape(response.Refusal)}");
@@ -130,7 +136,8 @@ public static class EnrollmentClient
         }
     }
 
-    private static EnrolmentRequest CreateRequest(EnrollmentOptions options, LocalPrivateKey key, EnrolmentGreeting greeting, DateTimeOffset now)
+    private static EnrolmentRequest CreateRequest(
+        EnrollmentOptions options, LocalPrivateKey key, EnrolmentGreeting greeting, DateTimeOffset now)
     {
         var isSkewed = (now - DateTimeOffset.FromUnixTimeMilliseconds(greeting.ClockMs)).Duration() > MaxClockSkew;
         return new EnrolmentRequest
@@ -162,7 +169,8 @@ public static class EnrollmentClient
         return frame.Kind switch
         {
             FrameKind.Enrollment => frame.Body,
-            FrameKind.Goodbye => throw new InvalidDataException($"the seed rejected the connection: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
+            FrameKind.Goodbye =>
+                throw new InvalidDataException($"the seed rejected the connection: {LinkFrame.ReadStrings(frame.Body[1..], 1)[0]}"),
             _ => throw new InvalidDataException(NotASeedMessage),
         };
     }
@@ -176,7 +184,8 @@ public static class EnrollmentClient
         if (greeting.Version != 1)
         {
             throw new InvalidDataException(
-                $"unsupported enrollment protocol version {greeting.Version} (expected 1); upgrade the seed or this program, whichever is older");
+                $"unsupported enrollment protocol version {greeting.Version} (expected 1); upgrade the seed or this program, "
+                    + $"whichever is older");
         }
 
         var fingerprint = SHA256.HashData(greeting.Authority.Span);
@@ -185,7 +194,8 @@ public static class EnrollmentClient
             throw new InvalidDataException(string.Create(
                 CultureInfo.InvariantCulture,
                 $"CA fingerprint mismatch (server {FormatFingerprint(fingerprint)}, token "
-                    + $"{FormatFingerprint(options.Token.Fingerprint)}): wrong cluster or possible man-in-the-middle attack; the token was not sent; check "
+                    + $"{FormatFingerprint(options.Token.Fingerprint)}): wrong cluster or possible man-in-the-middle attack; "
+                    + $"the token was not sent; check "
                     + $"the seed address and that the token was created on that seed"));
         }
 
@@ -198,7 +208,8 @@ public static class EnrollmentClient
 
         caCertificate.Dispose();
         throw new InvalidDataException(
-            "the server presented the cluster CA without a valid seed certificate: possible man-in-the-middle attack; the token was not sent");
+            "the server presented the cluster CA without a valid seed certificate: possible man-in-the-middle attack; "
+                + "the token was not sent");
     }
 
     private static string FormatFingerprint(ReadOnlySpan<byte> fingerprint) => Convert.ToHexStringLower(fingerprint[..8]);

@@ -87,7 +87,8 @@ public sealed class DataFolder
         return File.Exists(joined.Certificate) ? joined : LocalAgentCertificate;
     }
 
-    public CertificateFiles GetJoinedAgentCertificate(string nodeName) => CertificateFiles.InDirectory(GetAgentDirectory(nodeName), "agent");
+    public CertificateFiles GetJoinedAgentCertificate(string nodeName) =>
+        CertificateFiles.InDirectory(GetAgentDirectory(nodeName), "agent");
 
     /// <summary>Creates a subdirectory if it does not exist and verifies that it is writable.</summary>
     public void Create(string folder)

@@ -139,7 +139,8 @@ public static class FileModes
     }
 
     /// <summary>Determines whether a file or directory grants any of the specified permissions. Always returns false on Windows.</summary>
-    public static bool GrantsAny(string path, UnixFileMode permissions) => !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & permissions) != 0;
+    public static bool GrantsAny(string path, UnixFileMode permissions) =>
+        !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & permissions) != 0;
 
     public static bool IsMorePermissiveThan(string path, UnixFileMode allowed) =>
         !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ~allowed) != 0;

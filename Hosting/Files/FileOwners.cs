@@ -34,7 +34,8 @@ internal static class FileOwners
 
         if (owner.User != 0 && Chown(ToNullTerminatedUtf8(path), owner.User, owner.Group) != 0)
         {
-            throw new IOException($"failed to change the owner of {path} to the owner of its directory (errno {Marshal.GetLastPInvokeError()})");
+            throw new IOException(
+                $"failed to change the owner of {path} to the owner of its directory (errno {Marshal.GetLastPInvokeError()})");
         }
     }
 

@@ -72,12 +72,15 @@ public static class TrustedPath
         var mode = (UnixFileMode)(statusMode & ~TypeMask);
         if (owner != 0 && owner != FileOwners.EffectiveUser())
         {
-            return $"{entry} is owned by another user (uid {owner}); run chown {(type == SymlinkType ? "-h " : "")}root {ShellQuoting.QuoteIfNeeded(entry)}";
+            return $"{entry} is owned by another user (uid {owner}); "
+                + $"run chown {(type == SymlinkType ? "-h " : "")}root {ShellQuoting.QuoteIfNeeded(entry)}";
         }
 
         // The group bits also hold the ACL mask, so they cover named users and groups.
         var isWritableByOthers = (mode & (UnixFileMode.GroupWrite | UnixFileMode.OtherWrite)) != 0;
         var ignoresMode = type == SymlinkType || (type == DirectoryType && mode.HasFlag(UnixFileMode.StickyBit));
-        return isWritableByOthers && !ignoresMode ? $"{entry} is writable by other users; run chmod go-w {ShellQuoting.QuoteIfNeeded(entry)}" : null;
+        return isWritableByOthers && !ignoresMode
+            ? $"{entry} is writable by other users; run chmod go-w {ShellQuoting.QuoteIfNeeded(entry)}"
+            : null;
     }
 }

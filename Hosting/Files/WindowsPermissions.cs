@@ -41,7 +41,8 @@ public static class WindowsPermissions
             && new DirectoryInfo(path).GetAccessControl(AccessControlSections.Owner).GetOwner(typeof(SecurityIdentifier)) is { } owner
             && !GetTrustedSids().Contains(owner))
         {
-            throw new UserError($"{path} is owned by another user ({owner}) who could tamper with the agent; remove the directory and try again");
+            throw new UserError(
+                $"{path} is owned by another user ({owner}) who could tamper with the agent; remove the directory and try again");
         }
     }
 

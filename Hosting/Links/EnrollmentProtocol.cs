@@ -43,7 +43,8 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
         }
     }
 
-    private async Task ExchangeAsync(LinkStream stream, IEnrollmentHandler handler, IPAddress remoteAddress, CancellationToken cancellationToken)
+    private async Task ExchangeAsync(
+        LinkStream stream, IEnrollmentHandler handler, IPAddress remoteAddress, CancellationToken cancellationToken)
     {
         await stream.WriteAsync(LinkFrame.Create(FrameKind.Enrollment, handler.Greeting), cancellationToken).ConfigureAwait(false);
         using var reader = new FrameReader(stream.Stream, MaxRequestSize + 1);

@@ -52,7 +52,8 @@ public sealed class InboundMessageFilter(
         {
             var envelope = AkkaPayload.ExtractEnvelope(payload.Span, from);
             return envelope.IsEmpty
-                || AkkaSystemMessages.IsMembershipMessage(AkkaMessage.Read(envelope, from, to, stackalloc byte[AkkaMessage.MaxPathLength]), from);
+                || AkkaSystemMessages.IsMembershipMessage(
+                    AkkaMessage.Read(envelope, from, to, stackalloc byte[AkkaMessage.MaxPathLength]), from);
         }
         catch (InvalidDataException)
         {
@@ -66,7 +67,9 @@ public sealed class InboundMessageFilter(
         try
         {
             var envelope = AkkaPayload.ExtractEnvelope(payload.Span, remote);
-            return envelope.IsEmpty ? default : Inspect(AkkaMessage.Read(envelope, remote, local, stackalloc byte[AkkaMessage.MaxPathLength]));
+            return envelope.IsEmpty
+                ? default
+                : Inspect(AkkaMessage.Read(envelope, remote, local, stackalloc byte[AkkaMessage.MaxPathLength]));
         }
         catch (InvalidDataException e)
         {
@@ -89,12 +92,16 @@ public sealed class InboundMessageFilter(
                 return default;
             case AkkaSystemMessages.SystemSerializer:
                 // System messages are sequenced, so dropping one would block all later ones permanently. Close the link instead.
-                return new FilterResult($"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send this system message", ShouldCloseLink: true);
+                return new FilterResult(
+                    $"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send this system message", ShouldCloseLink: true);
             default:
                 // Invoke the policy anyway so that it records the denial.
                 var denial = authorize(peer, ParsePath(message.LocalPath), new AkkaInternalMessage(message.Serializer));
                 return new FilterResult(
-                    denial?.Reason ?? $"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send {nameof(AkkaInternalMessage)} to this actor", denial?.Response, GetSender(message));
+                    denial?.Reason
+                        ?? $"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send {nameof(AkkaInternalMessage)} to this actor",
+                        denial?.Response,
+                        GetSender(message));
         }
     }
 
@@ -110,7 +117,9 @@ public sealed class InboundMessageFilter(
             return new FilterResult("failed to deserialize the message; the peer may be running a newer version");
         }
 
-        return authorize(peer, ParsePath(message.LocalPath), content) is { } denial ? new FilterResult(denial.Reason, denial.Response, GetSender(message)) : default;
+        return authorize(peer, ParsePath(message.LocalPath), content) is { } denial
+            ? new FilterResult(denial.Reason, denial.Response, GetSender(message))
+            : default;
     }
 
     private static string? GetSender(in AkkaMessage message) => message.Sender.IsEmpty ? null : Encoding.UTF8.GetString(message.Sender);

@@ -22,8 +22,9 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
             LinkSockets.Configure(socket);
             var address = (socket.RemoteEndPoint as IPEndPoint)?.Address; // Null if the peer has disconnected.
             stage = "TCP connected, no TLS response";
-            var (tlsStream, peerCertificate) = await tls.ConnectAsync(new NetworkStream(socket, ownsSocket: true), seed.Host, now(), timeoutSource.Token)
-                .ConfigureAwait(false);
+            var (tlsStream, peerCertificate) =
+                await tls.ConnectAsync(new NetworkStream(socket, ownsSocket: true), seed.Host, now(), timeoutSource.Token)
+                    .ConfigureAwait(false);
             PeerIdentity peer;
             using (peerCertificate)
             {
@@ -38,7 +39,8 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
                 throw new LinkException($"seed {seed} was rejected: {reason}");
             }
 
-            await stream.WriteAsync(new LinkHello(localAddress.ToString(), seed.ToString()).ToFrame(), timeoutSource.Token).ConfigureAwait(false);
+            await stream.WriteAsync(new LinkHello(localAddress.ToString(), seed.ToString()).ToFrame(), timeoutSource.Token)
+                .ConfigureAwait(false);
             var reader = new FrameReader(tlsStream, LinkHello.MaxFrameSize);
             var hello = await ReadHelloAsync(reader, timeoutSource.Token).ConfigureAwait(false);
             reader.MaxFrameSize = settings.MaxFrameSize;
@@ -52,10 +54,13 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
                 e switch
                 {
                     SocketException socketException => $"cannot connect to {seed}: {FormatSocketError(socketException)}",
-                    OperationCanceledException when cancellationToken.IsCancellationRequested => $"connection attempt to {seed} was canceled",
-                    OperationCanceledException => $"connection to {seed} timed out after {settings.HandshakeTimeout.TotalSeconds:0.#} s: {stage}",
+                    OperationCanceledException when cancellationToken.IsCancellationRequested =>
+                        $"connection attempt to {seed} was canceled",
+                    OperationCanceledException =>
+                        $"connection to {seed} timed out after {settings.HandshakeTimeout.TotalSeconds:0.#} s: {stage}",
                     AuthenticationException =>
-                        $"cannot connect to {seed}: TLS handshake failed: {e.GetBaseException().Message}; check that the server supports TLS 1.3",
+                        $"cannot connect to {seed}: TLS handshake failed: {e.GetBaseException().Message}; "
+                            + $"check that the server supports TLS 1.3",
                     EndOfStreamException => $"cannot connect to {seed}: {e.Message} after the TLS handshake",
                     _ => $"cannot connect to {seed}: {e.Message}",
                 },

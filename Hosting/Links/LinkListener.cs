@@ -33,7 +33,8 @@ internal sealed class LinkListener : IDisposable
 
     /// <summary>Accepts connections until the listener is disposed.</summary>
     /// <param name="onAccepted">Takes ownership of a connection after the peer's hello has been received.</param>
-    public async Task AcceptAsync(Func<LinkTls> tls, LinkAuthorizer authorizer, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
+    public async Task AcceptAsync(
+        Func<LinkTls> tls, LinkAuthorizer authorizer, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
     {
         while (true)
         {
@@ -107,7 +108,8 @@ internal sealed class LinkListener : IDisposable
             var reason = e is OperationCanceledException
                 ? $"no {(peer is null ? "TLS handshake" : "hello")} within {_settings.HandshakeTimeout.TotalSeconds:0.#} s"
                 : e.GetBaseException().Message;
-            _onRejected($"connection from {peer?.Name ?? ""}{(peer is null ? remoteAddress : $" ({peer.Description})")} rejected: {reason}");
+            _onRejected(
+                $"connection from {peer?.Name ?? ""}{(peer is null ? remoteAddress : $" ({peer.Description})")} rejected: {reason}");
             if (stream is not null && e is InvalidDataException)
             {
                 await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, reason).ConfigureAwait(false);
@@ -169,7 +171,9 @@ internal sealed class LinkListener : IDisposable
 /// Returns null if the peer may connect; otherwise, the rejection reason. Invoked for each handshake, and for all links by
 /// <see cref="PeerLinks.ReauthorizeLinks"/>.
 /// </param>
-/// <param name="AuthorizeMessage">Returns null if the peer may send the message to the actor. Invoked for every message from a non-seed peer.</param>
+/// <param name="AuthorizeMessage">
+/// Returns null if the peer may send the message to the actor. Invoked for every message from a non-seed peer.
+/// </param>
 /// <param name="EnrollmentHandler">Issues certificates to peers that do not have one.</param>
 public sealed record LinkAuthorizer(
     Func<PeerIdentity, string?> AuthorizePeer,

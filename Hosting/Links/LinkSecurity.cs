@@ -46,11 +46,18 @@ public abstract class LocalPrivateKey : IDisposable
 internal abstract class TlsClient
 {
     /// <summary>Gets the server certificate context. Only seeds accept connections, and seeds run only on Linux.</summary>
-    public virtual SslStreamCertificateContext ServerContext => throw new PlatformNotSupportedException("seeds are only supported on Linux");
+    public virtual SslStreamCertificateContext ServerContext =>
+        throw new PlatformNotSupportedException("seeds are only supported on Linux");
 
-    /// <param name="policy">The chain policy for the peer's certificate, or null if <paramref name="validateCertificate"/> does not need a chain.</param>
+    /// <param name="policy">
+    /// The chain policy for the peer's certificate, or null if <paramref name="validateCertificate"/> does not need a chain.
+    /// </param>
     /// <param name="validateCertificate">Invoked during the handshake. Returning false aborts the handshake.</param>
     /// <exception cref="System.Security.Authentication.AuthenticationException">The handshake failed.</exception>
     public abstract Task<Stream> ConnectAsync(
-        Stream socket, string host, X509ChainPolicy? policy, RemoteCertificateValidationCallback validateCertificate, CancellationToken cancellationToken);
+        Stream socket,
+        string host,
+        X509ChainPolicy? policy,
+        RemoteCertificateValidationCallback validateCertificate,
+        CancellationToken cancellationToken);
 }

@@ -15,7 +15,8 @@ internal sealed class LinkStream(Socket socket, Stream stream)
     /// </summary>
     public Task Drained { get; private set; } = Task.CompletedTask;
 
-    public ValueTask WriteAsync(ReadOnlyMemory<byte> frame, CancellationToken cancellationToken = default) => stream.WriteAsync(frame, cancellationToken);
+    public ValueTask WriteAsync(ReadOnlyMemory<byte> frame, CancellationToken cancellationToken = default) =>
+        stream.WriteAsync(frame, cancellationToken);
 
     public async Task SendGoodbyeAndCloseAsync(GoodbyeCode code, string reason)
     {

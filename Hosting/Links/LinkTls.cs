@@ -38,7 +38,8 @@ internal sealed class LinkTls
     /// Performs the server handshake. The handshake completes even for a rejected peer, so that the reason can be sent to the peer.
     /// </summary>
     /// <returns>The peer's certificate, if any, and the rejection reason, which is null if the peer is accepted.</returns>
-    public async Task<(X509Certificate2? Certificate, string? RejectionReason)> AcceptAsync(SslStream tls, DateTimeOffset now, CancellationToken cancellationToken)
+    public async Task<(X509Certificate2? Certificate, string? RejectionReason)> AcceptAsync(
+        SslStream tls, DateTimeOffset now, CancellationToken cancellationToken)
     {
         (X509Certificate2? Certificate, string? RejectionReason) peer = (null, "no certificate was presented");
         var options = new SslServerAuthenticationOptions
@@ -80,7 +81,8 @@ internal sealed class LinkTls
                 (_, certificate, chain, errors) =>
                 {
                     peer = ValidateCertificate(certificate as X509Certificate2, chain, errors, now);
-                    if (peer.RejectionReason is null && CertificateNames.GetRole(peer.Certificate!) is var role && role != AkkaConfig.SeedRole)
+                    if (peer.RejectionReason is null && CertificateNames.GetRole(peer.Certificate!) is var role
+                        && role != AkkaConfig.SeedRole)
                     {
                         peer.RejectionReason = $"peer certificate has role '{role}', expected '{AkkaConfig.SeedRole}'";
                     }
@@ -197,7 +199,8 @@ internal static class LinkSockets
     private static void ConfigureWindows(Socket socket)
     {
         const int Enabled = 1, KeepAliveTimeMs = 20_000, KeepAliveIntervalMs = 1500;
-        socket.IOControl(IOControlCode.KeepAliveValues, [.. MemoryMarshal.AsBytes<int>([Enabled, KeepAliveTimeMs, KeepAliveIntervalMs])], null);
+        socket.IOControl(
+            IOControlCode.KeepAliveValues, [.. MemoryMarshal.AsBytes<int>([Enabled, KeepAliveTimeMs, KeepAliveIntervalMs])], null);
         try
         {
             socket.SetSocketOption(SocketOptionLevel.Tcp, (SocketOptionName)TcpMaxRt, s_userTimeoutMs / 1000);

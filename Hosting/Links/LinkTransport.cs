@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Akka.Remote;
 using Akka.Remote.Transport;
 
 namespace ClusterMonitor.Hosting.Links;
@@ -60,7 +59,8 @@ public sealed class LinkTransport : Transport
         try
         {
             var link = await Links.GetRouteAsync(remoteAddress).ConfigureAwait(false);
-            var channel = new LinkChannel(link, _localAddress.ToAddress(Scheme), remoteAddress, CreateInboundFilter(link, LinkAddress.From(remoteAddress))).Start();
+            var channel = new LinkChannel(
+                link, _localAddress.ToAddress(Scheme), remoteAddress, CreateInboundFilter(link, LinkAddress.From(remoteAddress))).Start();
             channel.Id = link.OpenChannel(channel, LinkAddress.From(remoteAddress).ToString(), _localAddress.ToString());
             if (Links.Settings.IsListener && link.Peer.Role == PeerRoles.Seed)
             {
@@ -95,7 +95,8 @@ public sealed class LinkTransport : Transport
                 return "the actor system is still starting";
             }
 
-            var association = new LinkChannel(link, _localAddress.ToAddress(Scheme), from.ToAddress(Scheme), CreateInboundFilter(link, from))
+            var association = new LinkChannel(
+                link, _localAddress.ToAddress(Scheme), from.ToAddress(Scheme), CreateInboundFilter(link, from))
             {
                 Id = channel,
                 OnClosed = () => CloseOutboundChannel(from),
@@ -144,7 +145,8 @@ public sealed class LinkTransport : Transport
             return null;
         }
 
-        var filter = new InboundMessageFilter(link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage);
+        var filter = new InboundMessageFilter(
+            link.Peer, from.ToAddress(), _localAddress.ToAddress(), _system.Serialization, Links.AuthorizeMessage);
         return payload =>
         {
             var result = filter.Inspect(payload);

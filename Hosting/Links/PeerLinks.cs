@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Akka.Actor.Setup;
 
 namespace ClusterMonitor.Hosting.Links;
 
@@ -78,7 +77,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     internal LinkAddress LocalAddress { get; private set; }
 
     /// <summary>Returns null if the peer may send the message to the actor; otherwise, the denial.</summary>
-    internal AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? to, object message) => _authorizer?.AuthorizeMessage(peer, to, message);
+    internal AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? to, object message) =>
+        _authorizer?.AuthorizeMessage(peer, to, message);
 
     /// <summary>
     /// Gets or sets the actor that receives a <see cref="JoinRequested"/> message for each joining agent. If null, the local cluster
@@ -257,7 +257,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 
     private Link? Find(Address address) => Find(LinkAddress.From(address));
 
-    private LinkAddress? FindDialedAddress(HostPort seed) => _dialTargets.FirstOrDefault(d => d.Value == seed).Key is { Port: > 0 } known ? known : null;
+    private LinkAddress? FindDialedAddress(HostPort seed) =>
+        _dialTargets.FirstOrDefault(d => d.Value == seed).Key is { Port: > 0 } known ? known : null;
 
     /// <summary>Dials a seed. Concurrent callers share a single attempt.</summary>
     private async Task<Link> DialAsync(HostPort seed)
@@ -289,7 +290,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 
     private async Task<Link> CreateOutboundLinkAsync(HostPort seed)
     {
-        var (stream, peer, address, reader) = await _dialer.DialAsync(_tls, LocalAddress, seed, CancellationToken.None).ConfigureAwait(false);
+        var (stream, peer, address, reader) = await _dialer.DialAsync(_tls, LocalAddress, seed, CancellationToken.None)
+            .ConfigureAwait(false);
         if (address == LocalAddress || _closed)
         {
             stream.Close();
@@ -361,7 +363,8 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 
         if (peer.Role == PeerRoles.Seed && await IsSimultaneousDialAsync(address).ConfigureAwait(false))
         {
-            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "duplicate connection: an outbound link already exists").ConfigureAwait(false);
+            await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "duplicate connection: an outbound link already exists")
+                .ConfigureAwait(false);
             return;
         }
 
@@ -397,7 +400,9 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 
         var isSameIdentity = (existing.Peer.Name, existing.Peer.Role, existing.Peer.NodeId) == (peer.Name, peer.Role, peer.NodeId);
         var canTakeOver = Equals(existing.Peer.Address, peer.Address) || NowMs - existing.LastReceivedMs > LivenessTimeoutMs;
-        return isSameIdentity && canTakeOver ? null : $"address {address} is already in use by {existing.Peer.Name} ({existing.Peer.Description})";
+        return isSameIdentity && canTakeOver
+            ? null
+            : $"address {address} is already in use by {existing.Peer.Name} ({existing.Peer.Description})";
     }
 
     private sealed class Provider : ExtensionIdProvider<PeerLinks>

@@ -6,7 +6,8 @@ public static class SeedActorPaths
     /// Returns the path of an actor on a seed. The path uses the dial address until a link has provided the seed's advertised address.
     /// </summary>
     /// <param name="actorName">The actor name under <c>/user</c>.</param>
-    public static string GetPath(ActorSystem system, HostPort seed, string actorName) => $"{PeerLinks.Get(system).ResolveAddress(seed)}/user/{actorName}";
+    public static string GetPath(ActorSystem system, HostPort seed, string actorName) =>
+        $"{PeerLinks.Get(system).ResolveAddress(seed)}/user/{actorName}";
 
     /// <summary>Connects to a seed and returns the path of one of its actors.</summary>
     /// <exception cref="TimeoutException">The seed did not respond.</exception>

@@ -66,7 +66,11 @@ internal sealed class SystemTlsClient(SslStreamCertificateContext? certificateCo
     public override SslStreamCertificateContext ServerContext => certificateContext!;
 
     public override async Task<Stream> ConnectAsync(
-        Stream socket, string host, X509ChainPolicy? policy, RemoteCertificateValidationCallback validateCertificate, CancellationToken cancellationToken)
+        Stream socket,
+        string host,
+        X509ChainPolicy? policy,
+        RemoteCertificateValidationCallback validateCertificate,
+        CancellationToken cancellationToken)
     {
         var tls = new SslStream(socket);
         await tls.AuthenticateAsClientAsync(

@@ -47,12 +47,15 @@ internal sealed class TimerThread(TimeProvider time)
     /// the number of wake-ups but delays timers until the actors are idle.
     /// </summary>
     public void DisableInlining() =>
-        Schedule(new TimerEntry(() => SynchronizationContext.SetSynchronizationContext(new NonInliningContext()), null, () => false), TimeSpan.Zero);
+        Schedule(new TimerEntry(
+            () => SynchronizationContext.SetSynchronizationContext(new NonInliningContext()), null, () => false), TimeSpan.Zero);
 
     /// <param name="interval">The repeat interval, or null for a one-shot timer, which is not aligned.</param>
     internal static TimeSpan GetDueTime(TimeSpan from, TimeSpan delay, TimeSpan? interval)
     {
-        var granularity = interval?.Ticks % QuarterSecondTicks == 0 ? QuarterSecondTicks : interval?.Ticks % TenthSecondTicks == 0 ? TenthSecondTicks : 1;
+        var granularity = interval?.Ticks % QuarterSecondTicks == 0
+            ? QuarterSecondTicks
+            : interval?.Ticks % TenthSecondTicks == 0 ? TenthSecondTicks : 1;
         return new TimeSpan(((from + delay).Ticks + granularity - 1) / granularity * granularity);
     }
 

@@ -31,7 +31,8 @@ public sealed class ProgramLog : IDisposable
     /// <exception cref="UserError">The file cannot be opened.</exception>
     public static ProgramLog ToFile(ProgramContext context, MonitorSettings settings, string path)
     {
-        var file = new RotatingFile(path, settings.GetByteSize("monitor.log.file-size", 1024), settings.GetInt32("monitor.log.files", 0, 1000));
+        var file = new RotatingFile(
+            path, settings.GetByteSize("monitor.log.file-size", 1024), settings.GetInt32("monitor.log.files", 0, 1000));
         return new ProgramLog(file, ownsWriter: true, context.Time, settings);
     }
 
@@ -69,7 +70,9 @@ public sealed class ProgramLog : IDisposable
 
         var source = ProgramLogging.ShortenSource(entry.LogSource);
         var isRepeated = source.StartsWith("system/akka.persistence.", StringComparison.Ordinal) && IsRepeated(text, entry.Timestamp);
-        Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), isRepeated ? LogLevel.DebugLevel : GetEffectiveLevel(entry), source, text);
+        Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), isRepeated
+            ? LogLevel.DebugLevel
+            : GetEffectiveLevel(entry), source, text);
     }
 
     /// <summary>

@@ -34,7 +34,8 @@ internal sealed record CommandHelp(
             [.. subcommands.Select(subcommand => (subcommand.Name, subcommand.Description ?? ""))],
             [.. options.Select(o => new ParameterHelp(o.Name, IsFlag(o) ? null : o.HelpName ?? "VALUE", o.Description ?? ""))],
             [.. command.Arguments.Select(a => new ParameterHelp(a.HelpName ?? a.Name, a.Name, a.Description ?? ""))]);
-        foreach (var help in subcommands.SelectMany(subcommand => Walk(subcommand, $"{path} {subcommand.Name}".Trim(), [.. options.Where(o => o.Recursive)])))
+        foreach (var help in subcommands.SelectMany(
+            subcommand => Walk(subcommand, $"{path} {subcommand.Name}".Trim(), [.. options.Where(o => o.Recursive)])))
         {
             yield return help;
         }

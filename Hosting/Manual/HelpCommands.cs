@@ -33,7 +33,8 @@ internal static class HelpCommands
     }
 
     /// <summary>Prints the standard System.CommandLine help, followed by the examples for the selected command.</summary>
-    private sealed class HelpWithExamplesAction(HelpAction help, string programName, IReadOnlyList<CommandExample> examples) : SynchronousCommandLineAction
+    private sealed class HelpWithExamplesAction(HelpAction help, string programName, IReadOnlyList<CommandExample> examples)
+        : SynchronousCommandLineAction
     {
         public override bool ClearsParseErrors => true;
 

@@ -39,7 +39,8 @@ internal static class ManPage
 
         AppendSection(page, "EXIT STATUS");
         AppendEntry(page, ExitCodes.Success.ToString(CultureInfo.InvariantCulture), "Success.");
-        AppendEntry(page, ExitCodes.Failure.ToString(CultureInfo.InvariantCulture), "Failure. The last line on standard error gives the reason.");
+        AppendEntry(
+            page, ExitCodes.Failure.ToString(CultureInfo.InvariantCulture), "Failure. The last line on standard error gives the reason.");
         AppendEntry(page, ExitCodes.Usage.ToString(CultureInfo.InvariantCulture), "Invalid command line or configuration.");
         return page.ToString();
     }

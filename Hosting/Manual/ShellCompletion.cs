@@ -33,7 +33,8 @@ internal static class ShellCompletion
         foreach (var command in commands)
         {
             var words = command.Subcommands.Select(v => v.Name).Concat(command.Options.Select(o => o.Name));
-            script.Append($"        {ShellQuoting.Quote(GetCommandKey(command))}) words={ShellQuoting.Quote(string.Join(' ', words))} ;;\n");
+            script.Append(
+                $"        {ShellQuoting.Quote(GetCommandKey(command))}) words={ShellQuoting.Quote(string.Join(' ', words))} ;;\n");
         }
 
         // Fall back to file name completion if no command or option matches.

@@ -37,7 +37,9 @@ public sealed class EgressPolicy
     /// <summary>
     /// Parses allowlist entries such as <c>HOST</c>, <c>*.example.org</c> or <c>10.0.0.0/8</c>, each with an optional <c>:PORT</c>.
     /// </summary>
-    /// <returns>The policy, or null if an entry is invalid, in which case <paramref name="invalidEntry"/> contains the first such entry.</returns>
+    /// <returns>
+    /// The policy, or null if an entry is invalid, in which case <paramref name="invalidEntry"/> contains the first such entry.
+    /// </returns>
     public static EgressPolicy? Parse(IEnumerable<string> entries, out string invalidEntry)
     {
         var rules = new List<AllowRule>();
@@ -59,7 +61,8 @@ public sealed class EgressPolicy
     /// <summary>Returns the reason that a connection is denied, or null if it is allowed.</summary>
     /// <param name="port">The destination port, or 0 for protocols without ports, such as ICMP.</param>
     public string? GetDenialReason(string host, IPAddress address, int port) =>
-        IsBlocked(address) ? $"{host} resolves to {address}, which is blocked: link-local addresses and cloud metadata endpoints are not allowed"
+        IsBlocked(address)
+            ? $"{host} resolves to {address}, which is blocked: link-local addresses and cloud metadata endpoints are not allowed"
         : _rules.Length == 0 || _rules.Any(rule => rule.Matches(host, address, port)) ? null
         : $"{(port == 0 ? host : new HostPort(host, port).ToString())} is not allowed by monitor.agent.checks on this node";
 

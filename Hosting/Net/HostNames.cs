@@ -51,7 +51,8 @@ public static class HostNames
         {
             for (var i = 0; i < destination.Length; i++)
             {
-                destination[i] = char.ToLowerInvariant(source[i] is >= FirstFullWidth and <= LastFullWidth ? (char)(source[i] - FullWidthOffset) : source[i]);
+                destination[i] = char.ToLowerInvariant(
+                    source[i] is >= FirstFullWidth and <= LastFullWidth ? (char)(source[i] - FullWidthOffset) : source[i]);
             }
         });
         try

@@ -85,7 +85,8 @@ public readonly partial record struct HostPort(string Host, int Port)
             return rest switch
             {
                 "" => (text[1..closingBracket], null),
-                not null when rest[0] == ':' && text[1..closingBracket].Contains(':', StringComparison.Ordinal) => (text[1..closingBracket], rest[1..]),
+                not null when rest[0] == ':' && text[1..closingBracket].Contains(':', StringComparison.Ordinal) =>
+                    (text[1..closingBracket], rest[1..]),
                 _ => (null, null),
             };
         }

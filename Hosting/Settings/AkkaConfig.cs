@@ -83,7 +83,8 @@ public static class AkkaConfig
         return Build(keys, settings);
     }
 
-    private static HoconConfigBuilder CreateCommonKeys(MonitorSettings settings, string provider, string host, int port, CertificateFiles certificate)
+    private static HoconConfigBuilder CreateCommonKeys(
+        MonitorSettings settings, string provider, string host, int port, CertificateFiles certificate)
     {
         var keys = new HoconConfigBuilder();
         keys.Add("akka.actor.provider", provider);

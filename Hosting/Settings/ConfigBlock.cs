@@ -35,7 +35,8 @@ public class ConfigBlock(HoconObject block, string path)
             _ => throw InvalidValueError(key, expected),
         };
 
-    public bool GetBoolean(string key, bool defaultValue) => GetValue<bool>(key, HoconUnits.TryBoolean, HoconUnits.BooleanHint) ?? defaultValue;
+    public bool GetBoolean(string key, bool defaultValue) =>
+        GetValue<bool>(key, HoconUnits.TryBoolean, HoconUnits.BooleanHint) ?? defaultValue;
 
     /// <summary>Returns an integer within the specified inclusive range.</summary>
     public int GetInt32(string key, int defaultValue, int min, int max = int.MaxValue) =>
@@ -57,8 +58,11 @@ public class ConfigBlock(HoconObject block, string path)
             return value;
         }
 
-        var allowed = max == TimeSpan.MaxValue ? $"at least {FormatDuration(min)}" : $"a duration between {FormatDuration(min)} and {FormatDuration(max)}";
-        throw InvalidValueError(key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed} (a number without a unit is in milliseconds)" : allowed);
+        var allowed = max == TimeSpan.MaxValue
+            ? $"at least {FormatDuration(min)}"
+            : $"a duration between {FormatDuration(min)} and {FormatDuration(max)}";
+        throw InvalidValueError(
+            key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed} (a number without a unit is in milliseconds)" : allowed);
     }
 
     public string GetChoice(string key, string defaultValue, params ReadOnlySpan<string> allowed)
@@ -71,7 +75,8 @@ public class ConfigBlock(HoconObject block, string path)
         where T : struct => GetValue<T>(key, choices.TryGetValue, FormatChoices(choices.Keys)) ?? defaultValue;
 
     public ImmutableArray<T> GetChoices<T>(string key, IReadOnlyDictionary<string, T> choices) =>
-        [.. GetScalars(key).Select(s => choices.TryGetValue(s.Text, out var choice) ? choice : throw InvalidValueError(key, s, FormatChoices(choices.Keys)))];
+        [.. GetScalars(key).Select(
+            s => choices.TryGetValue(s.Text, out var choice) ? choice : throw InvalidValueError(key, s, FormatChoices(choices.Keys)))];
 
     /// <summary>Returns a single string or a list of strings as an array, which is empty if the key is not set.</summary>
     public ImmutableArray<string> GetStrings(string key) => [.. GetScalars(key).Select(s => ReadString(key, s))];
@@ -89,7 +94,8 @@ public class ConfigBlock(HoconObject block, string path)
         ParseEndpoint(key, Find(key) as HoconScalar ?? throw InvalidValueError(key, HostPort.Hint), defaultPort);
 
     /// <summary>Returns a list of <c>HOST:PORT</c> values, which is empty if the key is not set.</summary>
-    public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort) => [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort))];
+    public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort) =>
+        [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort))];
 
     /// <summary>Returns a nested block, or null if the key is not set.</summary>
     public ConfigBlock? GetSection(string key) => FindObject(key) is { } inner ? new ConfigBlock(inner, GetFullPath(key)) : null;
@@ -118,7 +124,9 @@ public class ConfigBlock(HoconObject block, string path)
             if (!_knownKeys.Contains(key))
             {
                 throw new HoconException(
-                    value.Origin, $"unknown key \"{GetFullPath(key)}\"{DidYouMean.FormatHint(key, _knownKeys)} (valid keys: {string.Join(", ", _knownKeys)})");
+                    value.Origin,
+                    $"unknown key \"{GetFullPath(key)}\"{DidYouMean.FormatHint(key, _knownKeys)} (valid keys: "
+                        + $"{string.Join(", ", _knownKeys)})");
             }
         }
     }
@@ -139,10 +147,13 @@ public class ConfigBlock(HoconObject block, string path)
         return CreateError(message);
     }
 
-    public HoconException MissingKeyError(string key, string expected = "set") => new(block.Origin, $"{path}: missing key \"{key}\", which must be {expected}");
+    public HoconException MissingKeyError(string key, string expected = "set") =>
+        new(block.Origin, $"{path}: missing key \"{key}\", which must be {expected}");
 
     public HoconException InvalidValueError(string key, string expected) =>
-        Find(key) is { } value ? InvalidValueError(key, value, expected) : new(block.Origin, $"missing key \"{GetFullPath(key)}\", which must be {expected}");
+        Find(key) is { } value
+            ? InvalidValueError(key, value, expected)
+            : new(block.Origin, $"missing key \"{GetFullPath(key)}\", which must be {expected}");
 
     /// <summary>Creates an error for a key.</summary>
     /// <param name="message">The text that follows the key in the error message.</param>
@@ -151,7 +162,8 @@ public class ConfigBlock(HoconObject block, string path)
     public HoconException CreateError(string message) => new(block.Origin, $"{path}: {message}");
 
     /// <summary>Creates an error located at a specific value, such as one item of a list.</summary>
-    protected HoconException CreateError(string key, HoconValue value, string message) => new(value.Origin, $"{GetFullPath(key)} {message}");
+    protected HoconException CreateError(string key, HoconValue value, string message) =>
+        new(value.Origin, $"{GetFullPath(key)} {message}");
 
     /// <summary>Returns a single scalar or the items of a list. The sequence is empty if the key is not set.</summary>
     protected IEnumerable<HoconScalar> GetScalars(string key) => Find(key) switch

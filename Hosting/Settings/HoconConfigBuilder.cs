@@ -9,7 +9,8 @@ internal sealed class HoconConfigBuilder
 
     public void Add(string key, long value) => AppendEntry(key, value.ToString(CultureInfo.InvariantCulture));
 
-    public void Add(string key, TimeSpan value) => AppendEntry(key, string.Create(CultureInfo.InvariantCulture, $"{value.TotalMilliseconds}ms"));
+    public void Add(string key, TimeSpan value) =>
+        AppendEntry(key, string.Create(CultureInfo.InvariantCulture, $"{value.TotalMilliseconds}ms"));
 
     public void AddList(string key, params ReadOnlySpan<string> values)
     {

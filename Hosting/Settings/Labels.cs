@@ -46,7 +46,8 @@ public static partial class Labels
     {
         var parts = text.Split('=', 2);
         label = parts.Length == 2 ? new(parts[0], parts[1]) : default;
-        error = parts.Length == 2 && KeyRegex().IsMatch(parts[0]) && parts[1].Length <= MaxValueLength && ControlCharEscaper.Escape(parts[1]) == parts[1]
+        error = parts.Length == 2 && KeyRegex().IsMatch(parts[0]) && parts[1].Length <= MaxValueLength
+            && ControlCharEscaper.Escape(parts[1]) == parts[1]
             ? null
             : $"must be {Hint}";
         return error is null;

@@ -49,14 +49,18 @@ public sealed class MonitorSettings
     public long GetByteSize(string key, long min = 0)
     {
         var value = Read(key, (block, name) => block.GetValue<long>(name, HoconUnits.TrySize, HoconUnits.SizeHint));
-        return value >= min ? value.Value : throw InvalidValueError(key, string.Create(CultureInfo.InvariantCulture, $"at least {min} bytes"));
+        return value >= min
+            ? value.Value
+            : throw InvalidValueError(key, string.Create(CultureInfo.InvariantCulture, $"at least {min} bytes"));
     }
 
     public IReadOnlyList<string> GetStrings(string key) => Read(key, (block, name) => block.GetStrings(name));
 
     /// <summary>Returns the items of a list, or of a comma-separated string such as an environment variable.</summary>
     public IReadOnlyList<string> GetCommaSeparatedStrings(string key) =>
-        Find(key) is HoconArray ? GetStrings(key) : GetString(key).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        Find(key) is HoconArray
+            ? GetStrings(key)
+            : GetString(key).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Returns a block of string values with arbitrary keys.</summary>
     public IReadOnlyDictionary<string, string> GetDictionary(string key) => Read(key, (block, name) => block.GetDictionary(name));
@@ -70,7 +74,8 @@ public sealed class MonitorSettings
     /// <summary>Returns a <c>HOST:PORT</c> value in which the port is optional.</summary>
     public HostPort GetEndpoint(string key, int defaultPort) => Read(key, (block, name) => block.GetEndpoint(name, defaultPort));
 
-    public IReadOnlyList<HostPort> GetEndpoints(string key, int defaultPort) => Read(key, (block, name) => block.GetEndpoints(name, defaultPort));
+    public IReadOnlyList<HostPort> GetEndpoints(string key, int defaultPort) =>
+        Read(key, (block, name) => block.GetEndpoints(name, defaultPort));
 
     /// <summary>Returns a node name, derived from the host name if the setting is empty.</summary>
     public string GetNodeName(string key, string hostName) => GetOptionalString(key) is not { } name
@@ -91,7 +96,8 @@ public sealed class MonitorSettings
             SettingsLoader.CreateTree(key, SettingsLoader.CreateValue(key, [text], new HoconOrigin(source, 0, 0))).Over(_root), Warnings)
         : this;
 
-    public UserError InvalidValueError(string key, string expected) => Read(key, (block, name) => ToUsageError(block.InvalidValueError(name, expected)));
+    public UserError InvalidValueError(string key, string expected) =>
+        Read(key, (block, name) => ToUsageError(block.InvalidValueError(name, expected)));
 
     private static UserError ToUsageError(HoconException e) => new(e.Message, e) { ExitCode = ExitCodes.Usage };
 

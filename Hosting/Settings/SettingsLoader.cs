@@ -54,9 +54,11 @@ public static class SettingsLoader
             var root = file is null ? Reference : HoconFile.Read(file.Text, environment.GetValueOrDefault, Reference, beforeRead);
             ValidateTopLevelKeys(root);
             ValidateObject(root, Reference, []);
-            warnings.AddRange(ObsoleteKeys.Where(k => root.Find(k) is not null).Select(k => $"{root.Find(k)!.Origin}: {k} {ObsoleteSettingWarning}"));
+            warnings.AddRange(
+                ObsoleteKeys.Where(k => root.Find(k) is not null).Select(k => $"{root.Find(k)!.Origin}: {k} {ObsoleteSettingWarning}"));
             var settings = PathKeys.Aggregate(overrides.Over(root), (all, key) => ExpandHomePath(all, key, environment));
-            return new MonitorSettings(settings, [.. warnings, .. GetKeys().Select(k => GetMissingUnitWarning(settings, k)).OfType<string>()]);
+            return new MonitorSettings(
+                settings, [.. warnings, .. GetKeys().Select(k => GetMissingUnitWarning(settings, k)).OfType<string>()]);
         }
         catch (HoconException e)
         {
@@ -76,9 +78,11 @@ public static class SettingsLoader
             return null;
         }
 
-        var (unit, example) = HoconUnits.TryDuration(defaultValue.Text, out var defaultDuration) && HoconUnits.TryDuration(value.Text, out var duration)
+        var (unit, example) = HoconUnits.TryDuration(defaultValue.Text, out var defaultDuration)
+            && HoconUnits.TryDuration(value.Text, out var duration)
             && duration * 100 < defaultDuration ? ("milliseconds", "s")
-            : HoconUnits.TrySize(defaultValue.Text, out var defaultSize) && HoconUnits.TrySize(value.Text, out var actualSize) && actualSize < defaultSize / 100
+            : HoconUnits.TrySize(defaultValue.Text, out var defaultSize) && HoconUnits.TrySize(value.Text, out var actualSize)
+                && actualSize < defaultSize / 100
                 ? ("bytes", " MiB")
             : ("", "");
         return unit.Length == 0 || defaultValue.Text.All(char.IsAsciiDigit)
@@ -127,7 +131,8 @@ public static class SettingsLoader
     /// </summary>
     private static HoconScalar CreateScalar(string key, string text, HoconOrigin origin) => text is ['\u201c' or '\u201d' or '\u201e', ..]
         ? throw new UserError(
-            $"{origin}: invalid value for {key}: {(SeedStorage.IsSecret(key) ? "(redacted)" : text)}; use straight quotes instead of curly quotes")
+            $"{origin}: invalid value for {key}: {(SeedStorage.IsSecret(key) ? "(redacted)" : text)}; "
+                + $"use straight quotes instead of curly quotes")
         {
             ExitCode = ExitCodes.Usage,
         }
@@ -159,7 +164,9 @@ public static class SettingsLoader
         {
             if (!keys.TryGetValue(name, out var key))
             {
-                var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name) ? ObsoleteSettingWarning : $"does not match any setting{DidYouMean.FormatHint(name, keys.Keys)}";
+                var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name)
+                    ? ObsoleteSettingWarning
+                    : $"does not match any setting{DidYouMean.FormatHint(name, keys.Keys)}";
                 warnings.Add($"environment variable {name} {warning}");
                 continue;
             }
@@ -224,12 +231,15 @@ public static class SettingsLoader
             case (HoconScalar, HoconArray) when ScalarOrListKeys.Contains(name):
                 return;
             case (HoconScalar, HoconScalar) when name == ConfigKey:
-                throw new HoconException(value.Origin, "monitor.config cannot be set in a configuration file; use include \"file\" instead");
+                throw new HoconException(
+                    value.Origin, "monitor.config cannot be set in a configuration file; use include \"file\" instead");
         }
 
         if (defaultValue.GetType() != value.GetType())
         {
-            var expected = defaultValue is HoconScalar ? "a single value" : defaultValue is HoconArray ? "a list: [a, b]" : "a block: { … }";
+            var expected = defaultValue is HoconScalar
+                ? "a single value"
+                : defaultValue is HoconArray ? "a list: [a, b]" : "a block: { … }";
             throw new HoconException(value.Origin, $"{name} must be {expected}, got {value.Kind}");
         }
     }

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Net;
 using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Hosting.Settings;
@@ -10,8 +9,9 @@ namespace ClusterMonitor.Hosting.Settings;
 /// </summary>
 public static partial class StoreAddress
 {
-    private const string ExpectedFormat = "a URL in the format postgres://HOST:PORT/DATABASE, optionally with USER:PASSWORD and \"@\" before the host; "
-        + "percent-encode special characters in USER and PASSWORD";
+    private const string ExpectedFormat =
+        "a URL in the format postgres://HOST:PORT/DATABASE, optionally with USER:PASSWORD and \"@\" before the host; "
+            + "percent-encode special characters in USER and PASSWORD";
 
     private const string TargetSessionAttributesKey = "Target Session Attributes";
 

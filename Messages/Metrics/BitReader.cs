@@ -56,7 +56,9 @@ internal ref struct BitReader
                 var trailingZeros = System.Numerics.BitOperations.TrailingZeroCount(window);
                 zeros += trailingZeros;
                 Skip(trailingZeros + 1);
-                return zeros <= maxZeros ? zeros : throw new InvalidDataException($"run of {zeros} zero bits exceeds the maximum of {maxZeros}");
+                return zeros <= maxZeros
+                    ? zeros
+                    : throw new InvalidDataException($"run of {zeros} zero bits exceeds the maximum of {maxZeros}");
             }
 
             zeros += 56;

@@ -4,7 +4,8 @@ namespace ClusterMonitor.Messages.Metrics;
 
 /// <summary>Describes how the values of a column are converted to residuals.</summary>
 [StructLayout(LayoutKind.Auto)]
-internal record struct ColumnEncoding(int Model, bool IsSigned, bool UsesGolomb, int Width, long Scale, long First, long FirstDelta, long Minimum)
+internal record struct ColumnEncoding(
+    int Model, bool IsSigned, bool UsesGolomb, int Width, long Scale, long First, long FirstDelta, long Minimum)
 {
     public const int Level = 0;
     public const int Delta = 1;
@@ -79,7 +80,8 @@ internal record struct ColumnEncoding(int Model, bool IsSigned, bool UsesGolomb,
 
     /// <summary>Returns the size in bits of the header fields that vary between encodings.</summary>
     public readonly long GetHeaderBitCount() =>
-        (Model >= Delta ? GetEncodedBitCount(First) : 0) + (Model == DeltaOfDelta ? GetEncodedBitCount(FirstDelta) : 0) + (IsSigned ? 0 : GetEncodedBitCount(Minimum));
+        (Model >= Delta ? GetEncodedBitCount(First) : 0) + (Model == DeltaOfDelta ? GetEncodedBitCount(FirstDelta) : 0)
+            + (IsSigned ? 0 : GetEncodedBitCount(Minimum));
 
     /// <summary>Converts the residuals stored at the end of the span to values, in place.</summary>
     public readonly void Integrate(Span<long> values)
@@ -108,7 +110,8 @@ internal record struct ColumnEncoding(int Model, bool IsSigned, bool UsesGolomb,
         }
     }
 
-    private static long GetEncodedBitCount(long value) => 6 + BitWidth.FromCode(BitWidth.ToCode(BitWidth.GetBitLength(ZigZag.Encode(value))));
+    private static long GetEncodedBitCount(long value) =>
+        6 + BitWidth.FromCode(BitWidth.ToCode(BitWidth.GetBitLength(ZigZag.Encode(value))));
 
     private static long GetFirstValue(int model, ReadOnlySpan<long> values) => model >= Delta ? values[0] : 0;
 

@@ -308,7 +308,8 @@ internal sealed class IntegerColumn
 
         var headerBits = encoding.GetHeaderBitCount();
         var width = BitWidth.ToCode(BitWidth.GetBitLength(combinedBits));
-        UpdateBest(encoding with { Width = width }, headerBits + ((long)BitWidth.FromCode(width) * residuals.Length), ref best, ref bestBits);
+        UpdateBest(
+            encoding with { Width = width }, headerBits + ((long)BitWidth.FromCode(width) * residuals.Length), ref best, ref bestBits);
         if (width >= MaxGolombPrefix)
         {
             return;

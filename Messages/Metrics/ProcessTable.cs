@@ -25,7 +25,15 @@ internal static class ProcessTable
         }
 
         writer.WriteNumber(table.Pids.Length);
-        foreach (var values in new[] { table.Pids, table.NameIndexes, table.ProcessIndexes, table.Cpu, table.ResidentBytes, table.ThreadCounts })
+        foreach (var values in new[]
+        {
+            table.Pids,
+            table.NameIndexes,
+            table.ProcessIndexes,
+            table.Cpu,
+            table.ResidentBytes,
+            table.ThreadCounts,
+        })
         {
             encoder.Write(writer, values);
         }

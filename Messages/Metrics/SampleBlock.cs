@@ -164,7 +164,8 @@ public static class SampleBlock
         if (samples.Count is 0 or > MaxSamples || (long)samples.Count * schema.Count > MaxValues)
         {
             throw new ArgumentException(
-                $"a block must have 1 to {MaxSamples} samples and at most {MaxValues} values; got {samples.Count} samples of {schema.Count} columns",
+                $"a block must have 1 to {MaxSamples} samples and at most {MaxValues} values; "
+                    + $"got {samples.Count} samples of {schema.Count} columns",
                 nameof(samples));
         }
 

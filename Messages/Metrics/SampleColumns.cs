@@ -90,7 +90,10 @@ public sealed record SampleColumns(
         }
 
         return new SampleColumns(
-            Concatenate(pieces, count, batch => lots[batch].Times), values, Concatenate(pieces, count, batch => lots[batch].Flags), processes);
+            Concatenate(pieces, count, batch => lots[batch].Times),
+            values,
+            Concatenate(pieces, count, batch => lots[batch].Flags),
+            processes);
     }
 
     private static T[] Concatenate<T>(IReadOnlyList<SamplePiece> pieces, int count, Func<int, T[]> getSource)

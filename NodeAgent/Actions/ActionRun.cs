@@ -97,7 +97,9 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
                 _lines.DropBefore(after);
             }
 
-            outputAvailable = after < 0 ? _completed.Task : _result is not null || after < _lines.NextLineNumber ? Task.CompletedTask : _outputSignal.Task;
+            outputAvailable = after < 0
+                ? _completed.Task
+                : _result is not null || after < _lines.NextLineNumber ? Task.CompletedTask : _outputSignal.Task;
         }
 
         await Task.WhenAny(outputAvailable, Task.Delay(timeout, timeProvider, CancellationToken.None)).ConfigureAwait(false);

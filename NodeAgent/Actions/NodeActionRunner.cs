@@ -120,14 +120,17 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     /// </summary>
     private bool IsDuplicateRemediation(ActionRun run, DoAction action) =>
         action.Alert.Length > 0 && action.Who.StartsWith("rule ", StringComparison.Ordinal) && run.Action.Who == action.Who
-            && run.Action.Verb == action.Verb && run.Action.Target == action.Target && timeProvider.GetElapsedTime(run.StartTimestamp) < RemediationDedupWindow;
+            && run.Action.Verb == action.Verb && run.Action.Target == action.Target
+            && timeProvider.GetElapsedTime(run.StartTimestamp) < RemediationDedupWindow;
 
     private ActionRun CreateRun(DoAction action)
     {
         var activeRuns = _runs.Values.Where(r => !r.IsCompleted).ToList();
-        if (activeRuns.Find(r => !r.IsLog && action.Verb != ActionNames.Log && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
+        if (activeRuns.Find(r =>
+            !r.IsLog && action.Verb != ActionNames.Log && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
         {
-            throw new IOException($"another action by {conflicting.Who} is in progress on this target: {conflicting.Verb} {conflicting.Target}");
+            throw new IOException(
+                $"another action by {conflicting.Who} is in progress on this target: {conflicting.Verb} {conflicting.Target}");
         }
 
         if (activeRuns.Count >= MaxConcurrentRuns)
@@ -155,8 +158,11 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         lock (_runs)
         {
             // Evict log requests first, because the seed may still need the result of an action.
-            var finished = _runs.Where(r => r.Value.IsCompleted).OrderBy(r => r.Value.IsLog).ThenByDescending(r => r.Value.LastReadTimestamp).ToList();
-            foreach (var expired in finished.Where((r, index) => index >= MaxFinishedRuns || timeProvider.GetElapsedTime(r.Value.LastReadTimestamp) > Retention))
+            var finished = _runs.Where(r => r.Value.IsCompleted).OrderBy(r => r.Value.IsLog)
+                .ThenByDescending(r => r.Value.LastReadTimestamp)
+                .ToList();
+            foreach (var expired in finished.Where(
+                (r, index) => index >= MaxFinishedRuns || timeProvider.GetElapsedTime(r.Value.LastReadTimestamp) > Retention))
             {
                 _runs.Remove(expired.Key);
             }
@@ -184,7 +190,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         {
             var task = run.IsLog ? HelperCatalog.ReadLogTaskName : HelperCatalog.RunActionTaskName;
             var statusLine = "";
-            await foreach (var line in helper.StreamAsync(task, ActionRequest.FromMessage(run.Action).ToArguments(), run.StopSource.Token).ConfigureAwait(false))
+            await foreach (var line in helper.StreamAsync(task, ActionRequest.FromMessage(run.Action).ToArguments(), run.StopSource.Token)
+                .ConfigureAwait(false))
             {
                 if (line.StartsWith(RunActionTask.OutputPrefix))
                 {
@@ -236,7 +243,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     {
         lock (_runs)
         {
-            return _runs.GetValueOrDefault(id) ?? throw new IOException("action not found; it was never started on this node or has expired");
+            return _runs.GetValueOrDefault(id)
+                ?? throw new IOException("action not found; it was never started on this node or has expired");
         }
     }
 }

@@ -22,7 +22,9 @@ internal sealed class OutputBuffer
         SizeInBytes += EstimateSize(line);
     }
 
-    /// <summary>Returns the buffered lines starting at <paramref name="lineNumber"/>, which must be at least <see cref="FirstLineNumber"/>.</summary>
+    /// <summary>
+    /// Returns the buffered lines starting at <paramref name="lineNumber"/>, which must be at least <see cref="FirstLineNumber"/>.
+    /// </summary>
     public IEnumerable<string> GetLinesFrom(long lineNumber) => _lines.Skip((int)(lineNumber - FirstLineNumber));
 
     public void DropBefore(long lineNumber) => DropWhile(() => FirstLineNumber < lineNumber);

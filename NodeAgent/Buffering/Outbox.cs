@@ -4,7 +4,8 @@ namespace ClusterMonitor.NodeAgent.Buffering;
 /// <param name="MaxBytes">The maximum total size of sealed blocks. 16 MiB holds one day of 120 metrics at 1 s resolution.</param>
 /// <param name="DownsampleBlockCount">The number of blocks merged in one downsampling pass.</param>
 /// <param name="DownsampleFactor">The number of samples averaged into one.</param>
-internal sealed record OutboxLimits(int SamplesPerBlock = 10, long MaxBytes = 16L * 1024 * 1024, int DownsampleBlockCount = 36, int DownsampleFactor = 10)
+internal sealed record OutboxLimits(
+    int SamplesPerBlock = 10, long MaxBytes = 16L * 1024 * 1024, int DownsampleBlockCount = 36, int DownsampleFactor = 10)
 {
     /// <summary>The agent's default limits, which retain at least one day of history regardless of the number of metrics.</summary>
     public static OutboxLimits OneDayRetention { get; } = new() { MinRetention = TimeSpan.FromDays(1) };
@@ -29,7 +30,8 @@ internal readonly record struct OutboxCounters(
     long SealedBytes);
 
 /// <summary>
-/// A sealed block of samples. <see cref="PrecedingDroppedSamples"/> is the number of samples dropped between the previous block and this one.
+/// A sealed block of samples. <see cref="PrecedingDroppedSamples"/> is the number of samples dropped between the previous block and this
+/// one.
 /// </summary>
 internal sealed record OutboxBlock(
     long Sequence,
@@ -131,7 +133,9 @@ internal sealed class Outbox(OutboxLimits limits)
     {
         lock (SyncRoot)
         {
-            return _cursors.TryGetValue(seed, out var cursor) ? cursor : _cursors[seed] = new OutboxCursor(this, new OutboxCursorState(seed, 0, 0));
+            return _cursors.TryGetValue(seed, out var cursor)
+                ? cursor
+                : _cursors[seed] = new OutboxCursor(this, new OutboxCursorState(seed, 0, 0));
         }
     }
 
@@ -155,7 +159,8 @@ internal sealed class Outbox(OutboxLimits limits)
         Flush();
         lock (SyncRoot)
         {
-            return new OutboxState(_lastSequence, [.. _cursors.Values.Select(c => c.State)], _downsampledSamples, _droppedSamples, [.. Blocks]);
+            return new OutboxState(
+                _lastSequence, [.. _cursors.Values.Select(c => c.State)], _downsampledSamples, _droppedSamples, [.. Blocks]);
         }
     }
 
@@ -236,7 +241,15 @@ internal sealed class Outbox(OutboxLimits limits)
     {
         var bytes = SampleBlock.Encode(_pendingSchema, _pendingSamples);
         var isDownsampled = _pendingSamples.TrueForAll(s => (s.Flags & SampleFlags.Thinned) != 0);
-        var block = new OutboxBlock(++_lastSequence, _pendingSamples[0].TimeMs, _pendingSamples[^1].TimeMs, _pendingSamples.Count, _pendingSchema, bytes, isDownsampled, 0);
+        var block = new OutboxBlock(
+            ++_lastSequence,
+            _pendingSamples[0].TimeMs,
+            _pendingSamples[^1].TimeMs,
+            _pendingSamples.Count,
+            _pendingSchema,
+            bytes,
+            isDownsampled,
+            0);
         _pendingSamples.Clear();
         Blocks.Add(block);
         _bytes += block.MemoryBytes;
@@ -365,7 +378,11 @@ internal sealed class Outbox(OutboxLimits limits)
         var nextBlock = Blocks[1];
         _droppedSamples += IsAckedByAnySeed(first) ? 0 : first.Samples;
         _bytes -= first.MemoryBytes;
-        Blocks[1] = nextBlock with { PrecedingDroppedSamples = nextBlock.PrecedingDroppedSamples + first.Samples + first.PrecedingDroppedSamples };
+        Blocks[1] = nextBlock with
+        {
+            PrecedingDroppedSamples = nextBlock.PrecedingDroppedSamples + first.Samples
+            + first.PrecedingDroppedSamples
+        };
         Blocks.RemoveAt(0);
         return true;
     }

@@ -63,7 +63,9 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
 
     /// <summary>Starts sending after the last block that the seed has committed.</summary>
     /// <param name="acked">The last committed sequence number of this incarnation, or 0 if there is none.</param>
-    /// <param name="windowSize">The maximum number of unacknowledged blocks. 0 pauses sending until the seed requests a new handshake.</param>
+    /// <param name="windowSize">
+    /// The maximum number of unacknowledged blocks. 0 pauses sending until the seed requests a new handshake.
+    /// </param>
     public void BeginSession(long acked, int windowSize)
     {
         lock (outbox.SyncRoot)

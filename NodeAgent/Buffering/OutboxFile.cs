@@ -76,7 +76,8 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logWarning($"Failed to restore the saved outbox; its samples will not be sent: {DataFolder.CreateIOError(FilePath, "use", e).Message}");
+            logWarning($"Failed to restore the saved outbox; its samples will not be sent: "
+                + $"{DataFolder.CreateIOError(FilePath, "use", e).Message}");
         }
 
         return null;

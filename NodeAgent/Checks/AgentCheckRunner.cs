@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// sampler reads the timings. The runner outlives the actor system, so checks continue while a seed is unavailable.
 /// </summary>
 /// <param name="agentOffsetMs">The offset within each second at which this agent runs checks, from 0 to 999.</param>
-internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe, TimeProvider timeProvider, int agentOffsetMs = 0) : IDisposable
+internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe, TimeProvider timeProvider, int agentOffsetMs = 0)
+    : IDisposable
 {
     public const int MaxChecks = 2000;
 
@@ -53,7 +54,9 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
             updated.AddRange(assigned.Values.Take(MaxChecks - updated.Count).Select(task => new ScheduledCheck(task) { Seeds = [seed] }));
             _lastTickMs = _checks.IsEmpty ? NowMs : Math.Min(_lastTickMs, NowMs);
             _checks = [.. updated.OrderBy(c => c.Task.Check, StringComparer.Ordinal)];
-            _timer ??= _checks.IsEmpty ? null : timeProvider.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer ??= _checks.IsEmpty
+                ? null
+                : timeProvider.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             ScheduleTimer();
         }
     }
@@ -68,7 +71,9 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
         {
             var previousSequence = lastSentSequence;
             lastSentSequence = _lastSequence;
-            return previousSequence == _lastSequence ? [] : [.. _checks.Where(c => c.ResultSequence > previousSequence && c.Seeds.Contains(seed)).Select(c => c.LatestResult!)];
+            return previousSequence == _lastSequence
+                ? []
+                : [.. _checks.Where(c => c.ResultSequence > previousSequence && c.Seeds.Contains(seed)).Select(c => c.LatestResult!)];
         }
     }
 

@@ -64,7 +64,8 @@ internal static partial class CharsetDetector
     private static readonly Lazy<Dictionary<string, int>> CodePages = new(() => LabelTable
         .Split('\n', StringSplitOptions.TrimEntries)
         .Select(line => line.Split(' '))
-        .SelectMany(fields => fields.Skip(1).Select(label => (label, int.Parse(fields[0], System.Globalization.CultureInfo.InvariantCulture))))
+        .SelectMany(
+            fields => fields.Skip(1).Select(label => (label, int.Parse(fields[0], System.Globalization.CultureInfo.InvariantCulture))))
         .ToDictionary(l => l.label, l => l.Item2, StringComparer.OrdinalIgnoreCase));
 
     /// <summary>Returns the encoding for a label, or UTF-8 if the label is unknown.</summary>

@@ -45,7 +45,9 @@ internal sealed class CheckCollector(AgentCheckRunner checks) : ICollector
             var phases = latest?.Outcome == CheckOutcome.Good ? latest.Phases : null;
             foreach (var phase in checkPhases)
             {
-                values[index++] = phases is not null && phase.GetMicroseconds(phases) is > 0 and var microseconds ? microseconds : MetricValue.Missing;
+                values[index++] = phases is not null && phase.GetMicroseconds(phases) is > 0 and var microseconds
+                    ? microseconds
+                    : MetricValue.Missing;
             }
         }
     }

@@ -27,7 +27,8 @@ internal sealed record CheckPermissions(EgressPolicy? Egress, IReadOnlyDictionar
             ["on" or "true" or "yes"] => EgressPolicy.AllowAll,
             [] => throw settings.InvalidValueError(ChecksKey, "on, off, or a list of allowed destinations"),
             _ => EgressPolicy.Parse(entries, out var invalidEntry) ?? throw new UserError(
-                $"{settings.GetOrigin(ChecksKey)}: invalid entry \"{invalidEntry}\" in {ChecksKey}; expected on, off, or a list of hosts, *.domains, IP addresses "
+                $"{settings.GetOrigin(ChecksKey)}: invalid entry \"{invalidEntry}\" in {ChecksKey}; expected on, off, or a list of hosts, "
+                    + $"*.domains, IP addresses "
                     + "and networks, each with an optional :PORT, for example "
                     + "[web.example, \"*.example:443\", 10.0.0.0/8]")
             { ExitCode = ExitCodes.Usage },

@@ -29,7 +29,8 @@ internal static class CheckSchedule
     }
 
     /// <summary>Returns the first due time after <paramref name="nowMs"/>.</summary>
-    public static long GetNextDueMs(CheckTask task, bool isNew, long nowMs) => GetLastDueMs(task, isNew, nowMs) + GetIntervalMs(task, isNew);
+    public static long GetNextDueMs(CheckTask task, bool isNew, long nowMs) =>
+        GetLastDueMs(task, isNew, nowMs) + GetIntervalMs(task, isNew);
 
     public static bool IsDue(CheckTask task, bool isNew, long previousTickMs, long nowMs)
     {

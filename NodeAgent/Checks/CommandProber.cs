@@ -24,7 +24,8 @@ internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands
 
         // cmd.exe redirects stderr only for the last command, so both pipes must be drained.
         var outputs = await Task.WhenAll(
-            program.StandardOutput.ReadPrefixAsync(MaxOutputLength, context.TimeoutToken), program.StandardError.ReadPrefixAsync(MaxOutputLength, context.TimeoutToken)).ConfigureAwait(false);
+            program.StandardOutput.ReadPrefixAsync(MaxOutputLength, context.TimeoutToken),
+            program.StandardError.ReadPrefixAsync(MaxOutputLength, context.TimeoutToken)).ConfigureAwait(false);
         var exitCode = await program.Exited.WaitAsync(context.TimeoutToken).ConfigureAwait(false);
         context.TimeoutToken.ThrowIfCancellationRequested();
         var firstLine = CredentialRedactor.Redact(string.Join('\n', outputs).Trim().Split('\n')[0].TrimEnd());

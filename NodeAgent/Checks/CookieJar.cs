@@ -37,7 +37,8 @@ internal sealed class CookieJar
         // An expired cookie only deletes the existing one.
         var isDeleted = attributes.TryGetValue("Max-Age", out var maxAge)
             ? maxAge.StartsWith('-') || maxAge == "0"
-            : DateTimeOffset.TryParse(attributes.GetValueOrDefault("Expires"), CultureInfo.InvariantCulture, out var expires) && expires < now;
+            : DateTimeOffset.TryParse(attributes.GetValueOrDefault("Expires"), CultureInfo.InvariantCulture, out var expires)
+                && expires < now;
         if (!isDeleted && _cookies.Count < MaxCookies)
         {
             _cookies.Add(cookie);

@@ -42,7 +42,8 @@ internal sealed class DecompressedBody
     }
 
     /// <summary>Determines whether a content encoding can be decoded or is <c>identity</c>.</summary>
-    public static bool IsSupportedEncoding(string encoding) => encoding.ToLowerInvariant() is "gzip" or "x-gzip" or "deflate" or "br" or "identity";
+    public static bool IsSupportedEncoding(string encoding) =>
+        encoding.ToLowerInvariant() is "gzip" or "x-gzip" or "deflate" or "br" or "identity";
 
     public long BytesReceived => _layers[0].BytesRead;
 
@@ -57,7 +58,9 @@ internal sealed class DecompressedBody
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException)
         {
-            return IsTruncated ? 0 : throw CheckException.Failed($"failed to decode response body with Content-Encoding {string.Join(", ", _encodings)}");
+            return IsTruncated
+                ? 0
+                : throw CheckException.Failed($"failed to decode response body with Content-Encoding {string.Join(", ", _encodings)}");
         }
     }
 
@@ -116,7 +119,8 @@ internal sealed class BoundedStream(Stream inner, long maxBytes) : ReadFilterStr
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        var bytesRead = await Inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, maxBytes - BytesRead)], cancellationToken).ConfigureAwait(false);
+        var bytesRead = await Inner.ReadAsync(buffer[..(int)Math.Min(buffer.Length, maxBytes - BytesRead)], cancellationToken)
+            .ConfigureAwait(false);
         BytesRead += bytesRead;
         return bytesRead;
     }

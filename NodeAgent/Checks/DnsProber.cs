@@ -65,7 +65,8 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
 
     private static QueryType[] ParseQueryTypes(string type) => type.Length == 0 ? [QueryType.A, QueryType.AAAA]
         : Enum.TryParse<QueryType>(type, ignoreCase: true, out var queryType) && Enum.IsDefined(queryType) ? [queryType]
-        : throw CheckException.Skipped($"unknown DNS record type {ReasonText.Quote(type)}; expected a type such as A, AAAA, CNAME, MX or TXT");
+        : throw CheckException.Skipped(
+            $"unknown DNS record type {ReasonText.Quote(type)}; expected a type such as A, AAAA, CNAME, MX or TXT");
 
     private async ValueTask<LookupClient> GetClientAsync(string server, ProbeContext context)
     {

@@ -30,7 +30,9 @@ internal static partial class DnsValue
         if (type is QueryType.TXT or QueryType.SPF)
         {
             // Long values are split into several quoted strings, such as "v=DKIM1; p=MIIB…" "…QAB".
-            return QuotedStringsRegex().IsMatch(value) ? string.Concat(TokenRegex().Matches(value).Select(p => Unescape(p.Groups["text"].Value))) : value;
+            return QuotedStringsRegex().IsMatch(value)
+                ? string.Concat(TokenRegex().Matches(value).Select(p => Unescape(p.Groups["text"].Value)))
+                : value;
         }
 
         var fields = TokenRegex().Matches(value)

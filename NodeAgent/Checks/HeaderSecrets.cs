@@ -8,7 +8,16 @@ internal static class HeaderSecrets
     /// <summary>Shorter values are not redacted because they would match unrelated text.</summary>
     private const int MinSecretLength = 6;
 
-    private static readonly string[] NonSensitiveHeaderPrefixes = ["Accept", "Cache-", "Host", "Origin", "Referer", "User-Agent", "X-Forwarded-"];
+    private static readonly string[] NonSensitiveHeaderPrefixes =
+    [
+        "Accept",
+        "Cache-",
+        "Host",
+        "Origin",
+        "Referer",
+        "User-Agent",
+        "X-Forwarded-",
+    ];
 
     public static string Redact(string reason, HttpExpected? http)
     {

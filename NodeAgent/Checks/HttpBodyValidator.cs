@@ -104,16 +104,19 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
 
         if (!_textFinder.IsFound)
         {
-            throw CheckException.Failed($"{ReasonText.Quote(expected.Text)} not found in the {(_isTruncated ? "first 4 MiB of the " : "")}response body{FormatUnsupportedEncodings()}");
+            throw CheckException.Failed(
+                $"{ReasonText.Quote(expected.Text)} not found in the {(_isTruncated ? "first 4 MiB of the " : "")}response "
+                    + $"body{FormatUnsupportedEncodings()}");
         }
 
         ValidateJson();
     }
 
     /// <summary>Returns a message suffix that lists unsupported content encodings, or an empty string if there are none.</summary>
-    private string FormatUnsupportedEncodings() => headers.ContentEncoding.Where(c => !DecompressedBody.IsSupportedEncoding(c)).ToList() is { Count: > 0 } unsupported
-        ? $" (unsupported Content-Encoding {ReasonText.Quote(string.Join(", ", unsupported))})"
-        : "";
+    private string FormatUnsupportedEncodings() =>
+        headers.ContentEncoding.Where(c => !DecompressedBody.IsSupportedEncoding(c)).ToList() is { Count: > 0 } unsupported
+            ? $" (unsupported Content-Encoding {ReasonText.Quote(string.Join(", ", unsupported))})"
+            : "";
 
     private void ValidateJson()
     {
@@ -129,7 +132,8 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
 
         if (expected.JsonValue.Length > 0 && value != expected.JsonValue)
         {
-            throw CheckException.Failed($"{expected.JsonPath} is {ReasonText.Quote(value)}; expected {ReasonText.Quote(expected.JsonValue)}");
+            throw CheckException.Failed(
+                $"{expected.JsonPath} is {ReasonText.Quote(value)}; expected {ReasonText.Quote(expected.JsonValue)}");
         }
     }
 
@@ -151,14 +155,16 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         catch (JsonException e)
         {
             _jsonError = chunk.TrimStart(" \t\r\n"u8).StartsWith("<"u8)
-                ? $"response body is not JSON; it starts with {ReasonText.Quote(Encoding.UTF8.GetString(chunk).Trim().Split('\n')[0].Trim())}"
+                ? $"response body is not JSON; "
+                    + $"it starts with {ReasonText.Quote(Encoding.UTF8.GetString(chunk).Trim().Split('\n')[0].Trim())}"
                 : $"invalid JSON in response body: {e.Message}";
         }
     }
 
     // Use the raw header, because .NET returns no content type if any part is invalid, such as a duplicate charset.
     private static string? GetCharset(HttpContentHeaders headers) =>
-        headers.NonValidated.TryGetValues("Content-Type", out var contentTypes) && CharsetRegex().Match(contentTypes.ToString()) is { Success: true } match
+        headers.NonValidated.TryGetValues("Content-Type", out var contentTypes)
+            && CharsetRegex().Match(contentTypes.ToString()) is { Success: true } match
             ? match.Groups[1].Value
             : null;
 

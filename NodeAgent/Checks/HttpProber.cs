@@ -57,7 +57,8 @@ internal sealed class HttpProber : IProber
             var startTimestamp = context.BeginStep("answer");
             var connectionSetupUs = GetConnectionSetupUs(context);
             using var response = await SendAsync(request, context).ConfigureAwait(false);
-            context.Result.Phases.FirstByteUs += Math.Max(1, context.GetElapsedUs(startTimestamp) - (GetConnectionSetupUs(context) - connectionSetupUs));
+            context.Result.Phases.FirstByteUs += Math.Max(
+                1, context.GetElapsedUs(startTimestamp) - (GetConnectionSetupUs(context) - connectionSetupUs));
             context.Result.Status = (int)response.StatusCode;
             foreach (var cookie in GetHeaderValues(response, "Set-Cookie"))
             {
@@ -73,7 +74,8 @@ internal sealed class HttpProber : IProber
 
             if (redirects == MaxRedirects)
             {
-                throw CheckException.Failed($"stopped after {MaxRedirects} redirects; last location was {ReasonText.Quote(redirectUrl.ToString())}");
+                throw CheckException.Failed(
+                    $"stopped after {MaxRedirects} redirects; last location was {ReasonText.Quote(redirectUrl.ToString())}");
             }
 
             method = GetRedirectMethod(method, context.Result.Status);
@@ -114,7 +116,9 @@ internal sealed class HttpProber : IProber
 
         if (cookies.GetCookieHeader(url) is { Length: > 0 } storedCookies)
         {
-            var configuredCookies = request.Headers.TryGetValues("Cookie", out var cookieValues) ? string.Join("; ", cookieValues) + "; " : "";
+            var configuredCookies = request.Headers.TryGetValues("Cookie", out var cookieValues)
+                ? string.Join("; ", cookieValues) + "; "
+                : "";
             request.Headers.Remove("Cookie");
             request.Headers.TryAddWithoutValidation("Cookie", configuredCookies + storedCookies);
         }
@@ -123,7 +127,8 @@ internal sealed class HttpProber : IProber
     }
 
     private static IEnumerable<string> GetHeaderValues(HttpResponseMessage response, string name) =>
-        response.Headers.NonValidated.TryGetValues(name, out var values) || response.Content.Headers.NonValidated.TryGetValues(name, out values)
+        response.Headers.NonValidated.TryGetValues(name, out var values)
+            || response.Content.Headers.NonValidated.TryGetValues(name, out values)
             ? values
             : [];
 
@@ -152,7 +157,8 @@ internal sealed class HttpProber : IProber
 
         if (value.Length > 0 && !actualValues.Contains(value))
         {
-            throw CheckException.Failed($"response header {name} is {ReasonText.Quote(string.Join(", ", actualValues))}; expected {ReasonText.Quote(value)}");
+            throw CheckException.Failed(
+                $"response header {name} is {ReasonText.Quote(string.Join(", ", actualValues))}; expected {ReasonText.Quote(value)}");
         }
     }
 
@@ -162,14 +168,16 @@ internal sealed class HttpProber : IProber
         {
             return await _invoker.SendAsync(request, context.TimeoutToken).ConfigureAwait(false);
         }
-        catch (HttpRequestException e) when (context.CurrentStep == "answer" && e.GetBaseException() is InvalidHttpResponseException or SocketException)
+        catch (HttpRequestException e)
+            when (context.CurrentStep == "answer" && e.GetBaseException() is InvalidHttpResponseException or SocketException)
         {
             await ThrowIfTlsRequiredAsync(request, context).ConfigureAwait(false);
             throw;
         }
     }
 
-    private async Task ValidateResponseAsync(HttpResponseMessage response, HttpRequestMessage request, HttpBodyValidator body, HttpExpected expected, ProbeContext context)
+    private async Task ValidateResponseAsync(
+        HttpResponseMessage response, HttpRequestMessage request, HttpBodyValidator body, HttpExpected expected, ProbeContext context)
     {
         var status = context.Result.Status;
         if (expected.Statuses.Count == 0 ? status is < 200 or > 399 : !expected.Statuses.Contains(status))
@@ -200,7 +208,8 @@ internal sealed class HttpProber : IProber
     private async Task ThrowIfTlsRequiredAsync(HttpRequestMessage request, ProbeContext context)
     {
         request.Options.TryGetValue(ConnectionInfoKey, out var connectionInfo);
-        if (connectionInfo.Url.Scheme == Uri.UriSchemeHttp && await _dialer.DetectTlsAsync(connectionInfo.Endpoint, connectionInfo.Url.IdnHost, context).ConfigureAwait(false))
+        if (connectionInfo.Url.Scheme == Uri.UriSchemeHttp
+            && await _dialer.DetectTlsAsync(connectionInfo.Endpoint, connectionInfo.Url.IdnHost, context).ConfigureAwait(false))
         {
             throw CheckException.Failed($"port {connectionInfo.Endpoint.Port} requires TLS; use an https:// URL");
         }

@@ -54,7 +54,9 @@ internal static partial class HttpResponseNormalizer
                     continue;
                 }
 
-                contentLength = contentLength.Length == 0 ? value : throw new IOException($"conflicting Content-Length headers: {contentLength} and {value}");
+                contentLength = contentLength.Length == 0
+                    ? value
+                    : throw new IOException($"conflicting Content-Length headers: {contentLength} and {value}");
             }
 
             builder.Append(name).Append(": ").Append(value).Append("\r\n");

@@ -45,7 +45,9 @@ internal sealed class HttpResponseStream(Stream connection) : ReadFilterStream(c
             if (bytesRead == 0)
             {
                 // Some servers close the connection instead of sending the empty line.
-                headersEnd = received.Length > 0 ? (int)received.Length : throw new InvalidHttpResponseException("connection closed before a response was received");
+                headersEnd = received.Length > 0
+                    ? (int)received.Length
+                    : throw new InvalidHttpResponseException("connection closed before a response was received");
                 break;
             }
 
@@ -83,7 +85,8 @@ internal sealed class HttpResponseStream(Stream connection) : ReadFilterStream(c
     }
 
     private static InvalidHttpResponseException CreateInvalidResponseException(ReadOnlySpan<byte> bytes) =>
-        new($"malformed HTTP response {ReasonText.Quote(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]).Split('\n')[0].Trim())}");
+        new($"malformed HTTP response "
+            + $"{ReasonText.Quote(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]).Split('\n')[0].Trim())}");
 }
 
 internal sealed class InvalidHttpResponseException(string message) : IOException(message);

@@ -122,7 +122,9 @@ internal sealed partial class JsonFinder(string path, string? charset = null)
     }
 
     private string ReadString(ref Utf8JsonReader reader) =>
-        Utf8.IsValid(reader.ValueSpan) ? reader.GetString()! : CharsetDetector.GetEncoding(charset ?? "windows-1252").GetString(reader.ValueSpan);
+        Utf8.IsValid(reader.ValueSpan)
+            ? reader.GetString()!
+            : CharsetDetector.GetEncoding(charset ?? "windows-1252").GetString(reader.ValueSpan);
 
     private static string[] ParsePath(string path)
     {
@@ -130,8 +132,10 @@ internal sealed partial class JsonFinder(string path, string? charset = null)
         return segments.Sum(s => s.Length) == path.Length ? [.. segments.Select(s => s.Groups["name"].Value)] : path.Split('.');
     }
 
-    [GeneratedRegex("""\G(\['(?<name>[^']+)'\]|\[(?<name>\d+)\]|\.?"(?<name>[^"]+)"|\.?(?<name>[^."\[]+))""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        """\G(\['(?<name>[^']+)'\]|\[(?<name>\d+)\]|\.?"(?<name>[^"]+)"|\.?(?<name>[^."\[]+))""", RegexOptions.CultureInvariant)]
     private static partial Regex SegmentRegex();
 
-    private bool MatchNextValue() => _arrayIndex < 0 ? _isPropertyMatch : (_arrayIndex++).ToString(CultureInfo.InvariantCulture) == _segments[_matchedDepth - 1];
+    private bool MatchNextValue() =>
+        _arrayIndex < 0 ? _isPropertyMatch : (_arrayIndex++).ToString(CultureInfo.InvariantCulture) == _segments[_matchedDepth - 1];
 }

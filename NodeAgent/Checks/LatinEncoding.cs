@@ -3,7 +3,8 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Decodes invalid UTF-8 bytes as windows-1252, because legacy pages often declare no encoding or the wrong one.</summary>
 internal sealed class Windows1252DecoderFallback : DecoderFallback
 {
-    public static readonly Encoding Encoding = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new Windows1252DecoderFallback());
+    public static readonly Encoding Encoding = Encoding.GetEncoding(
+        "utf-8", EncoderFallback.ReplacementFallback, new Windows1252DecoderFallback());
 
     public override int MaxCharCount => 4;
 

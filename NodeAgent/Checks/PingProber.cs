@@ -88,12 +88,14 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
             : null;
     }
 
-    private static async Task PingWithSystemApiAsync(Func<IPAddress, TimeSpan, Task<bool>> systemPing, IPAddress address, ProbeContext context)
+    private static async Task PingWithSystemApiAsync(
+        Func<IPAddress, TimeSpan, Task<bool>> systemPing, IPAddress address, ProbeContext context)
     {
         for (var i = 0; i < MaxAttempts; i++)
         {
             var startTimestamp = context.BeginStep("ping");
-            if (await systemPing(address, TimeSpan.FromMilliseconds(context.Task.TimeoutMs / MaxAttempts)).WaitAsync(context.TimeoutToken).ConfigureAwait(false))
+            if (await systemPing(address, TimeSpan.FromMilliseconds(context.Task.TimeoutMs / MaxAttempts)).WaitAsync(context.TimeoutToken)
+                .ConfigureAwait(false))
             {
                 context.Result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
                 return;

@@ -39,7 +39,8 @@ internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, Ca
         : throw CheckException.Failed(text);
 
     /// <summary>Returns the elapsed microseconds. The minimum is 1, because 0 denotes a phase that did not occur.</summary>
-    public long GetElapsedUs(long startTimestamp) => Math.Max(1, timeProvider.GetElapsedTime(startTimestamp).Ticks / TimeSpan.TicksPerMicrosecond);
+    public long GetElapsedUs(long startTimestamp) =>
+        Math.Max(1, timeProvider.GetElapsedTime(startTimestamp).Ticks / TimeSpan.TicksPerMicrosecond);
 }
 
 /// <summary>The exception that is thrown when a check fails or is skipped.</summary>

@@ -1,7 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Opens connections for checks and records the duration of each phase.</summary>
-internal sealed class ProbeDialer(EgressPolicy egressPolicy, SystemHostResolver resolver, ProbeTlsClient tlsClient, TimeProvider timeProvider)
+internal sealed class ProbeDialer(
+    EgressPolicy egressPolicy, SystemHostResolver resolver, ProbeTlsClient tlsClient, TimeProvider timeProvider)
 {
     // Four addresses are enough to determine whether a host is reachable.
     private const int MaxAddresses = 4;
@@ -42,7 +43,8 @@ internal sealed class ProbeDialer(EgressPolicy egressPolicy, SystemHostResolver 
                     attempts.Add(DialAsync(new IPEndPoint(address, port), attemptsSource.Token));
                 }
 
-                if (await WaitForAttemptAsync(attempts, addresses.Count > 0, attemptsSource.Token).ConfigureAwait(false) is not { } completed)
+                if (await WaitForAttemptAsync(attempts, addresses.Count > 0, attemptsSource.Token)
+                    .ConfigureAwait(false) is not { } completed)
                 {
                     continue;
                 }
@@ -106,7 +108,9 @@ internal sealed class ProbeDialer(EgressPolicy egressPolicy, SystemHostResolver 
         }
 
         var allowed = resolved.Where(a => egressPolicy.GetDenialReason(host, a, port) is null).ToList();
-        return allowed.Count > 0 ? InterleaveFamilies(allowed) : throw CheckException.Skipped(egressPolicy.GetDenialReason(host, resolved[0], port)!);
+        return allowed.Count > 0
+            ? InterleaveFamilies(allowed)
+            : throw CheckException.Skipped(egressPolicy.GetDenialReason(host, resolved[0], port)!);
     }
 
     /// <summary>Interleaves address families so that a broken family does not delay the connection (RFC 8305, section 4).</summary>

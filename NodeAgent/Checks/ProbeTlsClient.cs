@@ -156,12 +156,15 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
         context.Result.CertificateUntilMs = GetExpiry(earliestExpiring).ToUnixTimeMilliseconds();
         var remaining = GetExpiry(earliestExpiring) - now;
         var usesDefault = context.Task.DefaultExpiryDays > 0;
-        if (remaining.TotalDays >= (usesDefault ? GetDefaultThresholdDays(earliestExpiring, context.Task.DefaultExpiryDays) : expected.Days))
+        if (remaining.TotalDays >= (usesDefault
+            ? GetDefaultThresholdDays(earliestExpiring, context.Task.DefaultExpiryDays)
+            : expected.Days))
         {
             return null;
         }
 
-        return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} expires in {FormatDays(remaining)}, "
+        return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} "
+            + $"expires in {FormatDays(remaining)}, "
             + $"on {FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $" (min-days-valid is {expected.Days})")}";
     }
 

@@ -10,12 +10,14 @@ internal sealed class Prober
     // Probers are created lazily so that .NET loads the code for a check type only when it is first used.
     private readonly Dictionary<CheckKind, Lazy<IProber>> _probers;
 
-    public Prober(CheckPermissions permissions, SystemHostResolver resolver, TrustedRoots trustedRoots, IMachine machine, TimeProvider timeProvider)
+    public Prober(
+        CheckPermissions permissions, SystemHostResolver resolver, TrustedRoots trustedRoots, IMachine machine, TimeProvider timeProvider)
     {
         _timeProvider = timeProvider;
         if (permissions.Egress is not { } egressPolicy)
         {
-            var disabledProber = new Lazy<IProber>(() => throw CheckException.Skipped("checks are disabled on this node (monitor.agent.checks is off)"));
+            var disabledProber = new Lazy<IProber>(
+                () => throw CheckException.Skipped("checks are disabled on this node (monitor.agent.checks is off)"));
             _probers = Enum.GetValues<CheckKind>().ToDictionary(k => k, _ => disabledProber);
             return;
         }
@@ -79,7 +81,8 @@ internal sealed class Prober
         }
 
         var cause = e.GetBaseException();
-        return (CheckOutcome.Bad, $"{context.CurrentStep} failed: {(cause is SocketException socket ? DescribeSocketError(socket) : cause.Message)}");
+        return (CheckOutcome.Bad,
+            $"{context.CurrentStep} failed: {(cause is SocketException socket ? DescribeSocketError(socket) : cause.Message)}");
     }
 
     private static string DescribeSocketError(SocketException e) => e.SocketErrorCode switch

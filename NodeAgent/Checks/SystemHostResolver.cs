@@ -25,7 +25,8 @@ internal sealed class SystemHostResolver(Func<string, IPAddress[]> resolve)
             return [address];
         }
 
-        var request = new LookupRequest(host, new TaskCompletionSource<IPAddress[]>(TaskCreationOptions.RunContinuationsAsynchronously), cancellationToken);
+        var request = new LookupRequest(
+            host, new TaskCompletionSource<IPAddress[]>(TaskCreationOptions.RunContinuationsAsynchronously), cancellationToken);
         lock (_lock)
         {
             _queue.Enqueue(request);

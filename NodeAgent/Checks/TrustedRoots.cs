@@ -100,7 +100,8 @@ internal sealed class TrustedRoots(params string[] bundlePaths)
         {
             RemoveExpiringBy(alternateChain.ChainPolicy.CustomTrustStore, earliest.NotAfter);
             RemoveExpiringBy(alternateChain.ChainPolicy.ExtraStore, earliest.NotAfter);
-            if (!alternateChain.Build(certificate) || GetEarliestExpiring(alternateChain, certificate) is var next && next.NotAfter <= earliest.NotAfter)
+            if (!alternateChain.Build(certificate)
+                || GetEarliestExpiring(alternateChain, certificate) is var next && next.NotAfter <= earliest.NotAfter)
             {
                 break;
             }

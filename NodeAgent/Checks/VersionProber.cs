@@ -13,11 +13,13 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
     public async Task ProbeAsync(ProbeContext context)
     {
         var current = ExtractVersion(context.Task.Version)
-            ?? throw CheckException.Skipped($"invalid current version {ReasonText.Quote(context.Task.Version)}: must contain a version number");
+            ?? throw CheckException.Skipped(
+                $"invalid current version {ReasonText.Quote(context.Task.Version)}: must contain a version number");
         var body = await _httpProber.FetchAsync(context, captureBody: true).ConfigureAwait(false);
         var (text, marker) = body.JsonValue is { } value ? (value, "") : (body.CapturedText, context.Task.Http?.Text ?? "");
         var start = Math.Max(0, text.IndexOf(marker, StringComparison.Ordinal)) + marker.Length;
-        var latest = ExtractVersion(text[start..], preferStable: !IsPrerelease(current)) ?? throw CheckException.Failed("no version found in the response");
+        var latest = ExtractVersion(text[start..], preferStable: !IsPrerelease(current))
+            ?? throw CheckException.Failed("no version found in the response");
         if (Compare(latest, current) <= 0)
         {
             context.Result.Reason = $"{current} is the latest version";
@@ -72,12 +74,13 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
 
     private static bool IsPrerelease(string version) => ParseVersion(version).Prerelease.Length > 0;
 
-    private static int CompareIdentifiers(string left, string right) => (IsNumber(left, out var leftNumber), IsNumber(right, out var rightNumber)) switch
-    {
-        (true, true) => leftNumber.CompareTo(rightNumber),
-        (false, false) => string.Compare(left, right, StringComparison.OrdinalIgnoreCase),
-        var (isNumber, _) => isNumber ? -1 : 1,
-    };
+    private static int CompareIdentifiers(string left, string right) =>
+        (IsNumber(left, out var leftNumber), IsNumber(right, out var rightNumber)) switch
+        {
+            (true, true) => leftNumber.CompareTo(rightNumber),
+            (false, false) => string.Compare(left, right, StringComparison.OrdinalIgnoreCase),
+            var (isNumber, _) => isNumber ? -1 : 1,
+        };
 
     private static bool IsNumber(string identifier, out long number) =>
         long.TryParse(identifier, NumberStyles.None, CultureInfo.InvariantCulture, out number);

@@ -25,7 +25,12 @@ internal static class AgentCommand
     {
         var runner = new ProgramRunner(context, "Collect metrics from this node every second and send them to a ClusterMonitor seed");
         var root = runner.Root;
-        root.AddListOption("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to [default: the seed used to join]", OptionValidators.ValidateAddress);
+        root.AddListOption(
+            "--seed",
+            "monitor.agent.seeds",
+            "HOST:PORT",
+            "Seed to report to [default: the seed used to join]",
+            OptionValidators.ValidateAddress);
         AddNodeOptions(root);
         root.SetHandler(RunAsync);
         JoinAgentCommand.AddTo(root, AddNodeOptions, RunAgentAsync);
@@ -47,7 +52,8 @@ internal static class AgentCommand
         HardwareCommand.AddTo(root);
 
         runner.AddExample(
-            "NodeAgent join seed.example:4053 --token cm1.…", "Join a cluster and start reporting; get this command from Seed token create");
+            "NodeAgent join seed.example:4053 --token cm1.…",
+            "Join a cluster and start reporting; get this command from Seed token create");
         runner.AddExample("NodeAgent join seed.example:4053 --token cm1.… --label rack=r12", "Join with a label for filtering");
         runner.AddExample("NodeAgent", "Start an agent that has already joined");
         runner.AddExample("NodeAgent job backup -- /usr/local/bin/backup /srv", "Monitor a cron job and alert if it fails or is late");
@@ -60,7 +66,8 @@ internal static class AgentCommand
         command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: host name]", OptionValidators.ValidateNodeName);
         command.AddOption("--host", "monitor.agent.host", "ADDR", "Ignored; agents do not listen on a port", OptionValidators.ValidateHost);
         command.AddOption("--port", "monitor.agent.port", "PORT", "Ignored; agents do not listen on a port", OptionValidators.ValidatePort);
-        command.AddListOption("--label", "monitor.agent.labels", "KEY=VALUE", "Label to attach to this node", OptionValidators.ValidateLabel);
+        command.AddListOption(
+            "--label", "monitor.agent.labels", "KEY=VALUE", "Label to attach to this node", OptionValidators.ValidateLabel);
     }
 
     private static async Task<int> RunSampleAsync(ProgramRun run, int count, bool json)
@@ -70,7 +77,8 @@ internal static class AgentCommand
         var timeProvider = run.Context.Time;
         var jobs = new JobRegistry(null, timeProvider, run.Context.WriteError);
         var machine = CreateLocalMachine(run.Settings, timeProvider, jobs);
-        var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false); // The running agent owns the socket.
+        // The running agent owns the socket.
+        var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false);
         var collectors = CollectorCatalog.CreateAll(machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider)]);
         await SampleCommand.RunAsync(run.Context, collectors, count, json, stopSource.Token).ConfigureAwait(false);
         return ExitCodes.Success;
@@ -94,15 +102,18 @@ internal static class AgentCommand
             log.Warning(AgentHost.LogSource, warning);
         }
 
-        var outboxFile = new OutboxFile(options.Data.GetAgentDirectory(identity.Name), identity.NodeId, text => log.Warning(AgentHost.LogSource, text));
-        using var state = CreateState(options, identity, context.Time, text => log.Warning(AgentHost.LogSource, text), outboxFile.Restore());
+        var outboxFile = new OutboxFile(
+            options.Data.GetAgentDirectory(identity.Name), identity.NodeId, text => log.Warning(AgentHost.LogSource, text));
+        using var state = CreateState(
+            options, identity, context.Time, text => log.Warning(AgentHost.LogSource, text), outboxFile.Restore());
         var environment = new AgentEnvironment(context.Time, context.Random, log)
         {
             SeedsFile = Path.Combine(options.Data.GetAgentDirectory(identity.Name), "seeds"),
         };
         using var systemdNotifier = new SystemdNotifier(context.Environment, context.Time);
         using var stopRegistration = stopSource.Token.Register(systemdNotifier.NotifyStopping);
-        using var memoryTrimTimer = context.Time.CreateTimer(_ => StartupMemoryTrimmer.Release(), null, MemoryTrimDelay, Timeout.InfiniteTimeSpan);
+        using var memoryTrimTimer = context.Time.CreateTimer(
+            _ => StartupMemoryTrimmer.Release(), null, MemoryTrimDelay, Timeout.InfiniteTimeSpan);
         context.OnReady();
         systemdNotifier.NotifyReady($"node {options.Name}, seeds {string.Join(", ", options.Seeds)}");
         log.Info(AgentHost.LogSource, $"Starting node {options.Name} ({identity.NodeId}) with seeds {string.Join(", ", options.Seeds)}");
@@ -116,7 +127,8 @@ internal static class AgentCommand
         }
         finally
         {
-            log.Info(AgentHost.LogSource, $"Sampling stopped (samples collected: {state.SampleCount}, intervals missed: {state.MissedTicks})");
+            log.Info(
+                AgentHost.LogSource, $"Sampling stopped (samples collected: {state.SampleCount}, intervals missed: {state.MissedTicks})");
 
             // Save undelivered blocks so that they are sent after the next start.
             var unsent = state.Outbox.CreateSnapshot();
@@ -145,12 +157,14 @@ internal static class AgentCommand
             ? new WindowsMachine(new WindowsCalls(), new WindowsProgramRunner(), timeProvider)
             : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory);
 
-    private static CustomMetricsCollector CreateCustomMetricsCollector(MonitorSettings settings, IMachine machine, TimeProvider timeProvider, bool hasSocket) =>
-        new(
-            new MetricFolders(settings.GetStrings(MetricFolders.FoldersKey), settings.GetStrings(MetricFolders.TextfilesKey), machine.Programs, timeProvider),
-            hasSocket ? settings.GetOptionalString("monitor.agent.metrics-socket") : null,
-            machine.Programs,
-            timeProvider);
+    private static CustomMetricsCollector CreateCustomMetricsCollector(
+        MonitorSettings settings, IMachine machine, TimeProvider timeProvider, bool hasSocket) =>
+            new(
+                new MetricFolders(settings.GetStrings(MetricFolders.FoldersKey), settings.GetStrings(
+                    MetricFolders.TextfilesKey), machine.Programs, timeProvider),
+                hasSocket ? settings.GetOptionalString("monitor.agent.metrics-socket") : null,
+                machine.Programs,
+                timeProvider);
 
     /// <summary>
     /// Creates the collectors and the outbox. If a previous process left undelivered blocks, the agent restores that outbox and continues
@@ -161,7 +175,8 @@ internal static class AgentCommand
     {
         var directory = options.Data.GetAgentDirectory(identity.Name);
         var jobs = new JobRegistry(Path.Combine(directory, "jobs"), timeProvider, log);
-        var machine = CreateLocalMachine(options.Settings, timeProvider, jobs, new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName)));
+        var machine = CreateLocalMachine(
+            options.Settings, timeProvider, jobs, new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName)));
         var profile = new AgentProfile(
             identity.NodeId,
             identity.Name,
@@ -176,11 +191,17 @@ internal static class AgentCommand
             ? new Outbox(OutboxLimits.OneDayRetention) { Log = log }
             : new Outbox(OutboxLimits.OneDayRetention, savedOutbox.State) { Log = log };
         var prober = new Prober(
-            CheckPermissions.FromSettings(options.Settings), SystemHostResolver.CreateDefault(), TrustedRoots.CreateDefault(), machine, timeProvider);
-        var checks = new AgentCheckRunner(prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
+            CheckPermissions.FromSettings(options.Settings),
+            SystemHostResolver.CreateDefault(),
+            TrustedRoots.CreateDefault(),
+            machine,
+            timeProvider);
+        var checks = new AgentCheckRunner(
+            prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
         var customMetrics = CreateCustomMetricsCollector(options.Settings, machine, timeProvider, hasSocket: true);
         ICollector[] additionalCollectors = [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider)];
-        var source = new CollectorSet(CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
+        var source = new CollectorSet(
+            CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
 
         // Utilization is computed from deltas, so the first sample needs a baseline.
         source.Collect();

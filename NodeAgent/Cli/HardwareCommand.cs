@@ -22,7 +22,8 @@ internal static class HardwareCommand
             var removed = QueryInventories(run, inventory => inventory.RemoveByNameOrId(name));
             return removed.Count > 0
                 ? PrintAsync(run, "Removed ", removed)
-                : throw new UserError($"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run NodeAgent hardware to list the parts");
+                : throw new UserError(
+                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run NodeAgent hardware to list the parts");
         });
     }
 
@@ -42,7 +43,8 @@ internal static class HardwareCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"cannot access {agentsDirectory} (run as root, or specify the agent's data directory with --data): {e.Message}");
+            throw new UserError(
+                $"cannot access {agentsDirectory} (run as root, or specify the agent's data directory with --data): {e.Message}");
         }
     }
 

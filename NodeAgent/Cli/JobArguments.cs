@@ -79,7 +79,8 @@ internal static class JobArguments
         if (OperatingSystem.IsWindows())
         {
             var path = environment.FirstOrDefault(v => v.Key.Equals("PATH", StringComparison.OrdinalIgnoreCase)).Value;
-            return $".;{path}".Split(';').Select(directory => Path.Combine(directory, argument)).Any(f => File.Exists(f) || File.Exists($"{f}.exe"));
+            return $".;{path}".Split(';').Select(directory => Path.Combine(directory, argument))
+                .Any(f => File.Exists(f) || File.Exists($"{f}.exe"));
         }
 
         var searchPath = argument.Contains('/', StringComparison.Ordinal) ? "." : environment.GetValueOrDefault("PATH", "/bin:/usr/bin");
@@ -102,5 +103,6 @@ internal static class JobArguments
 
     private static bool IsOption(string argument) => argument is "-h" or "-?" || argument.StartsWith("--", StringComparison.Ordinal);
 
-    private static bool IsAssignment(string argument) => argument.IndexOfAny(['=', '/', '\\']) is > 0 and var separatorIndex && argument[separatorIndex] == '=';
+    private static bool IsAssignment(string argument) =>
+        argument.IndexOfAny(['=', '/', '\\']) is > 0 and var separatorIndex && argument[separatorIndex] == '=';
 }

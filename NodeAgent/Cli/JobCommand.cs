@@ -39,7 +39,9 @@ internal sealed class JobCommand(ProgramContext context)
             Description = "Program and arguments to run, after --",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var forget = new Option<bool>("--forget") { Description = "Remove the job and its alerts instead of running a command", Arity = ArgumentArity.Zero };
+        var forget = new Option<bool>(
+            "--forget")
+        { Description = "Remove the job and its alerts instead of running a command", Arity = ArgumentArity.Zero };
         jobCommand.Add(name, command, forget);
         jobCommand.Command.Validators.Add(result =>
         {
@@ -57,7 +59,8 @@ internal sealed class JobCommand(ProgramContext context)
             var firstArgument = arguments.GetRequiredValue(name);
             var remainingArguments = arguments.GetValue(command) ?? [];
             return arguments.GetValue(forget) ? job.ForgetAsync(firstArgument, configPath)
-                : IsNameMissing(arguments, firstArgument, remainingArguments, root.Context) ? job.RunAsync("", [firstArgument, .. remainingArguments], configPath)
+                : IsNameMissing(arguments, firstArgument, remainingArguments, root.Context)
+                    ? job.RunAsync("", [firstArgument, .. remainingArguments], configPath)
                 : remainingArguments.Length > 0 ? job.RunAsync(firstArgument, remainingArguments, configPath)
                 : throw new UserError($"{UsageMessage}; see NodeAgent --help") { ExitCode = ExitCodes.Usage };
         });
@@ -90,7 +93,8 @@ internal sealed class JobCommand(ProgramContext context)
         if (!JobRegistry.IsValidName(name))
         {
             name = SafeName.Sanitize(name.Length > 0 ? name : Path.GetFileName(program), JobRegistry.MaxNameLength);
-            Warn($"invalid job name: must be 1 to {JobRegistry.MaxNameLength} characters long with no control characters; using \"{name}\" instead");
+            Warn($"invalid job name: must be 1 to {JobRegistry.MaxNameLength} characters long with no control characters; "
+                + $"using \"{name}\" instead");
         }
 
         using var unixProcess = OperatingSystem.IsWindows() ? null : new JobProcess();
@@ -112,11 +116,13 @@ internal sealed class JobCommand(ProgramContext context)
         {
             Warn($"{program}: {e.Message}");
             stderr.Append(Encoding.UTF8.GetBytes($"{program}: {e.Message}"));
-            exit = new ChildExit(e is Win32Exception { NativeErrorCode: not ChildProcess.FileNotFoundErrno } ? CannotExecuteExitCode : NotFoundExitCode, 0);
+            exit = new ChildExit(
+                e is Win32Exception { NativeErrorCode: not ChildProcess.FileNotFoundErrno } ? CannotExecuteExitCode : NotFoundExitCode, 0);
         }
 
         var durationMs = (long)context.Time.GetElapsedTime(startTimestamp).TotalMilliseconds;
-        for (var retry = 0; !TryReport(agent, name, exit.Code, durationMs, exit.Code == 0 ? "" : stderr.LastLine) && isStartReported; retry++)
+        for (var retry = 0; !TryReport(agent, name, exit.Code, durationMs, exit.Code == 0 ? "" : stderr.LastLine)
+            && isStartReported; retry++)
         {
             if (retry == MaxReportRetries)
             {
@@ -205,9 +211,10 @@ internal sealed class JobCommand(ProgramContext context)
 
         return null;
 
-        (JobReportSocket, string)? CreateClient(MonitorSettings settings) => settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } socket
-            ? (new JobReportSocket(AgentCommand.CreateLocalMachine(settings, context.Time).Programs, socket), socket)
-            : null;
+        (JobReportSocket, string)? CreateClient(MonitorSettings settings) =>
+            settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } socket
+                ? (new JobReportSocket(AgentCommand.CreateLocalMachine(settings, context.Time).Programs, socket), socket)
+                : null;
     }
 
     private bool TryReport((JobReportSocket Reports, string Socket)? agent, string name, int exitCode, long? durationMs, string output)

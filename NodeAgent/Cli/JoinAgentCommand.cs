@@ -60,12 +60,15 @@ internal static class JoinAgentCommand
 
         using var enrollment = await EnrollmentClient
             .RunAsync(
-                new EnrollmentOptions(seed, token, options.Name, identity.NodeId, AkkaConfig.AgentRole), context.Time, CancellationToken.None)
+                new EnrollmentOptions(seed, token, options.Name, identity.NodeId, AkkaConfig.AgentRole),
+                context.Time,
+                CancellationToken.None)
             .ConfigureAwait(false);
         LocalCertificateFile.Write(certificateFiles, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
         joinedAgent.Write(options.Data, options.Name);
         context.WriteError(
-            $"joined as {options.Name}; saved the key and certificate in {options.Data.GetAgentDirectory(options.Name)}. To start the agent later, run NodeAgent "
+            $"joined as {options.Name}; saved the key and certificate in {options.Data.GetAgentDirectory(options.Name)}. "
+                + $"To start the agent later, run NodeAgent "
                 + "with the same --data option");
     }
 }

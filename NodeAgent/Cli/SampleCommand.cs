@@ -9,7 +9,8 @@ internal static class SampleCommand
 {
     /// <summary>Collects one sample per second and writes each as a table or a line of JSON.</summary>
     /// <param name="sources">The collectors. This method takes ownership and disposes them.</param>
-    public static async Task RunAsync(ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken cancellationToken)
+    public static async Task RunAsync(
+        ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken cancellationToken)
     {
         using var collectors = new CollectorSet(sources, context.Time, context.WriteError);
         var loadTask = Task.WhenAll(sources.OfType<CustomMetricsCollector>().Select(collector => collector.LoadAsync()));
@@ -20,7 +21,8 @@ internal static class SampleCommand
         for (var n = 0; n < count && !cancellationToken.IsCancellationRequested; n++)
         {
             var timestamp = context.Time.GetTimestamp();
-            await Task.Delay(TimeSpan.FromSeconds(1), context.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(TimeSpan.FromSeconds(1), context.Time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (cancellationToken.IsCancellationRequested)
             {
                 return;
@@ -29,7 +31,8 @@ internal static class SampleCommand
             var current = collectors.Collect();
             var time = context.Time.GetUtcNow();
             var elapsedSeconds = context.Time.GetElapsedTime(timestamp).TotalSeconds;
-            await context.Out.WriteAsync(json ? FormatJson(time, current) + "\n" : FormatTable(time, previous, current, elapsedSeconds)).ConfigureAwait(false);
+            await context.Out.WriteAsync(json ? FormatJson(time, current) + "\n" : FormatTable(time, previous, current, elapsedSeconds))
+                .ConfigureAwait(false);
             await context.Out.FlushAsync(CancellationToken.None).ConfigureAwait(false);
             previous = current;
         }
@@ -105,7 +108,8 @@ internal static class SampleCommand
         var metric = current.Schema.Descriptors[column];
         var value = current.Values[column];
         var previousValue = previous.Schema.IndexOf(metric) is >= 0 and var index ? previous.Values[index] : MetricValue.Missing;
-        var rate = current.Schema.Rates.Of(column) is >= 0 and var rateColumn ? current.Schema.Descriptors[rateColumn].ToDouble(current.Values[rateColumn])
+        var rate = current.Schema.Rates.Of(column) is >= 0 and var rateColumn
+            ? current.Schema.Descriptors[rateColumn].ToDouble(current.Values[rateColumn])
             : previousValue == MetricValue.Missing || value < previousValue || elapsedSeconds <= 0 ? double.NaN
             : metric.ToDouble(value - previousValue) / elapsedSeconds;
         return double.IsNaN(rate) ? "" : string.Create(CultureInfo.InvariantCulture, $"{rate,16:F2} /s");

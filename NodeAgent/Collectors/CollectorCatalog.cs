@@ -5,9 +5,14 @@ internal static class CollectorCatalog
 {
     /// <param name="watchedCommands">The programs and units to count, or null for none.</param>
     /// <param name="runningSystem">The actor system of this process, or null if there is none.</param>
-    /// <param name="additionalCollectors">Collectors that are shared with other agent components, such as checks, jobs and custom metrics.</param>
+    /// <param name="additionalCollectors">
+    /// Collectors that are shared with other agent components, such as checks, jobs and custom metrics.
+    /// </param>
     public static ICollector[] CreateAll(
-        IMachine machine, WatchedCommands? watchedCommands = null, RunningSystem? runningSystem = null, IEnumerable<ICollector>? additionalCollectors = null) =>
+        IMachine machine,
+        WatchedCommands? watchedCommands = null,
+        RunningSystem? runningSystem = null,
+        IEnumerable<ICollector>? additionalCollectors = null) =>
     [
         .. machine.CreateCollectors(watchedCommands ?? new WatchedCommands()),
         new LinkCollector(runningSystem ??= new RunningSystem()),

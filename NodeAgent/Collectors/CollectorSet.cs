@@ -26,7 +26,8 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
     public MetricSchema Schema { get; private set; } = MetricSchema.Empty;
 
-    public IReadOnlyList<string> Failures => [.. _slots.Where(s => s.IsDisabled).Select(s => s.Collector.Name), .. _slots.SelectMany(s => s.Errors)];
+    public IReadOnlyList<string> Failures =>
+        [.. _slots.Where(s => s.IsDisabled).Select(s => s.Collector.Name), .. _slots.SelectMany(s => s.Errors)];
 
     public CollectedValues Collect()
     {
@@ -200,7 +201,9 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         foreach (var (source, sourceColumn, column, state) in _rates)
         {
             var total = values[column];
-            values[nextColumn++] = total == MetricValue.Missing ? MetricValue.Missing : state.Update(total, source.GetReadingTime(sourceColumn), nowMs);
+            values[nextColumn++] = total == MetricValue.Missing
+                ? MetricValue.Missing
+                : state.Update(total, source.GetReadingTime(sourceColumn), nowMs);
         }
     }
 

@@ -1,7 +1,9 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>The time at which the current value of a counter was measured.</summary>
-/// <param name="TimestampMs">A timestamp in milliseconds on any clock. Only differences between readings of the same counter are used.</param>
+/// <param name="TimestampMs">
+/// A timestamp in milliseconds on any clock. Only differences between readings of the same counter are used.
+/// </param>
 /// <param name="IsPushed">True if the source pushes values through a file or socket, so the next reading may never arrive.</param>
 internal readonly record struct ReadingTime(long TimestampMs, bool IsPushed = false);
 

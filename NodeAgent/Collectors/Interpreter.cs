@@ -213,7 +213,8 @@ internal sealed class Interpreter
             valueIndex = separatorIndex < 0 ? argument.Length : separatorIndex + 1;
             return argument.Length == 2 ? OptionKind.EndOfOptions
                 : separatorIndex < 0 ? OptionKind.Unknown
-                : LongOptions.GetValueOrDefault(argument[..separatorIndex], OptionKind.Flag) is var optionKind and not OptionKind.Value ? optionKind
+                : LongOptions.GetValueOrDefault(argument[..separatorIndex], OptionKind.Flag) is var optionKind and not OptionKind.Value
+                    ? optionKind
                 : OptionKind.Flag;
         }
 

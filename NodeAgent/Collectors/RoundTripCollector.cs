@@ -8,7 +8,8 @@ internal sealed class RoundTripCollector(RunningSystem runningSystem) : ICollect
     // Links measure the round-trip time every 10 seconds.
     private const int ReadIntervalTicks = 5;
 
-    private ImmutableSortedDictionary<string, long> _roundTripsBySeed = ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+    private ImmutableSortedDictionary<string, long> _roundTripsBySeed = ImmutableSortedDictionary.Create<string, long>(
+        StringComparer.Ordinal);
 
     public string Name => "round-trip";
 
@@ -23,7 +24,8 @@ internal sealed class RoundTripCollector(RunningSystem runningSystem) : ICollect
         }
 
         var current = _roundTripsBySeed.ToImmutableSortedDictionary(s => s.Key, _ => MetricValue.Missing, StringComparer.Ordinal)
-            .SetItems(runningSystem.All.SelectMany(s => PeerLinks.Get(s).RoundTrips).Select(r => KeyValuePair.Create(r.Peer, r.Microseconds)));
+            .SetItems(
+                runningSystem.All.SelectMany(s => PeerLinks.Get(s).RoundTrips).Select(r => KeyValuePair.Create(r.Peer, r.Microseconds)));
         if (current.Count != _roundTripsBySeed.Count)
         {
             Descriptors =

@@ -4,7 +4,8 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <param name="exited">A task that completes with the exit code.</param>
 /// <param name="kill">Kills the process and its descendants.</param>
 /// <param name="process">The underlying process, which this instance disposes.</param>
-internal sealed class RunningProgram(ProgramOutput standardOutput, ProgramOutput standardError, Task<int> exited, Action kill, IDisposable process)
+internal sealed class RunningProgram(
+    ProgramOutput standardOutput, ProgramOutput standardError, Task<int> exited, Action kill, IDisposable process)
     : IDisposable
 {
     private CancellationToken _cancellationToken;
@@ -125,7 +126,8 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             // On a busy thread pool, the timer can fire before a read that has data completes.
-            var hasData = isReadable?.Invoke() ?? (!_isDrained && await CompletesSoonAsync(readTask, cancellationToken).ConfigureAwait(false));
+            var hasData = isReadable?.Invoke()
+                ?? (!_isDrained && await CompletesSoonAsync(readTask, cancellationToken).ConfigureAwait(false));
             return hasData || readTask.IsCompleted ? await readTask.ConfigureAwait(false) : 0;
         }
     }

@@ -11,7 +11,8 @@ internal sealed class RunningSystem
     public ActorSystem? System
     {
         get => _systems is [.., var newest] ? newest : null;
-        set => ImmutableInterlocked.Update(ref _systems, (systems, added) => [.. systems.Where(s => !s.WhenTerminated.IsCompleted), added!], value);
+        set => ImmutableInterlocked.Update(
+            ref _systems, (systems, added) => [.. systems.Where(s => !s.WhenTerminated.IsCompleted), added!], value);
     }
 
     /// <summary>Gets the running systems. The list can include recently terminated ones.</summary>

@@ -34,7 +34,9 @@ internal sealed class SlowCounter(MetricDescriptor counter)
         {
             // A file's modification time can stay the same or move backward.
             _intervalMs = Math.Max(MinIntervalMs, readAt.TimestampMs > _readAtMs ? readAt.TimestampMs - _readAtMs : nowMs - _observedAtMs);
-            _rate = _lastTotal == MetricValue.Missing || total < _lastTotal ? MetricValue.Missing : ToRatePerSecond((double)((Int128)total - _lastTotal));
+            _rate = _lastTotal == MetricValue.Missing || total < _lastTotal
+                ? MetricValue.Missing
+                : ToRatePerSecond((double)((Int128)total - _lastTotal));
             _lastTotal = total;
             _readAtMs = readAt.TimestampMs;
             _observedAtMs = nowMs;

@@ -72,7 +72,8 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchedComm
         var nowSeconds = (long)_elapsedSeconds;
         var crashes = source.CrashCounts;
         var failed = _units.Where(u => u.ActiveState == "failed").Select(u => u.Name).ToHashSet(StringComparer.Ordinal);
-        var hasNamesChanged = _failed.Update(failed, nowSeconds) | _crashing.Update([.. crashes.Keys.Where(unit => crashes[unit] >= MinCrashes)], nowSeconds);
+        var hasNamesChanged = _failed.Update(failed, nowSeconds) | _crashing.Update(
+            [.. crashes.Keys.Where(unit => crashes[unit] >= MinCrashes)], nowSeconds);
         if (hasNamesChanged || _watchedUnits != watchedUnits || (Descriptors.IsEmpty && _units.Count > 0))
         {
             _watchedUnits = watchedUnits;

@@ -194,7 +194,9 @@ internal sealed unsafe partial class ChildProcess : IDisposable
             else if (streams[fd] == ChildStream.Pipe)
             {
                 ThrowIfError(pipe2(pipeFds, CloseOnExec) == 0 ? 0 : Marshal.GetLastPInvokeError());
-                var (parentFd, childFd, direction) = fd == 0 ? (pipeFds[1], pipeFds[0], PipeDirection.Out) : (pipeFds[0], pipeFds[1], PipeDirection.In);
+                var (parentFd, childFd, direction) = fd == 0
+                    ? (pipeFds[1], pipeFds[0], PipeDirection.Out)
+                    : (pipeFds[0], pipeFds[1], PipeDirection.In);
                 childHandles.Add(new SafePipeHandle(childFd, ownsHandle: true));
                 _pipes[fd] = new AnonymousPipeClientStream(direction, new SafePipeHandle(parentFd, ownsHandle: true));
                 ThrowIfError(posix_spawn_file_actions_adddup2(actions, childFd, fd));

@@ -37,7 +37,9 @@ internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyLi
     /// </summary>
     public string? WorkingDirectory { get; init; }
 
-    /// <summary>Gets whether to create a new process group, so that <see cref="ChildProcess.SendSignal"/> also reaches descendants.</summary>
+    /// <summary>
+    /// Gets whether to create a new process group, so that <see cref="ChildProcess.SendSignal"/> also reaches descendants.
+    /// </summary>
     public bool NewProcessGroup { get; init; }
 
     /// <summary>Gets whether an executable file without a <c>#!</c> line is run with <c>/bin/sh</c>, as in execvp(3).</summary>

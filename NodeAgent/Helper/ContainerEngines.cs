@@ -28,7 +28,9 @@ internal static class ContainerEngines
     public static async Task<EngineReport> GetReportAsync(string root, EventWindow window, CancellationToken cancellationToken)
     {
         var sockets = FindSockets(root).Where(socket => !IsStoppedDocker(root, socket));
-        return await QueryAllAsync(sockets, window, cancellationToken).ConfigureAwait(false) with { Guests = ProxmoxGuests.ReadHostnames(root) };
+        return await QueryAllAsync(sockets, window, cancellationToken)
+            .ConfigureAwait(false) with
+        { Guests = ProxmoxGuests.ReadHostnames(root) };
     }
 
     /// <summary>Returns true if a system-wide engine socket exists. Rootless engine sockets are not visible to the agent.</summary>
@@ -51,7 +53,8 @@ internal static class ContainerEngines
         && !Directory.Exists($"{root}/sys/fs/cgroup/system.slice/docker.service");
 
     /// <summary>Queries the engines concurrently so that an unresponsive engine does not delay the others.</summary>
-    private static async Task<EngineReport> QueryAllAsync(IEnumerable<string> sockets, EventWindow? window, CancellationToken cancellationToken)
+    private static async Task<EngineReport> QueryAllAsync(
+        IEnumerable<string> sockets, EventWindow? window, CancellationToken cancellationToken)
     {
         var results = await Task.WhenAll(sockets.Select(TryQueryAsync)).ConfigureAwait(false);
         var reports = results.Select(r => r.Report).OfType<EngineReport>().ToList();
@@ -102,7 +105,8 @@ internal static class ContainerEngines
         var isPodman = libpodResponse is { IsSuccessStatusCode: true };
         using var list = JsonDocument.Parse(isPodman
             ? await libpodResponse!.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false)
-            : await client.GetByteArrayAsync($"http://engine/{apiPrefix}containers/json?all=true", cancellationToken).ConfigureAwait(false));
+            : await client.GetByteArrayAsync($"http://engine/{apiPrefix}containers/json?all=true", cancellationToken)
+                .ConfigureAwait(false));
 
         var containers = new List<ContainerInfo>();
         foreach (var entry in list.RootElement.EnumerateArray().Where(c => !IsTrue(c, "IsInfra")))
@@ -119,8 +123,9 @@ internal static class ContainerEngines
         }
 
         // Podman rejects this request if events_logger is "none". Restart counts are still available in that case.
-        using var events = await client.GetAsync($"http://engine/{apiPrefix}{EngineEvents.BuildQuery(requested, isPodman)}", cancellationToken)
-            .ConfigureAwait(false);
+        using var events =
+            await client.GetAsync($"http://engine/{apiPrefix}{EngineEvents.BuildQuery(requested, isPodman)}", cancellationToken)
+                .ConfigureAwait(false);
         var lines = events.IsSuccessStatusCode ? await events.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false) : "";
         return new EngineReport(containers) { Events = EngineEvents.Parse(lines, requested, isPodman) };
     }
@@ -149,7 +154,8 @@ internal static class ContainerEngines
     /// <summary>Returns null if the container was removed after it was listed.</summary>
     private static async Task<long?> ReadRestartCountAsync(HttpClient client, ContainerInfo container, CancellationToken cancellationToken)
     {
-        using var response = await client.GetAsync($"{EngineClient.GetContainerUrl(container)}/json", cancellationToken).ConfigureAwait(false);
+        using var response = await client.GetAsync($"{EngineClient.GetContainerUrl(container)}/json", cancellationToken)
+            .ConfigureAwait(false);
         if (!response.IsSuccessStatusCode)
         {
             return null;

@@ -14,7 +14,8 @@ internal static class ContainersTask
         {
             [] => new EngineReport(await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)),
             [var sinceText, var untilText] when TryParseTime(sinceText, out var since) && TryParseTime(untilText, out var until) =>
-                await ContainerEngines.GetReportAsync(request.Root, new EventWindow(since, until), request.CancellationToken).ConfigureAwait(false),
+                await ContainerEngines.GetReportAsync(request.Root, new EventWindow(since, until), request.CancellationToken)
+                    .ConfigureAwait(false),
             _ => throw new IOException("invalid arguments: expected a start and an end time in Unix seconds"),
         };
         foreach (var line in report.ToLines())
@@ -61,7 +62,8 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
 
     public static ContainerInfo FromJson(JsonNode? fields)
     {
-        return new ContainerInfo(GetString("engine"), GetString("id"), GetString("name"), GetString("image"), GetString("state"), GetString("health"))
+        return new ContainerInfo(
+            GetString("engine"), GetString("id"), GetString("name"), GetString("image"), GetString("state"), GetString("health"))
         {
             RestartCount = (long?)fields?["restarts"],
         };

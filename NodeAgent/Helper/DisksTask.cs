@@ -89,7 +89,8 @@ internal static class DisksTask
         [
             .. new[] { GetInt64(root, NvmeHealthLogKey, "media_errors"), GetInt64(root, "scsi_grown_defect_list") }
                 .Concat(attributes
-                    .Where(a => GetInt64(a, "id") is var id && (id == 5 || (id is 197 or 198 && BadSectorAttributes.Contains(GetString(a, "name")))))
+                    .Where(a => GetInt64(a, "id") is var id
+                        && (id == 5 || (id is 197 or 198 && BadSectorAttributes.Contains(GetString(a, "name")))))
                     .Select(GetRawValue))
                 .OfType<long>(),
         ];
@@ -127,7 +128,8 @@ internal static class DisksTask
         async Task<DiskHealth?> AttemptAsync(params string[] options)
         {
             string[] arguments = ["--json=c", .. options, "-i", "-H", "-A", "-l", "devstat", .. device];
-            return Parse(disk, (await smartctl.RunAsync(arguments, Timeout, request.CancellationToken).ConfigureAwait(false)).Output, isRemovable);
+            return Parse(
+                disk, (await smartctl.RunAsync(arguments, Timeout, request.CancellationToken).ConfigureAwait(false)).Output, isRemovable);
         }
     }
 
@@ -138,7 +140,8 @@ internal static class DisksTask
             .Exists(m => GetString(m, "string")?.Contains("SLEEP mode", StringComparison.Ordinal) ?? false);
         return GetInt64(root, "smartctl", "exit_status") switch
         {
-            LowPowerExitCode => powerModeCheckFailed && !isRemovable ? DiskHealth.CreateUnresponsive(disk) : new DiskHealth(disk, null, null, null),
+            LowPowerExitCode =>
+                powerModeCheckFailed && !isRemovable ? DiskHealth.CreateUnresponsive(disk) : new DiskHealth(disk, null, null, null),
 
             // Empty card readers and RAID controller volumes also return this status, but they either use SCSI or cannot be opened.
             NoResponseExitCode when GetString(root, "device", "protocol") is "ATA" or "NVMe" => DiskHealth.CreateUnresponsive(disk),
@@ -158,8 +161,9 @@ internal static class DisksTask
 
         // Without that statistic, smartctl 7.5 derives endurance_used from a normalized attribute and ignores the vendor quirks handled
         // below.
-        var used = GetInt64(root, NvmeHealthLogKey, "percentage_used") ?? statistic ?? GetInt64(root, "scsi_percentage_used_endurance_indicator")
-            ?? (attributes.Count == 0 ? GetInt64(root, "endurance_used", "current_percent") : null);
+        var used = GetInt64(root, NvmeHealthLogKey, "percentage_used") ?? statistic
+            ?? GetInt64(root, "scsi_percentage_used_endurance_indicator")
+                ?? (attributes.Count == 0 ? GetInt64(root, "endurance_used", "current_percent") : null);
         if (used is { } percentUsed)
         {
             return Math.Max(0, 100 - percentUsed);

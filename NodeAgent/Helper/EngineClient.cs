@@ -1,5 +1,3 @@
-using System.Net.Http.Headers;
-using System.Net.Sockets;
 using System.Text.Json;
 
 namespace ClusterMonitor.NodeAgent.Helper;

@@ -43,7 +43,8 @@ internal static class EngineEvents
             if (message.GetProperty("time").TryGetInt64(out var time) && time >= window.Since && time < window.Until
                 && MapAction(ContainerEngines.GetString(message, "Action"), exitCode, isPodman, isOomKilled) is { } action)
             {
-                events.Add(new ContainerEvent(time, action, ContainerEngines.GetString(actor, "ID"), ContainerEngines.GetString(attributes, "name")));
+                events.Add(new ContainerEvent(
+                    time, action, ContainerEngines.GetString(actor, "ID"), ContainerEngines.GetString(attributes, "name")));
             }
         }
 

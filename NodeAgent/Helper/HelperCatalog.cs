@@ -64,7 +64,8 @@ internal sealed record HelperTask(string Name, Func<HelperRequest, Task> RunAsyn
 /// <param name="Root">The mount point of the host root file system, without a trailing slash.</param>
 /// <param name="WriteLineAsync">Sends a response line immediately. Line breaks are replaced with spaces.</param>
 /// <param name="CancellationToken">Canceled when the agent disconnects or the task times out.</param>
-internal sealed record HelperRequest(ImmutableArray<string> Arguments, string Root, Func<string, Task> WriteLineAsync, CancellationToken CancellationToken)
+internal sealed record HelperRequest(
+    ImmutableArray<string> Arguments, string Root, Func<string, Task> WriteLineAsync, CancellationToken CancellationToken)
 {
     public ActionPermissions Permissions { get; init; } = ActionPermissions.None;
 

@@ -5,7 +5,9 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// <summary>The settings from agent.conf that apply to the helper.</summary>
 /// <param name="AllowedTasks">The names of the enabled tasks.</param>
 /// <param name="Root">The mount point of the host root file system, without a trailing slash.</param>
-/// <param name="ReadPermissions">Parses the allowed actions on demand, so that an error in that section does not affect other tasks.</param>
+/// <param name="ReadPermissions">
+/// Parses the allowed actions on demand, so that an error in that section does not affect other tasks.
+/// </param>
 internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, string Root, Func<ActionPermissions> ReadPermissions)
 {
     /// <summary>Loads the config file and its includes. The files grant root access, so they must be writable only by root.</summary>
@@ -21,6 +23,8 @@ internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, st
             }
         });
         return new HelperConfig(
-            HelperCatalog.GetAllowedTasks(settings), settings.GetString("monitor.agent.root").TrimEnd('/'), () => ActionPermissions.FromSettings(settings));
+            HelperCatalog.GetAllowedTasks(settings),
+            settings.GetString("monitor.agent.root").TrimEnd('/'),
+            () => ActionPermissions.FromSettings(settings));
     }
 }

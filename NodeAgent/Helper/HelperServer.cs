@@ -62,7 +62,8 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         var disconnectTask = WaitForDisconnectAsync(connection, disconnectCts);
         try
         {
-            var request = new HelperRequest([.. fields[1..]], config.Root, WriteResponseLineAsync, task.ContinuesOnDisconnect ? timeoutCts.Token : disconnectCts.Token)
+            var request = new HelperRequest(
+                [.. fields[1..]], config.Root, WriteResponseLineAsync, task.ContinuesOnDisconnect ? timeoutCts.Token : disconnectCts.Token)
             {
                 Permissions = operatorTask is null ? ActionPermissions.None : config.ReadPermissions(),
                 ReloadPermissions = () => loadConfig().ReadPermissions(),
@@ -89,7 +90,9 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         }
 
         Task WriteResponseLineAsync(string line) =>
-            task.ContinuesOnDisconnect && disconnectCts.IsCancellationRequested ? Task.CompletedTask : WriteLineAsync(connection, " " + line, timeoutCts.Token);
+            task.ContinuesOnDisconnect && disconnectCts.IsCancellationRequested
+                ? Task.CompletedTask
+                : WriteLineAsync(connection, " " + line, timeoutCts.Token);
     }
 
     /// <summary>

@@ -26,7 +26,8 @@ internal sealed class MultiplexedLogStream(Stream innerStream) : Stream
     {
         while (_remainingFrameBytes == 0)
         {
-            if (await innerStream.ReadAtLeastAsync(_header, _header.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
+            if (await innerStream.ReadAtLeastAsync(_header, _header.Length, throwOnEndOfStream: false, cancellationToken)
+                .ConfigureAwait(false)
                 < _header.Length)
             {
                 return 0;
@@ -35,7 +36,8 @@ internal sealed class MultiplexedLogStream(Stream innerStream) : Stream
             _remainingFrameBytes = BinaryPrimitives.ReadUInt32BigEndian(_header.AsSpan(4));
         }
 
-        var bytesRead = await innerStream.ReadAsync(buffer[..(int)Math.Min(_remainingFrameBytes, (uint)buffer.Length)], cancellationToken).ConfigureAwait(false);
+        var bytesRead = await innerStream.ReadAsync(buffer[..(int)Math.Min(_remainingFrameBytes, (uint)buffer.Length)], cancellationToken)
+            .ConfigureAwait(false);
         _remainingFrameBytes -= (uint)bytesRead;
         return bytesRead;
     }

@@ -46,14 +46,19 @@ internal static class PoolsTask
                     break;
                 case [_, "ONLINE" or "DEGRADED" or "FAULTED" or "OFFLINE" or "UNAVAIL" or "REMOVED", var read, var write, var checksum, ..]
                     when pools.Count > 0:
-                    pools[^1] = pools[^1] with { DeviceErrors = pools[^1].DeviceErrors + ParseCount(read) + ParseCount(write) + ParseCount(checksum) };
+                    pools[^1] = pools[^1] with
+                    {
+                        DeviceErrors = pools[^1].DeviceErrors + ParseCount(read) + ParseCount(write)
+                        + ParseCount(checksum)
+                    };
                     break;
             }
         }
 
         return pools;
 
-        static long ParseCount(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
+        static long ParseCount(string text) =>
+            long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
     }
 }
 

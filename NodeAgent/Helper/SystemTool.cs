@@ -11,11 +11,14 @@ internal sealed record SystemTool(string Path)
     /// <summary>Searches the system directories for a program. Returns null if the program is not installed.</summary>
     /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
     public static SystemTool? Find(string root, string name) =>
-        SearchDirectories.Select(directory => $"{root}{directory}/{name}").FirstOrDefault(File.Exists) is { } path ? new SystemTool(path) : null;
+        SearchDirectories.Select(directory => $"{root}{directory}/{name}").FirstOrDefault(File.Exists) is { } path
+            ? new SystemTool(path)
+            : null;
 
     /// <summary>Runs the program in the C locale and returns its exit code and standard output.</summary>
     /// <exception cref="OperationCanceledException">The operation timed out or was canceled. The process is killed.</exception>
-    public async Task<(int ExitCode, string Output)> RunAsync(IEnumerable<string> arguments, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<(int ExitCode, string Output)> RunAsync(
+        IEnumerable<string> arguments, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutCts.CancelAfter(timeout);
@@ -35,7 +38,8 @@ internal sealed record SystemTool(string Path)
     /// <summary>Runs the program in the C locale and streams its standard output and standard error line by line.</summary>
     /// <returns>The exit code.</returns>
     /// <exception cref="OperationCanceledException">The operation was canceled. The process is killed.</exception>
-    public async Task<int> RunStreamingAsync(IEnumerable<string> arguments, Func<string, Task> writeLine, CancellationToken cancellationToken)
+    public async Task<int> RunStreamingAsync(
+        IEnumerable<string> arguments, Func<string, Task> writeLine, CancellationToken cancellationToken)
     {
         // Use a shell to merge stderr into stdout so that the line order is preserved.
         using var process = Start("/bin/sh", ["-c", "exec \"$@\" 2>&1", "sh", Path, .. arguments]);

@@ -38,7 +38,9 @@ internal static class UpdatesTask
             return new UpdateStatus(security, total - security);
         }
 
-        return SystemTool.Find(root, "apk") is { } apk ? ParseApkOutput(await RunToolAsync(apk, 0, "version", "-l", "<").ConfigureAwait(false)) : null;
+        return SystemTool.Find(root, "apk") is { } apk
+            ? ParseApkOutput(await RunToolAsync(apk, 0, "version", "-l", "<").ConfigureAwait(false))
+            : null;
 
         async Task<int> CountDnfAsync(SystemTool tool, params string[] filter)
         {
@@ -58,7 +60,8 @@ internal static class UpdatesTask
                 pattern => FileSystemName.MatchesSimpleExpression(pattern, package.AsSpan(0, package.LastIndexOf('.')), false)));
 
             async Task<List<string>> ListAsync(string[] options) =>
-                ParseDnfOutput(await RunToolAsync(tool, UpdatesAvailableExitCode, ["-C", "-q", .. options, "check-update", .. filter]).ConfigureAwait(false));
+                ParseDnfOutput(await RunToolAsync(tool, UpdatesAvailableExitCode, ["-C", "-q", .. options, "check-update", .. filter])
+                    .ConfigureAwait(false));
         }
 
         async Task<string> RunToolAsync(SystemTool tool, int allowedExitCode, params string[] arguments)

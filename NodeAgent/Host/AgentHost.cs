@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ClusterMonitor.Hosting.Seeds;
-using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Sampling;
 using ClusterMonitor.NodeAgent.Uplink;
 
@@ -30,7 +29,8 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             {
                 var changed = state.Seeds.Changed;
                 await ReconcileSessionsAsync(certificate, shutdownSource.Token).ConfigureAwait(false);
-                await Task.WhenAny(_sessions.Values.Select(p => p.Completion).Append(changed.WaitAsync(cancellationToken))).ConfigureAwait(false);
+                await Task.WhenAny(_sessions.Values.Select(p => p.Completion).Append(changed.WaitAsync(cancellationToken)))
+                    .ConfigureAwait(false);
             }
         }
         finally
@@ -66,7 +66,8 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
         {
             var leaveSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             var seedSession = new SeedSession(seed, options, state, environment) { OnCertificateRenewed = OnCertificateRenewed };
-            _sessions[seed] = new ActiveSession(seedSession, seedSession.RunAsync(certificate, leaveSource.Token, cancellationToken), leaveSource);
+            _sessions[seed] = new ActiveSession(
+                seedSession, seedSession.RunAsync(certificate, leaveSource.Token, cancellationToken), leaveSource);
         }
 
         if (environment.SeedsFile is { } file)
@@ -106,10 +107,13 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             {
                 options.Data.EnsureReadable(
                     files.Certificate,
-                    "to join a cluster, run `Seed token create` on the seed host and run the printed command here; for an agent on the seed host, start the seed with the same "
+                    "to join a cluster, run `Seed token create` on the seed host and run the printed command here; "
+                        + "for an agent on the seed host, start the seed with the same "
                         + "--data directory");
                 options.Data.EnsureReadable(
-                    files.CaCertificate, "the CA certificate must be in the same directory as the agent certificate; rejoin the cluster, or start the seed with the same --data directory");
+                    files.CaCertificate,
+                    "the CA certificate must be in the same directory as the agent certificate; rejoin the cluster, "
+                        + "or start the seed with the same --data directory");
                 return files;
             }
             catch (UserError e) when (e.InnerException is FileNotFoundException or DirectoryNotFoundException)
@@ -121,7 +125,8 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
                 }
             }
 
-            await state.SampleWhileWaitingAsync(Task.Delay(TimeSpan.FromSeconds(1), environment.Time, cancellationToken), environment.Time).ConfigureAwait(false);
+            await state.SampleWhileWaitingAsync(Task.Delay(TimeSpan.FromSeconds(1), environment.Time, cancellationToken), environment.Time)
+                .ConfigureAwait(false);
         }
     }
 

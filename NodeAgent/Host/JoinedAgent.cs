@@ -20,7 +20,8 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
             text.Append("label ").Append(key).Append('=').Append(value).Append('\n');
         }
 
-        FileModes.WriteAtomically(Path.Combine(data.GetAgentDirectory(name), FileName), Encoding.UTF8.GetBytes(text.ToString()), FileModes.OwnerFile);
+        FileModes.WriteAtomically(
+            Path.Combine(data.GetAgentDirectory(name), FileName), Encoding.UTF8.GetBytes(text.ToString()), FileModes.OwnerFile);
     }
 
     /// <summary>Returns the saved settings, or null if the named agent has not joined.</summary>
@@ -46,7 +47,8 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
     public static string? FindSingleAgentName(DataFolder data)
     {
         var joined = Directory.Exists(data.AgentsDirectory)
-            ? Directory.GetDirectories(data.AgentsDirectory).Where(d => File.Exists(Path.Combine(d, FileName))).Select(Path.GetFileName).ToList()
+            ? Directory.GetDirectories(data.AgentsDirectory).Where(d => File.Exists(Path.Combine(d, FileName))).Select(Path.GetFileName)
+                .ToList()
             : [];
         return joined is [{ } singleName] && NodeName.IsValid(singleName) ? singleName : null;
     }
@@ -68,7 +70,8 @@ internal sealed record JoinedAgent(IReadOnlyList<HostPort> Seeds, ImmutableSorte
             }
             else
             {
-                throw new UserError($"invalid line in {path}: expected \"seed HOST:PORT\" or \"label KEY=VALUE\"; remove the line or specify --seed");
+                throw new UserError(
+                    $"invalid line in {path}: expected \"seed HOST:PORT\" or \"label KEY=VALUE\"; remove the line or specify --seed");
             }
         }
 

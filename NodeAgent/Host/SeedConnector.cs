@@ -30,7 +30,8 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
     public async Task RedirectAsync(HostPort address, Action disconnect)
     {
         if (address == _lastAddress || !getSeedAddresses().Contains(address)
-            || (_failedRedirect is { } failedRedirect && failedRedirect.Address == address && environment.Time.GetElapsedTime(failedRedirect.At) < FailedRedirectCooldown))
+            || (_failedRedirect is { } failedRedirect && failedRedirect.Address == address
+                && environment.Time.GetElapsedTime(failedRedirect.At) < FailedRedirectCooldown))
         {
             return;
         }
@@ -63,7 +64,8 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
             var error = "no seed address available";
             var preferredAddress = _preferredAddress;
             _preferredAddress = null;
-            foreach (var address in getSeedAddresses().OrderBy(a => a != preferredAddress).ThenBy(a => a == _unresponsiveAddress).ThenBy(GetSortKey))
+            foreach (var address in getSeedAddresses().OrderBy(a => a != preferredAddress).ThenBy(a => a == _unresponsiveAddress)
+                .ThenBy(GetSortKey))
             {
                 try
                 {
@@ -107,7 +109,8 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
                 lastLoggedError = error;
             }
 
-            await state.SampleWhileWaitingAsync(Task.Delay(RetryDelay, environment.Time, cancellationToken), environment.Time).ConfigureAwait(false);
+            await state.SampleWhileWaitingAsync(Task.Delay(RetryDelay, environment.Time, cancellationToken), environment.Time)
+                .ConfigureAwait(false);
         }
     }
 }

@@ -49,7 +49,8 @@ internal sealed class SeedSession
             {
                 var host = await _connector.ResolveLocalAddressAsync(leaveToken).ConfigureAwait(false);
                 var (uptime, isClusterTerminated) = await RunActorSystemAsync(
-                    AkkaConfig.ForAgent(_options.Settings, certificate, host), certificate, leaveToken, stoppingToken).ConfigureAwait(false);
+                    AkkaConfig.ForAgent(_options.Settings, certificate, host), certificate, leaveToken, stoppingToken)
+                    .ConfigureAwait(false);
                 isFirstAttempt = false;
 
                 // A seed shutdown does not count as a connection failure, so the agent can rejoin without delay.
@@ -100,7 +101,9 @@ internal sealed class SeedSession
             Action<string> requestRestart = reason => restartRequested.TrySetResult(reason);
             _requestRestart = requestRestart;
             system.ActorOf(Props.Create(() => new QuarantineWatcher(seed, requestRestart)), "system-watch");
-            var policy = reconnectPolicy = new ReconnectPolicy(_environment.Time, requestRestart) { OnSeedUnresponsive = _connector.MarkUnresponsive };
+            var policy = reconnectPolicy = new ReconnectPolicy(
+                _environment.Time, requestRestart)
+            { OnSeedUnresponsive = _connector.MarkUnresponsive };
             var uplinkSettings = new UplinkSettings([$"{seed}{AgentActors.LocalRegistryPath}"], self.ToString())
             {
                 Seed = _seedKey,
@@ -111,7 +114,8 @@ internal sealed class SeedSession
                 GetRoundTripUs = () => PeerLinks.Get(system).RoundTrips.FirstOrDefault().Microseconds,
             };
             Action<UplinkReport> onReport = report => _connector.HasPeerSeeds |= report == UplinkReport.HasPeerSeeds;
-            var uplinkActor = AgentActors.Start(system, _state, uplinkSettings, _environment.Time, CreateRandom(), onReport + reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport);
+            var uplinkActor = AgentActors.Start(system, _state, uplinkSettings, _environment.Time, CreateRandom(), onReport
+                + reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport);
             _environment.OnSystemStarted?.Invoke(system, uplinkActor);
             if (certificate != _options.Data.LocalAgentCertificate)
             {
@@ -183,7 +187,8 @@ internal sealed class QuarantineWatcher : ReceiveActor
 {
     public QuarantineWatcher(Address seed, Action<string> requestRestart)
     {
-        Receive<ThisActorSystemQuarantinedEvent>(e => requestRestart($"quarantined by {e.RemoteAddress}"), e => e.RemoteAddress.Equals(seed));
+        Receive<ThisActorSystemQuarantinedEvent>(
+            e => requestRestart($"quarantined by {e.RemoteAddress}"), e => e.RemoteAddress.Equals(seed));
         Receive<QuarantinedEvent>(e => requestRestart($"quarantined remote system {e.Address}"), e => e.Address.Equals(seed));
     }
 
@@ -243,7 +248,8 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
                 OnSeedUnresponsive();
                 Abort("seed not responding; trying other seeds");
                 break;
-            case UplinkReport.Unanswered when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > ReconnectTimeout:
+            case UplinkReport.Unanswered
+                when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > ReconnectTimeout:
                 requestRestart("no response from any seed for 1 minute");
                 break;
         }

@@ -44,7 +44,8 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     /// </summary>
     public static string ResolveContainerName(DataFolder data, string hostName)
     {
-        if (!IsContainerId(hostName) || !Directory.Exists(data.AgentsDirectory) || File.Exists(Path.Combine(data.GetAgentDirectory(hostName), IdFileName)))
+        if (!IsContainerId(hostName) || !Directory.Exists(data.AgentsDirectory)
+            || File.Exists(Path.Combine(data.GetAgentDirectory(hostName), IdFileName)))
         {
             return hostName;
         }
@@ -110,7 +111,8 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
             return id.Length == IdLength && id.All(char.IsAsciiHexDigitLower)
                 ? id
                 : throw new UserError(
-                    $"invalid node ID in {path}: expected {IdLength} lowercase hexadecimal digits; restore the file, or delete it to register as a new node");
+                    $"invalid node ID in {path}: expected {IdLength} lowercase hexadecimal digits; restore the file, "
+                        + $"or delete it to register as a new node");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

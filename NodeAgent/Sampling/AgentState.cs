@@ -89,7 +89,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     public async Task SampleWhileWaitingAsync(Task task, TimeProvider time)
     {
         var sampler = new Sampler(this, time);
-        while (await Task.WhenAny(task, Task.Delay(sampler.TimeUntilNextSample, time, CancellationToken.None)).ConfigureAwait(false) != task)
+        while (await Task.WhenAny(task, Task.Delay(sampler.TimeUntilNextSample, time, CancellationToken.None))
+            .ConfigureAwait(false) != task)
         {
             sampler.Tick();
         }

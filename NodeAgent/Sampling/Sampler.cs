@@ -1,5 +1,3 @@
-using ClusterMonitor.NodeAgent.Buffering;
-
 namespace ClusterMonitor.NodeAgent.Sampling;
 
 /// <summary>
@@ -12,7 +10,8 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
     // A refresh reads several files and may trigger an update to every seed, so it does not run on every sample.
     private const int MachineRefreshIntervalSamples = 30;
 
-    private long _targetMs = GetFirstTargetMs(state.LastSecondMs, SamplingSchedule.FloorToSecond(time.GetUtcNow().ToUnixTimeMilliseconds()));
+    private long _targetMs = GetFirstTargetMs(
+        state.LastSecondMs, SamplingSchedule.FloorToSecond(time.GetUtcNow().ToUnixTimeMilliseconds()));
 
     public TimeSpan TimeUntilNextSample => TimeSpan.FromMilliseconds(Math.Max(0, _targetMs - NowMs));
 

@@ -67,7 +67,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
                 _settings.Redirect(address);
             }
         });
-        Receive<ProcessesWanted>(request => WorkloadLister.GetProcessLister(Context, _state, _time).Forward(new ListRequested(request.Ask)));
+        Receive<ProcessesWanted>(
+            request => WorkloadLister.GetProcessLister(Context, _state, _time).Forward(new ListRequested(request.Ask)));
         Receive<WorkloadsWanted>(
             request => WorkloadLister.GetWorkloadLister(Context, _state, _time, request.Kind).Forward(new ListRequested(request.Ask)),
             _ => _state.Machine is not null);
@@ -282,7 +283,8 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             _seed.Tell(checkResults, Self);
         }
 
-        if (_time.GetElapsedTime(_lastAckTimestamp) > _settings.GetAckTimeout(_lastAckTimeoutTimestamp is { } at ? _time.GetElapsedTime(at) : null)
+        if (_time.GetElapsedTime(_lastAckTimestamp) > _settings.GetAckTimeout(
+            _lastAckTimeoutTimestamp is { } at ? _time.GetElapsedTime(at) : null)
             && _outbox.HasInFlight)
         {
             _lastAckTimeoutTimestamp = _time.GetTimestamp();

@@ -56,7 +56,8 @@ internal sealed class ActionCoordinator : ReceiveActor
         ReceiveRequest<ActionsQuery>(ListAsync);
         ReceiveRequest<DoAction>(BeginAsync);
         ReceiveRequest<ActionNext>(GetNextOutputAsync);
-        ReceiveRequest<ActionStop>(stop => WithNodeAsync(stop.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Stop = stop })));
+        ReceiveRequest<ActionStop>(
+            stop => WithNodeAsync(stop.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Stop = stop })));
     }
 
     private long NowMs => _dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
@@ -162,7 +163,8 @@ internal sealed class ActionCoordinator : ReceiveActor
 
     private async Task<IMessage> GetNextOutputAsync(ActionNext next)
     {
-        var response = await WithNodeAsync(next.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Next = next })).ConfigureAwait(false);
+        var response = await WithNodeAsync(next.Node, node => SendToAgentAsync(node.NodeId, new ActionAsked { Next = next }))
+            .ConfigureAwait(false);
         if (response is not QueryRefused || !_trackedActions.TryGetValue(next.Id, out var action))
         {
             return response;
@@ -234,7 +236,9 @@ internal sealed class ActionCoordinator : ReceiveActor
     {
         try
         {
-            var request = new AgentRequest(nodeId, requestId => new ActionAsked(message) { Ask = requestId }) { IsSupported = AgentRequest.SupportsActions };
+            var request = new AgentRequest(
+                nodeId, requestId => new ActionAsked(message) { Ask = requestId })
+            { IsSupported = AgentRequest.SupportsActions };
             return await _dependencies.Nodes.Ask<IMessage>(request, RequestTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)

@@ -57,7 +57,8 @@ internal sealed class AlertEngine
             .Where(a => a is { State: AlertState.Firing, Metric.Length: > 0 } && a.NodeId != AlertKey.SeedNode)
             .ToList())
         {
-            Lifecycle.Emit(new AlertChanged { Id = alert.Id, TimeMs = now.WallMs, State = AlertState.Unknown, Flapping = alert.Flapping }, now);
+            Lifecycle.Emit(
+                new AlertChanged { Id = alert.Id, TimeMs = now.WallMs, State = AlertState.Unknown, Flapping = alert.Flapping }, now);
         }
     }
 
@@ -68,7 +69,8 @@ internal sealed class AlertEngine
         ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && rules.Find(a.Rule) is null, "rule removed", now);
         ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && !Evaluator.RuleAppliesTo(a), RuleChangedReason, now);
         ResolveWhere(
-            a => a.Rule == Rule.ReceiverFailureRuleName && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute, "")),
+            a => a.Rule == Rule.ReceiverFailureRuleName
+                && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute, "")),
             "receiver removed",
             now);
     }
@@ -176,7 +178,8 @@ internal sealed class AlertEngine
             {
                 _unevaluatedSinceMs.Remove(alert.Id);
             }
-            else if (!_unevaluatedSinceMs.TryAdd(alert.Id, now.MonoMs) && now.MonoMs - _unevaluatedSinceMs[alert.Id] >= Evaluator.StaleTimeoutMs)
+            else if (!_unevaluatedSinceMs.TryAdd(alert.Id, now.MonoMs)
+                && now.MonoMs - _unevaluatedSinceMs[alert.Id] >= Evaluator.StaleTimeoutMs)
             {
                 _unevaluatedSinceMs.Remove(alert.Id);
                 Lifecycle.Resolve(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer reported", now);
@@ -203,7 +206,8 @@ internal sealed class AlertEngine
     }
 
     /// <summary>Returns the remediation actions for alerts that have just fired. Each action must be journaled before it runs.</summary>
-    public IReadOnlyList<MachineAction> PlanRemediations(ClockReading now) => HasRemediations ? AutoRemediation.CreateActions(RefreshSuppressions(now), Evaluator.GetNodeName, now) : [];
+    public IReadOnlyList<MachineAction> PlanRemediations(ClockReading now) =>
+        HasRemediations ? AutoRemediation.CreateActions(RefreshSuppressions(now), Evaluator.GetNodeName, now) : [];
 
     public void PlanNotifications(ClockReading now)
     {
@@ -212,7 +216,8 @@ internal sealed class AlertEngine
             var suppressions = RefreshSuppressions(now);
             foreach (var alert in State.Open.Values.ToList())
             {
-                if (AutoRemediation.GetAnnotation(alert, suppressions, now) is { } annotation && !alert.Text.EndsWith(annotation, StringComparison.Ordinal))
+                if (AutoRemediation.GetAnnotation(alert, suppressions, now) is { } annotation
+                    && !alert.Text.EndsWith(annotation, StringComparison.Ordinal))
                 {
                     Lifecycle.Annotate(alert, annotation, now);
                 }
@@ -242,7 +247,8 @@ internal sealed class AlertEngine
         var response = Lifecycle.CreateSilence(set, now);
         if (response is OperatorDone success)
         {
-            success.Text += string.Concat(new UnmatchedNames(Evaluator.Rules, [.. Evaluator.Subjects]).FindIn(set).Select(w => $". Warning: {w}"));
+            success.Text += string.Concat(
+                new UnmatchedNames(Evaluator.Rules, [.. Evaluator.Subjects]).FindIn(set).Select(w => $". Warning: {w}"));
         }
 
         return response;

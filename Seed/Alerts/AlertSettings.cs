@@ -23,7 +23,8 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     public PersistenceOptions Persistence { get; init; } = new() { EventsPerSnapshot = 2_000 };
 
     /// <summary>
-    /// Returns the value for <see cref="ExternalUrl"/>. There is no default because a localhost link would point to the recipient's own host.
+    /// Returns the value for <see cref="ExternalUrl"/>. There is no default because a localhost link would point to the recipient's own
+    /// host.
     /// </summary>
     public static string GetExternalUrl(MonitorSettings settings) =>
         settings.GetBoolean("monitor.seed.web.enabled") && settings.GetOptionalString("monitor.seed.web.address") is { } address

@@ -29,7 +29,8 @@ internal sealed class AlertTable(ulong seedIncarnation)
         var state = suppressions.State;
         var open = state.Open.Values.Select(suppressions.ToView).ToList();
         var pending = suppressions.Pending.Take(MaxPendingAlerts).Select(p => p.Alert).ToList();
-        var resolved = state.Resolved.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts).Select(suppressions.ToResolvedView);
+        var resolved = state.Resolved.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts)
+            .Select(suppressions.ToResolvedView);
         var summary = new AlertsFrame { RulesProblem = rulesError, Counts = CountAlerts(open.Concat(pending)) };
         summary.Silences.Add(state.Silences.Values.Select(s => s.Info));
         summary.Troubles.Add(receiverErrors);

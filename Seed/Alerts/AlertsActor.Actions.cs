@@ -11,7 +11,8 @@ internal sealed partial class AlertsActor
     {
         if (action.EndedMs == 0 && JournalError is not null)
         {
-            Sender.Tell(new QueryRefused { Text = "cannot start the action because the audit log is not writable; see the seed log for details" });
+            Sender.Tell(
+                new QueryRefused { Text = "cannot start the action because the audit log is not writable; see the seed log for details" });
             return;
         }
 

@@ -24,7 +24,8 @@ internal sealed partial class AlertsActor
         return Context.ActorOf(Props.Create(() => new DeadMansSwitch(self, membership, fleet)), "sign-of-life");
     }
 
-    private void UpdateDeadMansSwitch() => _deadMansSwitch.Tell(new ConfigureDeadMansSwitch(IsFollower ? null : _engine.Evaluator.Rules.Heartbeat));
+    private void UpdateDeadMansSwitch() =>
+        _deadMansSwitch.Tell(new ConfigureDeadMansSwitch(IsFollower ? null : _engine.Evaluator.Rules.Heartbeat));
 
     /// <summary>
     /// Passes notifications to the sender. Reports are first generated asynchronously and then returned to this actor for delivery.

@@ -1,6 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Rules;
-using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Notifications.Delivery;
 using ClusterMonitor.Seed.Storage.Journal;
 using ClusterMonitor.Seed.Storage.Legacy;
@@ -41,9 +40,11 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _dependencies = dependencies;
         _engine = new AlertEngine(State, Now);
         _table = new AlertTable(settings.SeedIncarnation);
-        _subscribers = new LongPollSubscribers<AlertsFrame>(settings.SeedIncarnation, known => _table.GetFrameSince(known, Now.WallMs), this);
+        _subscribers = new LongPollSubscribers<AlertsFrame>(
+            settings.SeedIncarnation, known => _table.GetFrameSince(known, Now.WallMs), this);
         _rules = new RulesReloader(dependencies.RulesFile, _log);
-        _unmatchedNames = new UnmatchedNameMonitor(_log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
+        _unmatchedNames = new UnmatchedNameMonitor(
+            _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
         _backfill = new TrendBackfill(dependencies.History);
         _postCommit = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         _deadMansSwitch = StartDeadMansSwitch(dependencies);
@@ -172,7 +173,8 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         RegisterJournalHandlers();
         Receive<PeerAppeared>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
-        Receive<AlertsPull>(pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
+        Receive<AlertsPull>(
+            pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
         Receive<MaintenanceQuery>(_ => Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs)));
         Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Execute(query, _engine.Suppressions)));
@@ -188,7 +190,9 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
-        _log.Info(IsFollower ? "Seed {Seed} is the notification leader; this seed is a follower" : "This seed ({Seed}) is now the notification leader", elected.Name);
+        _log.Info(IsFollower
+            ? "Seed {Seed} is the notification leader; this seed is a follower"
+            : "This seed ({Seed}) is now the notification leader", elected.Name);
         EnterRole();
         if (!IsFollower)
         {
@@ -240,8 +244,10 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<MachineAction>(HandleAction);
         Receive<CanNotifyQuery>(_ => Sender.Tell(new CanNotify(_engine.NotificationBlockedReason)));
         Receive<NotificationEnded>(HandleNotificationEnded);
-        Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated => State.PendingNotifications.ContainsKey(generated.Notification.Key));
-        Receive<ReceiverFailed>(failure => _engine.MarkReceiverFailed(failure.Receiver, failure.Error, failure.Since.ToUnixTimeMilliseconds(), Now));
+        Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated =>
+            State.PendingNotifications.ContainsKey(generated.Notification.Key));
+        Receive<ReceiverFailed>(
+            failure => _engine.MarkReceiverFailed(failure.Receiver, failure.Error, failure.Since.ToUnixTimeMilliseconds(), Now));
         Receive<ReceiverRecovered>(recovery => _engine.MarkReceiverRecovered(recovery.Receiver, Now));
         Receive<TrendHistory>(history =>
         {

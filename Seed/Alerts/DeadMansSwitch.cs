@@ -50,7 +50,8 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         {
             if (_config is { } config)
             {
-                TrySendHeartbeatAsync(config).PipeTo(Self, Self, error => new HeartbeatResult(config, error), e => new HeartbeatResult(config, e.Message));
+                TrySendHeartbeatAsync(config)
+                    .PipeTo(Self, Self, error => new HeartbeatResult(config, error), e => new HeartbeatResult(config, e.Message));
             }
         });
         Receive<HeartbeatResult>(HandleResult);
@@ -93,7 +94,8 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         {
             if (!_hasLoggedSuccess || _consecutiveFailures > 1)
             {
-                _log.Info("Sending a heartbeat to {0} every {1}", _config.Url.DisplayText, Durations.Say((long)_config.Interval.TotalMilliseconds));
+                _log.Info("Sending a heartbeat to {0} every {1}", _config.Url.DisplayText, Durations.Say(
+                    (long)_config.Interval.TotalMilliseconds));
                 SetWarning("");
             }
 

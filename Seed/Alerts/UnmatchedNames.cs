@@ -29,7 +29,8 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> 
                 .. fleet.Rows.Select(n =>
                     new AlertSubject(n.Id, n.Name, n.Identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
                 .. checks.Services.Select(s =>
-                    new AlertSubject(AlertSubject.CheckPrefix + s.Name, s.Name, s.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
+                    new AlertSubject(
+                        AlertSubject.CheckPrefix + s.Name, s.Name, s.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal))),
             ]);
     }
 
@@ -38,7 +39,8 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> 
     [
         .. rules.Rules.SelectMany(FindIn),
         .. rules.Routes.SelectMany((route, i) => PrefixWithPath(
-            $"routes[{i}].match", route.Labels.Keys.SelectMany(key => route.Labels.Find(key)!.Included.Select(p => ValidateAlertField(key, p))))),
+            $"routes[{i}].match",
+            route.Labels.Keys.SelectMany(key => route.Labels.Find(key)!.Included.Select(p => ValidateAlertField(key, p))))),
         .. rules.Maintenance.SelectMany(schedule => PrefixWithPath($"maintenance.{schedule.Name}.nodes", FindIn(schedule.Nodes))),
         .. PrefixWithPath("quota", rules.Quotas.Select(quota => _nodes.ValidateName(quota.Nodes))),
     ];
@@ -54,8 +56,11 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> 
     private static IEnumerable<string> PrefixWithPath(string path, IEnumerable<string?> warnings) =>
         warnings.OfType<string>().Select(warning => $"{path}: {warning}");
 
-    private static string? WarnIfUnmatched(string warning, string pattern, IEnumerable<string> values, Func<string, string, bool> matches) =>
-        values.Any(value => matches(pattern, value)) ? null : warning + DidYouMean.FormatHint(pattern, values.Where(v => v.Length > 0).Distinct());
+    private static string? WarnIfUnmatched(
+        string warning, string pattern, IEnumerable<string> values, Func<string, string, bool> matches) =>
+            values.Any(value => matches(pattern, value))
+                ? null
+                : warning + DidYouMean.FormatHint(pattern, values.Where(v => v.Length > 0).Distinct());
 
     private static string? ValidateLabel(string subjectKind, string key, string pattern, IEnumerable<string> values) =>
         WarnIfUnmatched($"no {subjectKind} has the label {key}={pattern}", pattern, values, NamePattern.Matches);
@@ -64,7 +69,8 @@ internal sealed class UnmatchedNames(RuleSet rules, IReadOnlyList<AlertSubject> 
     {
         var path = $"rules.{HoconPath.Render([rule.Name])}";
         var scope = rule.Condition is ServiceCondition ? _checks : _nodes;
-        return PrefixWithPath($"{path}.nodes", scope.ValidateSelector(rule.Nodes)).Concat(rule.Overrides.SelectMany(o => PrefixWithPath($"{path}.overrides", scope.ValidateSelector(o.Nodes))));
+        return PrefixWithPath($"{path}.nodes", scope.ValidateSelector(rule.Nodes))
+            .Concat(rule.Overrides.SelectMany(o => PrefixWithPath($"{path}.overrides", scope.ValidateSelector(o.Nodes))));
     }
 
     /// <summary>

@@ -101,8 +101,11 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             return CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
         }
 
-        var (nodes, nextCursor) = query.Parts ? FleetParts.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode) : (fleet.Nodes, "");
-        var availableNodes = nodes.Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
+        var (nodes, nextCursor) = query.Parts
+            ? FleetParts.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode)
+            : (fleet.Nodes, "");
+        var availableNodes = nodes.Where(
+            n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
         var snapshots = await _history.ReadAtAsync([.. availableNodes.Select(n => n.NodeId)], query.TimeMs).ConfigureAwait(false);
         foreach (var node in nodes)
         {
@@ -124,7 +127,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     }
 
     /// <param name="statusSource">The membership actor for nodes, or the checks actor for checks.</param>
-    private static Task<object> GetStatusAsync(ICanTell statusSource, long timeMs) => statusSource.Ask<object>(new FleetStatusQuery(timeMs), RequestTimeout);
+    private static Task<object> GetStatusAsync(ICanTell statusSource, long timeMs) =>
+        statusSource.Ask<object>(new FleetStatusQuery(timeMs), RequestTimeout);
 
     /// <summary>Starts a long-running query in the background. Each client can run one query at a time.</summary>
     private void StartQuery(long fromMs, long toMs, Func<CancellationToken, Task<IMessage>> read)
@@ -181,7 +185,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
         if (rule.Condition is not StateCondition)
         {
-            return await new RuleReplayReader(_history).ReplaySamplesAsync(rule, query, fleet.Nodes, cancellationToken).ConfigureAwait(false);
+            return await new RuleReplayReader(_history).ReplaySamplesAsync(rule, query, fleet.Nodes, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         var eventsQuery = new EventsQuery { FromMs = query.FromMs, ToMs = query.ToMs, Limit = int.MaxValue };
@@ -216,7 +221,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         else
         {
             Sender.Tell(
-                CreateRejection(QueryRefusal.TooLarge, $"too many concurrent history streams (max {HistoryStreams.MaxStreams}); try again later"),
+                CreateRejection(
+                    QueryRefusal.TooLarge, $"too many concurrent history streams (max {HistoryStreams.MaxStreams}); try again later"),
                 Self);
         }
     }
@@ -226,7 +232,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         if (stream is null)
         {
             Sender.Tell(
-                CreateRejection(QueryRefusal.BadRange, $"stream {id} not found; it has ended or expired after one minute of inactivity"), Self);
+                CreateRejection(QueryRefusal.BadRange, $"stream {id} not found; it has ended or expired after one minute of inactivity"),
+                Self);
             return;
         }
 

@@ -35,6 +35,7 @@ internal sealed class ProcessQueryHandler : ReceiveActor
             : await history.ReadManyAsync(
                 [query.Node], query.TimeMs - InstantReader.MaxSampleAgeMs, query.TimeMs + 1,
                 reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
-        return results?.Values.FirstOrDefault() as IMessage ?? new QueryRefused { Text = "no process data is stored for the requested time" };
+        return results?.Values.FirstOrDefault() as IMessage
+            ?? new QueryRefused { Text = "no process data is stored for the requested time" };
     }
 }

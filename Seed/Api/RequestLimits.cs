@@ -27,11 +27,12 @@ internal static class RequestLimits
     /// <summary>
     /// Replaces an oversized response with an error. Otherwise Akka.Remote would drop the response and the client would time out.
     /// </summary>
-    public static IMessage EnforceFrameSize(IMessage response, int maxFrameBytes) => response.CalculateSize() <= maxFrameBytes - EnvelopeBytes
-        ? response
-        : new QueryRefused
-        {
-            Reason = QueryRefusal.TooLarge,
-            Text = "the response is larger than monitor.cluster.maximum-frame-size; request a shorter time range",
-        };
+    public static IMessage EnforceFrameSize(IMessage response, int maxFrameBytes) =>
+        response.CalculateSize() <= maxFrameBytes - EnvelopeBytes
+            ? response
+            : new QueryRefused
+            {
+                Reason = QueryRefusal.TooLarge,
+                Text = "the response is larger than monitor.cluster.maximum-frame-size; request a shorter time range",
+            };
 }

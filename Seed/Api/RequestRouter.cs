@@ -44,7 +44,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         var history = dependencies.History;
         var processes = Context.ActorOf(Props.Create(() => new ProcessQueryHandler(nodes, history)), "processes");
         var localNodeName = dependencies.LocalNodeName;
-        var workloads = Context.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes, membership, localNodeName, dependencies.Clock)), "workloads");
+        var workloads = Context.ActorOf(
+            Props.Create(() => new WorkloadQueryHandler(nodes, membership, localNodeName, dependencies.Clock)), "workloads");
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
         Receive<NodeQuery>(HandleNodeQuery);
@@ -89,7 +90,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             var checks = dependencies.Checks ?? ActorRefs.Nobody;
             var seed = dependencies.Seed;
             var clock = dependencies.Clock;
-            var historyQueries = Context.ActorOf(Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
+            var historyQueries = Context.ActorOf(
+                Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
             RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
             Route<FleetAtQuery>(historyQueries);
             Route<TopQuery>(historyQueries);
@@ -170,7 +172,11 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     {
         _viewers.Register(Sender.Path.Address, hello.Who, MonoMs);
         PublishViewerCount();
-        var welcome = new DashboardWelcome { SeedIncarnation = _dependencies.Seed.Incarnation, Seed = _dependencies.Seed.ToInfo(_viewers.Count) };
+        var welcome = new DashboardWelcome
+        {
+            SeedIncarnation = _dependencies.Seed.Incarnation,
+            Seed = _dependencies.Seed.ToInfo(_viewers.Count),
+        };
         welcome.Others.Add(_seeds.Others);
         welcome.Gone.Add(_seeds.Gone);
         Sender.Tell(welcome);

@@ -17,7 +17,11 @@ internal sealed class TopReader(INodeHistory history)
     {
         if (query.Selector is null || query.Selector.Metric.Length == 0)
         {
-            return new QueryRefused { Reason = QueryRefusal.UnknownMetric, Text = "a metric name is required, such as system.cpu.utilization" };
+            return new QueryRefused
+            {
+                Reason = QueryRefusal.UnknownMetric,
+                Text = "a metric name is required, such as system.cpu.utilization",
+            };
         }
 
         var step = GetStepMs(query.ToMs - query.FromMs);
@@ -65,7 +69,8 @@ internal sealed class TopReader(INodeHistory history)
         }
 
         response.Entries.Add(Rank(allEntries, query));
-        await Parallel.ForEachAsync(response.Entries, parallelOptions, (entry, token) => RefineMaxTimeAsync(entry, query, step, token)).ConfigureAwait(false);
+        await Parallel.ForEachAsync(response.Entries, parallelOptions, (entry, token) => RefineMaxTimeAsync(entry, query, step, token))
+            .ConfigureAwait(false);
         return response;
     }
 
@@ -107,7 +112,8 @@ internal sealed class TopReader(INodeHistory history)
         refinedQuery.Selector.Attributes.Add(entry.Attributes);
         if (step > MinStepMs)
         {
-            var (refinedEntries, _, _) = await ReadAsync(refinedQuery, [refinedQuery.Selector], entry.NodeId, MinStepMs, cancellationToken).ConfigureAwait(false);
+            var (refinedEntries, _, _) = await ReadAsync(refinedQuery, [refinedQuery.Selector], entry.NodeId, MinStepMs, cancellationToken)
+                .ConfigureAwait(false);
             entry.MaxMs = refinedEntries is [var refinedEntry] ? refinedEntry.MaxMs : entry.MaxMs;
         }
     }

@@ -56,10 +56,13 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         {
             var availableNodes = allNodes
                 .Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
-            return MergeResponses(await Task.WhenAll(availableNodes.Select(n => QueryNodeAsync(n, query.Kind))).ConfigureAwait(false), query.Kind);
+            return MergeResponses(
+                await Task.WhenAll(availableNodes.Select(n => QueryNodeAsync(n, query.Kind))).ConfigureAwait(false), query.Kind);
         }
 
-        return FindNode(allNodes, query.Node) is { } node ? await QueryNodeAsync(node, query.Kind).ConfigureAwait(false) : CreateNodeNotFound(query.Node);
+        return FindNode(allNodes, query.Node) is { } node
+            ? await QueryNodeAsync(node, query.Kind).ConfigureAwait(false)
+            : CreateNodeNotFound(query.Node);
     }
 
     private static string GetNodeName(FleetNode node) => node.Identity?.Name ?? node.NodeId;
@@ -86,7 +89,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
 
     private async Task<IMessage> QueryNodeAsync(FleetNode node, WorkloadKind kind)
     {
-        var response = await SendToAgentAsync(node, requestId => new WorkloadsWanted { Ask = requestId, Kind = kind }).ConfigureAwait(false);
+        var response = await SendToAgentAsync(node, requestId => new WorkloadsWanted { Ask = requestId, Kind = kind })
+            .ConfigureAwait(false);
         if (response is not WorkloadList received)
         {
             return response;
@@ -111,7 +115,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         try
         {
             return await _nodes.Ask<IMessage>(
-                new AgentRequest(node.NodeId, createRequest) { IsSupported = AgentRequest.SupportsWorkloads }, RequestTimeout).ConfigureAwait(false);
+                new AgentRequest(node.NodeId, createRequest) { IsSupported = AgentRequest.SupportsWorkloads }, RequestTimeout)
+                .ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

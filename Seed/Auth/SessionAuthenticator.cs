@@ -31,7 +31,8 @@ internal sealed class SessionAuthenticator(Uri? publicUrl, WebUserStore userStor
 
         var users = userStore.Read();
         var now = time.GetUtcNow();
-        return secrets.Where(s => s.Length is > 0 and < 100).Select(s => users.Find(s, now)).FirstOrDefault(candidate => candidate is not null);
+        return secrets.Where(s => s.Length is > 0 and < 100).Select(s => users.Find(s, now))
+            .FirstOrDefault(candidate => candidate is not null);
     }
 
     /// <summary>Redeems an invitation and sets the session cookie.</summary>
@@ -79,10 +80,12 @@ internal sealed class SessionAuthenticator(Uri? publicUrl, WebUserStore userStor
         return Uri.TryCreate(origin, UriKind.Absolute, out var originUri)
             && (MatchesOrigin(publicUrl)
                 || ((originUri.Scheme == Uri.UriSchemeHttps || !IsSecure(request))
-                    && Uri.TryCreate($"{originUri.Scheme}://{request.Host}", UriKind.Absolute, out var requestUri) && MatchesOrigin(requestUri)));
+                    && Uri.TryCreate($"{originUri.Scheme}://{request.Host}", UriKind.Absolute, out var requestUri)
+                    && MatchesOrigin(requestUri)));
 
         bool MatchesOrigin(Uri? expected) => expected is not null
-            && Uri.Compare(originUri, expected, UriComponents.SchemeAndServer, UriFormat.UriEscaped, StringComparison.OrdinalIgnoreCase) == 0;
+            && Uri.Compare(
+                originUri, expected, UriComponents.SchemeAndServer, UriFormat.UriEscaped, StringComparison.OrdinalIgnoreCase) == 0;
     }
 
     /// <summary>Returns true if the browser connection uses HTTPS, including behind a proxy that does not forward the scheme.</summary>

@@ -43,7 +43,8 @@ internal sealed record WebUsers(ImmutableArray<WebUser> Guests) : IVersionedDocu
         }
 
         var signedInUser = user with { Invitation = "", Session = Hash(sessionSecret) };
-        return (this with { Guests = Guests.Replace(user, signedInUser), Id = Id.Length > 0 ? Id : signedInUser.Session[..8] }, signedInUser);
+        return (this with { Guests = Guests.Replace(user, signedInUser), Id = Id.Length > 0 ? Id : signedInUser.Session[..8] },
+            signedInUser);
     }
 
     /// <summary>Returns the user with the specified session secret, or null if the secret is unknown or expired.</summary>
@@ -66,7 +67,10 @@ internal sealed record WebUsers(ImmutableArray<WebUser> Guests) : IVersionedDocu
 internal sealed class WebUserStore(DataFolder folder, TimeProvider time)
 {
     private readonly JsonFileStore<WebUsers> _file = new(
-        Path.Combine(folder.SeedDirectory, "web.json"), WebUsersJsonContext.Default.WebUsers, WebUsers.Empty, "delete the file and invite all users again");
+        Path.Combine(folder.SeedDirectory, "web.json"),
+        WebUsersJsonContext.Default.WebUsers,
+        WebUsers.Empty,
+        "delete the file and invite all users again");
 
     public WebUsers Read() => _file.Read();
 

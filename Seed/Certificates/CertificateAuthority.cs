@@ -30,7 +30,8 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
     public static CertificateAuthority Create(ECDsa key, TimeProvider time)
     {
         var keyId = Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()).AsSpan(0, 4));
-        var request = new CertificateRequest(BuildSubjectName($"ClusterMonitor CA {keyId}", organizationalUnit: null), key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(
+            BuildSubjectName($"ClusterMonitor CA {keyId}", organizationalUnit: null), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(
             certificateAuthority: true, hasPathLengthConstraint: true, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(

@@ -24,13 +24,15 @@ internal static class JoinCommandFactory
         if (!folder.HasCaKey)
         {
             throw new UserError(
-                $"{folder.Path} is not a seed data directory; specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
+                $"{folder.Path} is not a seed data directory; "
+                    + $"specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
         }
 
         using var authority = CertificateAuthorityStore.LoadOrCreate(folder, time, warn);
         var token = JoinToken.Create(authority.Fingerprint);
         await new EnrollmentStore(folder, time)
-            .UpdateAsync(registry => (registry.AddToken(token, request.Role, request.NamePattern, request.MaxUses, request.Lifetime, time.GetUtcNow()), true))
+            .UpdateAsync(registry =>
+                (registry.AddToken(token, request.Role, request.NamePattern, request.MaxUses, request.Lifetime, time.GetUtcNow()), true))
             .ConfigureAwait(false);
         var (address, warning) = SeedAddress.GetJoinAddress(settings, SeedLock.ReadAddress(folder));
         if (warning is not null)

@@ -52,12 +52,14 @@ internal static class KeyFiles
             try
             {
                 File.SetUnixFileMode(path, mode);
-                log($"restricted the permissions of {path}, which was readable by other users; on a shared host, treat the key as compromised");
+                log($"restricted the permissions of {path}, which was readable by other users; on a shared host, "
+                    + $"treat the key as compromised");
             }
             catch (UnauthorizedAccessException e)
             {
                 throw new UserError(
-                    $"{path} is readable by other users and is not owned by the current user; run as the file owner, or run `chmod {Convert.ToString((int)mode, 8)}` on the file",
+                    $"{path} is readable by other users and is not owned by the current user; run as the file owner, "
+                        + $"or run `chmod {Convert.ToString((int)mode, 8)}` on the file",
                     e);
             }
         }

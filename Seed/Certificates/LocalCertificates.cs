@@ -101,8 +101,10 @@ internal static class LocalCertificates
     private static IEnumerable<LocalProgram> GetLocalPrograms(DataFolder folder, string seedName, (string Name, string NodeId)? agent)
     {
         yield return new LocalProgram(folder.SeedDirectory, folder.SeedCertificate, seedName, PeerRoles.Seed, "", FileModes.OwnerFile);
-        yield return new LocalProgram(folder.SeedDirectory, folder.OperatorCertificate, OperatorName, PeerRoles.Operator, "", FileModes.OwnerFile);
-        yield return new LocalProgram(folder.AgentsDirectory, folder.LocalAgentCertificate, AgentName, PeerRoles.Agent, "", FileModes.OwnerFile);
+        yield return new LocalProgram(
+            folder.SeedDirectory, folder.OperatorCertificate, OperatorName, PeerRoles.Operator, "", FileModes.OwnerFile);
+        yield return new LocalProgram(
+            folder.AgentsDirectory, folder.LocalAgentCertificate, AgentName, PeerRoles.Agent, "", FileModes.OwnerFile);
         yield return new LocalProgram(
             folder.DashboardDirectory, folder.DashboardCertificate, DashboardName, PeerRoles.Dashboard, "", FileModes.GroupFile);
         if (agent is var (name, nodeId))
@@ -156,7 +158,8 @@ internal static class LocalCertificates
             return existing switch
             {
                 _ when !CertificateNames.IsIssuedBy(existing, Authority) => "certificate was not issued by the cluster CA",
-                _ when PeerRoles.FromCertificate(existing) != role => $"certificate has role {PeerRoles.FromCertificate(existing) ?? "none"}, expected {role}",
+                _ when PeerRoles.FromCertificate(existing) != role =>
+                    $"certificate has role {PeerRoles.FromCertificate(existing) ?? "none"}, expected {role}",
                 _ when IsRevoked(existing.SerialNumber) => "certificate has been revoked",
                 _ when now < existing.NotBefore => "certificate is not yet valid",
                 _ when existing.NotAfter - now < RenewalWindow => $"certificate expires at {existing.NotAfter.ToUniversalTime():u}",

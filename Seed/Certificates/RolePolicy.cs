@@ -22,7 +22,8 @@ internal static class RolePolicy
             ["system", "cluster"] when peer.Role == PeerRoles.Agent => null,
             ["user", SeedPaths.Nodes] when peer.Role == PeerRoles.Agent && message is NodeHello hello => AuthorizeHello(peer, hello),
             ["user", SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent => AuthorizeAgentMessage(peer, id, message),
-            ["user", SeedPaths.Dashboards] when peer.Role is PeerRoles.Dashboard or PeerRoles.Operator => AuthorizeDashboardRequest(peer, message),
+            ["user", SeedPaths.Dashboards] when peer.Role is PeerRoles.Dashboard or PeerRoles.Operator =>
+                AuthorizeDashboardRequest(peer, message),
             _ => DenyMessage(peer, message),
         };
     }
@@ -76,7 +77,8 @@ internal static class RolePolicy
         SetMaintenance or ForgetNode or AckAlert or SetSilence or EndSilence or KeepRule or KeepReceiver or KeepMaintenance
             or TestReceiver or MakeToken or TryCheck or ReportJob or ActionsQuery or DoAction or ActionNext
             or ActionStop => peer.Role == PeerRoles.Operator ? null : Deny(
-            $"a dashboard is not authorized to {(message is ActionsQuery or DoAction ? "run actions on nodes" : "send " + message.GetType().Name)}",
+            $"a dashboard is not authorized to "
+                + $"{(message is ActionsQuery or DoAction ? "run actions on nodes" : "send " + message.GetType().Name)}",
             "permission denied: an operator certificate is required; use the embedded dashboard or the Seed commands on the "
                 + "seed host, "
                 + "or rejoin with a token from `Seed token create --role operator`"),
@@ -84,7 +86,9 @@ internal static class RolePolicy
     };
 
     private static AccessDenied DenyMessage(PeerIdentity peer, object message) =>
-        Deny($"{PeerRoles.FormatWithArticle(peer.Role)} is not authorized to send {message.GetType().Name} to this recipient", "the certificate is not authorized for this request");
+        Deny(
+            $"{PeerRoles.FormatWithArticle(peer.Role)} is not authorized to send {message.GetType().Name} to this recipient",
+            "the certificate is not authorized for this request");
 
     private static AccessDenied Deny(string reason, string clientMessage) =>
         new(reason, new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = clientMessage });

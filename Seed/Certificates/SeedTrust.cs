@@ -58,12 +58,14 @@ internal sealed partial class SeedTrust : IDisposable
         _issuingSeed = new IssuingSeedClient(system, folder);
         _authority = IsJoinedSeed(folder) ? null : CertificateAuthorityStore.LoadOrCreate(folder, time, log);
         ICertificateIssuer issuer = _authority is null
-            ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
+            ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(
+                folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
             : new EnrollmentHandler(_authority, _store, time, log, OnEnrollmentRejected);
         PeerLinks.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer));
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
         _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);
-        _renewalTimer = time.CreateTimer(_ => _ = RenewLocalCertificatesAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
+        _renewalTimer = time.CreateTimer(
+            _ => _ = RenewLocalCertificatesAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
     }
 
     /// <summary>
@@ -82,7 +84,8 @@ internal sealed partial class SeedTrust : IDisposable
         var store = new EnrollmentStore(folder, time);
         var registry = store.Read();
         LocalCertificates.Prepare(folder, seedName, time, log, registry.IsRevoked, agent);
-        var newEntries = LocalCertificates.GetAll(folder).Select(ReadEntry).Where(c => !registry.Certificates.ContainsKey(c.Serial)).ToList();
+        var newEntries = LocalCertificates.GetAll(folder).Select(ReadEntry).Where(c => !registry.Certificates.ContainsKey(c.Serial))
+            .ToList();
         if (newEntries.Count > 0)
         {
             await store.UpdateAsync(b => (newEntries.Aggregate(b, (all, c) => all.AddCertificate(c)), true)).ConfigureAwait(false);
@@ -110,7 +113,9 @@ internal sealed partial class SeedTrust : IDisposable
         while (!File.Exists(_folder.GetJoinedAgentCertificate(name).Certificate))
         {
             await RenewLocalCertificatesAsync().ConfigureAwait(false);
-            await Task.Delay(File.Exists(_folder.GetJoinedAgentCertificate(name).Certificate) ? TimeSpan.Zero : CertificateRetryDelay, _time, cancellationToken)
+            await Task.Delay(File.Exists(_folder.GetJoinedAgentCertificate(name).Certificate)
+                ? TimeSpan.Zero
+                : CertificateRetryDelay, _time, cancellationToken)
                 .ConfigureAwait(false);
         }
     }
@@ -165,7 +170,9 @@ internal sealed partial class SeedTrust : IDisposable
         try
         {
             var wasRenewed = _authority is null
-                ? await LocalCertificates.PrepareAsync(_folder, _seedName, _time, _log, _issuingSeed.RequestCertificateAsync, _embeddedAgent).ConfigureAwait(false)
+                ? await LocalCertificates.PrepareAsync(
+                    _folder, _seedName, _time, _log, _issuingSeed.RequestCertificateAsync, _embeddedAgent)
+                    .ConfigureAwait(false)
                 : await PrepareAsync(_folder, _seedName, _time, _log, _embeddedAgent).ConfigureAwait(false);
             if (wasRenewed)
             {
@@ -240,7 +247,8 @@ internal sealed class RejectionReporter(TimeProvider time, Action<PeerRefused> p
         lock (_lastReported)
         {
             var now = time.GetTimestamp();
-            if (_lastReported.TryGetValue((name, peerDescription, reason), out var last) && time.GetElapsedTime(last, now) < DeduplicationWindow)
+            if (_lastReported.TryGetValue((name, peerDescription, reason), out var last)
+                && time.GetElapsedTime(last, now) < DeduplicationWindow)
             {
                 return;
             }

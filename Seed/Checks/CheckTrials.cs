@@ -41,7 +41,8 @@ internal sealed class CheckTrials
     /// </summary>
     public bool CompleteDueTrials(ClockReading now)
     {
-        var completed = _trials.Values.Where(t => now.MonoMs >= t.DeadlineMonoMs || t.Locations.All(p => t.Results.ContainsKey(p.NodeId))).ToList();
+        var completed = _trials.Values.Where(t => now.MonoMs >= t.DeadlineMonoMs || t.Locations.All(p => t.Results.ContainsKey(p.NodeId)))
+            .ToList();
         foreach (var trial in completed)
         {
             _trials.Remove(trial.Task.Check);

@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Checks.Quorum;
 using ClusterMonitor.Seed.Membership;
@@ -287,7 +286,8 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
     /// <summary>Invokes the action with the named check, or replies with an error if the check is not found.</summary>
     /// <param name="notFoundMessage">The error message, in which {0} is replaced with the name.</param>
-    private void WithService(string name, Action<MonitoredService> action, string notFoundMessage = "check \"{0}\" not found; run `Tui checks` to list checks")
+    private void WithService(
+        string name, Action<MonitoredService> action, string notFoundMessage = "check \"{0}\" not found; run `Tui checks` to list checks")
     {
         if (_engine.Services.TryGetValue(name, out var service))
         {

@@ -46,7 +46,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             .Where(s => s.Value.State is not (AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityLeft))
             .ToList())
         {
-            RecordTransition(name, AvailabilityState.AvailabilityUnknown, "no data: seed offline", "", Math.Min(state.LastActiveMs, now.WallMs));
+            RecordTransition(
+                name, AvailabilityState.AvailabilityUnknown, "no data: seed offline", "", Math.Min(state.LastActiveMs, now.WallMs));
         }
     }
 
@@ -186,10 +187,12 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     /// <summary>Returns the check assignments of each agent, keyed by node ID.</summary>
     /// <param name="trials">The on-demand runs and the locations that run them.</param>
-    public IReadOnlyDictionary<string, ChecksAssigned> GetAssignments(IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Locations)> trials)
+    public IReadOnlyDictionary<string, ChecksAssigned> GetAssignments(
+        IEnumerable<(CheckTask Task, IReadOnlyList<ProbeLocation> Locations)> trials)
     {
         var tasks = _checks
-            .SelectMany(check => CheckPlan.CreateTasks(check, _assignments[check.Name]).Concat(CheckPlan.CreateTasks(check, GetRetryingLocations(check))))
+            .SelectMany(check =>
+                CheckPlan.CreateTasks(check, _assignments[check.Name]).Concat(CheckPlan.CreateTasks(check, GetRetryingLocations(check))))
             .Concat(trials.SelectMany(trial => trial.Locations.Select(location => (location.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);
         return _locations.All.ToDictionary(
@@ -199,7 +202,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     }
 
     /// <summary>Returns the locations to which a check is assigned.</summary>
-    public IReadOnlyList<ProbeLocation> GetLocations(Check check) => [.. _assignments.GetValueOrDefault(check.Name, []), .. GetRetryingLocations(check)];
+    public IReadOnlyList<ProbeLocation> GetLocations(Check check) =>
+        [.. _assignments.GetValueOrDefault(check.Name, []), .. GetRetryingLocations(check)];
 
     /// <summary>Returns the events raised since the last call, in the order in which they must be persisted.</summary>
     public IReadOnlyList<IMessage> DrainEvents()
@@ -229,7 +233,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             Version = Version,
             Full = isFullFrame,
             TimeMs = nowMs,
-            Services = { _services.Values.Where(s => isFullFrame || s.Version > knownVersion).Select(s => GetServiceInfo(s, nowMs, includeHistory: false)) },
+            Services = { _services.Values.Where(s => isFullFrame || s.Version > knownVersion)
+                .Select(s => GetServiceInfo(s, nowMs, includeHistory: false)) },
         };
     }
 
@@ -263,10 +268,12 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     /// </summary>
     private ImmutableArray<ProbeLocation> GetRetryingLocations(Check check) =>
         _assignments.TryGetValue(check.Name, out var assigned) && assigned.Length < check.LocationCount
-            ? [.. _locations.GetRejectingLocations(check).ExceptBy(assigned.Select(p => p.NodeId), p => p.NodeId).Take(check.LocationCount - assigned.Length)]
+            ? [.. _locations.GetRejectingLocations(check).ExceptBy(assigned.Select(p => p.NodeId), p => p.NodeId)
+                .Take(check.LocationCount - assigned.Length)]
             : [];
 
-    private List<ProbeLocation> GetAvailableLocations() => [.. _locations.All.Where(p => p.CanProbe).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
+    private List<ProbeLocation> GetAvailableLocations() =>
+        [.. _locations.All.Where(p => p.CanProbe).OrderBy(p => p.NodeId, StringComparer.Ordinal)];
 
     private bool TryUpdateMesh(ClockReading now)
     {
@@ -290,7 +297,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         foreach (var service in _services.Values)
         {
             var previous = service.LocationStates.ToDictionary(v => v.Location.NodeId, StringComparer.Ordinal);
-            service.LocationStates = [.. _assignments[service.Check.Name].Select(p => previous.GetValueOrDefault(p.NodeId) ?? new LocationState(p, now))];
+            service.LocationStates = [.. _assignments[service.Check.Name].Select(
+                p => previous.GetValueOrDefault(p.NodeId) ?? new LocationState(p, now))];
             foreach (var locationState in service.LocationStates)
             {
                 locationState.Location = _locations.Find(locationState.Location.NodeId)!;
@@ -308,7 +316,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         if (result.State != service.History.State)
         {
             var evidence = string.Join(
-                "; ", service.LocationStates.Select(v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
+                "; ", service.LocationStates.Select(
+                    v => $"{v.Location.Name}: {(v.IsFailing ? v.GetFailureReason(service.Check) : v.Status.Word())}"));
             RecordTransition(service.Check.Name, result.State, result.Reason, evidence, now.WallMs);
         }
         else if (result.Reason == service.Reason && Equals(warning, service.Warning))

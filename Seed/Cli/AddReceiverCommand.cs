@@ -42,11 +42,14 @@ internal sealed class AddReceiverCommand
                 Description = "Receiver name",
                 DefaultValueFactory = _ => type,
             }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.Hint}");
-            var options = channel.Fields.ToDictionary(channelField => channelField, channelField => new Option<string?>($"--{channelField.Key}")
-            {
-                HelpName = channelField.IsSecret ? "SECRET" : "TEXT",
-                Description = channelField.IsSecret ? $"{channelField.Description}, or a secret reference: env:NAME or file:/PATH" : channelField.Description,
-            });
+            var options = channel.Fields.ToDictionary(
+                channelField => channelField, channelField => new Option<string?>($"--{channelField.Key}")
+                {
+                    HelpName = channelField.IsSecret ? "SECRET" : "TEXT",
+                    Description = channelField.IsSecret
+                        ? $"{channelField.Description}, or a secret reference: env:NAME or file:/PATH"
+                        : channelField.Description,
+                });
             command.Add([name, .. options.Values]);
             command.SetHandler(run => new AddReceiverCommand(run, type, run.Arguments.GetValue(name)!)
                 .RunAsync(field => run.Arguments.GetValue(options[field])));
@@ -83,11 +86,13 @@ internal sealed class AddReceiverCommand
         }
 
         var receivers = new HoconObject([new(_name, BuildConfigBlock(GetSecretLabel))], CreateOrigin("type"));
-        var receiver = ReceiverSet.Read(receivers, _dependencies with { UnsavedSecrets = [.. _secrets.Keys.Select(GetSecretLabel)] }).ByName[_name];
+        var receiver = ReceiverSet.Read(receivers, _dependencies with { UnsavedSecrets = [.. _secrets.Keys.Select(GetSecretLabel)] })
+            .ByName[_name];
         await NotifyCommand.SendAsync(_run, receiver, _dependencies).ConfigureAwait(false);
         var rules = SaveReceiver(writer);
         var isRouted = rules.Routes.Any(route => route.Steps.Any(step => step.Receivers.Contains(_name)));
-        var message = $"Added receiver {_name} to {_run.GetRulesFilePath()}; {(isRouted ? "it will receive alerts" : "no route uses it yet")}";
+        var message =
+            $"Added receiver {_name} to {_run.GetRulesFilePath()}; {(isRouted ? "it will receive alerts" : "no route uses it yet")}";
         await _run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(message)).ConfigureAwait(false);
         return ExitCodes.Success;
     }
@@ -135,11 +140,13 @@ internal sealed class AddReceiverCommand
         var botUrl = new WebAddress(server, null).Resolve(redactor, $"bot{redactor.Resolve(new Secret(values["token"]))}/");
         var error = _run.Context.Error;
         var chats = await TelegramChat
-            .FindAsync(botUrl, redactor, GetEnvironmentVariable, () => error.WriteLineAsync("Send /start to the bot from the chat that should receive alerts."))
+            .FindAsync(botUrl, redactor, GetEnvironmentVariable, () =>
+                error.WriteLineAsync("Send /start to the bot from the chat that should receive alerts."))
             .ConfigureAwait(false);
         if (chats is [var singleChat])
         {
-            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using chat \"{singleChat.Name}\" ({singleChat.Id}).")).ConfigureAwait(false);
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using chat \"{singleChat.Name}\" ({singleChat.Id})."))
+                .ConfigureAwait(false);
             return singleChat.Id;
         }
 
@@ -156,12 +163,14 @@ internal sealed class AddReceiverCommand
     /// <summary>Returns the placeholder used in messages for a secret that has not been saved yet.</summary>
     private static string GetSecretLabel(string key) => $"the provided {key}";
 
-    private string? ResolveVariable(string name) => _secrets.FirstOrDefault(s => GetSecretLabel(s.Key) == name).Value ?? GetEnvironmentVariable(name);
+    private string? ResolveVariable(string name) =>
+        _secrets.FirstOrDefault(s => GetSecretLabel(s.Key) == name).Value ?? GetEnvironmentVariable(name);
 
     private string? GetEnvironmentVariable(string key) => _run.Context.Environment.GetValueOrDefault(key);
 
     /// <summary>Returns the path of a secret file in the directory of the rules file, for example <c>ops.token</c>.</summary>
-    private string GetSecretPath(string key) => Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_run.GetRulesFilePath()))!, $"{_name}.{key}");
+    private string GetSecretPath(string key) =>
+        Path.Combine(Path.GetDirectoryName(Path.GetFullPath(_run.GetRulesFilePath()))!, $"{_name}.{key}");
 
     private static HoconOrigin CreateOrigin(string key) => new($"--{key}", 0, 0);
 }

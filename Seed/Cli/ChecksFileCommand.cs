@@ -28,7 +28,8 @@ internal static class ChecksFileCommand
 
         checks.AddCommand("list", "Validate and list the configured checks").SetHandler(ListAsync);
 
-        var test = checks.AddCommand("test", "Run a check once from each location and show the timing of each phase (requires a running seed)");
+        var test = checks.AddCommand(
+            "test", "Run a check once from each location and show the timing of each phase (requires a running seed)");
         var name = new Argument<string>("NAME") { Description = "Name of the check" };
         test.Add(name);
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
@@ -55,7 +56,8 @@ internal static class ChecksFileCommand
         var existingChecks = File.Exists(path) ? LoadChecks(run, path) : [];
         if (existingChecks.FirstOrDefault(c => c.Name == name) is { } duplicate)
         {
-            throw new UserError($"check {name} already exists in {path} (target {duplicate.Task.Target}); use --name to choose a different name");
+            throw new UserError(
+                $"check {name} already exists in {path} (target {duplicate.Task.Target}); use --name to choose a different name");
         }
 
         Append(
@@ -70,7 +72,8 @@ internal static class ChecksFileCommand
         if (!Directory.Exists(folder.SeedDirectory))
         {
             await run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(
-                $"no seed data found in {folder.Path}; if the seed uses a different directory, specify it with --data")).ConfigureAwait(false);
+                $"no seed data found in {folder.Path}; if the seed uses a different directory, specify it with --data"))
+                .ConfigureAwait(false);
         }
 
         return ExitCodes.Success;
@@ -125,7 +128,8 @@ internal static class ChecksFileCommand
         try
         {
             folder.Create(folder.Path);
-            ConfigFileEditor.Append(path, FileHeader, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
+            ConfigFileEditor.Append(
+                path, FileHeader, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
         }
         catch (HoconException e)
         {
@@ -143,7 +147,9 @@ internal static class ChecksFileCommand
         var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
         {
-            return await run.PrintAsync($"No checks configured ({path} does not exist). Add one with `Seed checks add https://shop.example/`").ConfigureAwait(false);
+            return await run.PrintAsync(
+                $"No checks configured ({path} does not exist). Add one with `Seed checks add https://shop.example/`")
+                .ConfigureAwait(false);
         }
 
         var rows = LoadChecks(run, path).Select(c => new[]
@@ -155,7 +161,8 @@ internal static class ChecksFileCommand
             c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
             $"{c.Quorum}",
         }).ToList();
-        ReportTables.Write(run.Context, ["CHECK", "KIND", "TARGET", "INTERVAL", "LOCATIONS", "QUORUM"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
+        ReportTables.Write(
+            run.Context, ["CHECK", "KIND", "TARGET", "INTERVAL", "LOCATIONS", "QUORUM"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
         return ExitCodes.Success;
     }
 

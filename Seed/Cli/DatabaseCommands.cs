@@ -19,7 +19,8 @@ internal static class DatabaseCommands
         ProgramRun ApplyJoinSettings(ProgramRun run) => run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
 
         var backup = root.AddCommand(
-            "backup", "Back up the history, keys and settings to a single file. Can run while the seed is running. The file contains private keys, so store it securely");
+            "backup", "Back up the history, keys and settings to a single file. Can run while the seed is running. "
+                + "The file contains private keys, so store it securely");
         var backupFile = new Argument<string>("FILE") { Description = "Path of the backup file to create (must not exist)" };
         backup.Command.Add(backupFile);
         backup.SetHandler(run => RunBackupAsync(ApplyJoinSettings(run), run.Arguments.GetValue(backupFile)!));
@@ -99,7 +100,8 @@ internal static class DatabaseCommands
                 : $"database {folder.SeedDatabaseFile} not found; set --data to the seed's data directory");
         }
 
-        using var seedLock = SeedLock.TryAcquire(folder, out _) ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
+        using var seedLock = SeedLock.TryAcquire(folder, out _)
+            ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
         var config = AkkaConfig.ForSeed(run.Settings, folder);
         var source = HistoryDatabase.CreateSqlite($"Data Source={folder.SeedDatabaseFile}");
         var target = HistoryDatabase.FromConfig(config);

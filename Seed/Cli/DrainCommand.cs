@@ -17,7 +17,8 @@ internal static class DrainCommand
 
     public static void AddTo(ProgramCommand root)
     {
-        var drain = root.AddCommand("drain", "Hand over a seed's work to the other seeds that share its database, before a shutdown or upgrade");
+        var drain = root.AddCommand(
+            "drain", "Hand over a seed's work to the other seeds that share its database, before a shutdown or upgrade");
         var name = new Argument<string?>("SEED")
         {
             Description = "Seed name [default: the seed using this data directory]",
@@ -47,7 +48,8 @@ internal static class DrainCommand
             {
                 if (run.Context.Time.GetElapsedTime(startTimestamp) > DrainTimeout)
                 {
-                    throw new UserError($"timed out after {DrainTimeout.TotalMinutes} minutes waiting for seed {name} to drain; check its log");
+                    throw new UserError(
+                        $"timed out after {DrainTimeout.TotalMinutes} minutes waiting for seed {name} to drain; check its log");
                 }
 
                 await Task.Delay(PollInterval, run.Context.Time).ConfigureAwait(false);

@@ -34,7 +34,9 @@ internal static class IncidentCommand
             Description = $"Start time: {TimeParser.Hint}",
             DefaultValueFactory = _ => "now",
         };
-        var durationOption = new Option<string?>("--for") { HelpName = "TIME", Description = "Maintenance duration, for example 30m or 2h" };
+        var durationOption = new Option<string?>(
+            "--for")
+        { HelpName = "TIME", Description = "Maintenance duration, for example 30m or 2h" };
         var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Resolve the incident when this alert resolves" };
         command.Add(title, text, components, from, durationOption, alert);
         command.SetHandler(async run =>
@@ -76,7 +78,8 @@ internal static class IncidentCommand
         {
             var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", Environment.UserName);
             var number = run.Arguments.GetValue(id);
-            var incident = OpenStore(run).Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
+            var incident = OpenStore(run)
+                .Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
             return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
         });
     }

@@ -94,7 +94,8 @@ internal static class JoinSeedCommand
         using var seedLock = SeedLock.TryAcquire(folder, out _)
             ?? throw new UserError($"a seed is already running in {folder.Path}; stop it or specify a different directory with --data");
         var name = settings.GetNodeName("monitor.name", Environment.MachineName);
-        if (File.Exists(folder.JoinedSeedFile) && LocalCertificateFile.IsValidForCluster(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
+        if (File.Exists(folder.JoinedSeedFile)
+            && LocalCertificateFile.IsValidForCluster(folder.SeedCertificate, token.Fingerprint, context.Time.GetUtcNow()))
         {
             context.WriteError(
                 $"{folder.Path} has already joined this cluster; the token was not used. To rejoin, remove "
@@ -105,7 +106,8 @@ internal static class JoinSeedCommand
         using (var enrollment = await EnrollmentClient.RunAsync(
             new EnrollmentOptions(firstSeed, token, name, "", PeerRoles.Seed), context.Time, CancellationToken.None).ConfigureAwait(false))
         {
-            LocalCertificateFile.Write(folder.SeedCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
+            LocalCertificateFile.Write(
+                folder.SeedCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.OwnerFile);
         }
 
         // Use the new certificate to request the certificates for the local programs and the list of other seeds.
@@ -113,15 +115,19 @@ internal static class JoinSeedCommand
         var welcome = await link.AskAsync<DashboardWelcome>(new DashboardHello { Who = name, Version = ProgramContext.Version })
             .ConfigureAwait(false);
         await LocalCertificates
-            .PrepareAsync(folder, name, context.Time, _ => { }, request => IssuingSeedClient.RequestCertificateAsync(link.System, firstSeed, request))
+            .PrepareAsync(
+                folder, name, context.Time, _ => { }, request => IssuingSeedClient.RequestCertificateAsync(link.System, firstSeed, request))
             .ConfigureAwait(false);
         var databaseAddress = await GetSharedDatabaseAddressAsync(link.System, firstSeed).ConfigureAwait(false);
 
         // Seeds that share a database all report the same name, so the new seed discovers them through the database instead.
         var links = PeerLinks.Get(link.System);
-        var peer = databaseAddress.Length > 0 ? links.GetPeer(await links.ConnectAsync(firstSeed, CancellationToken.None).ConfigureAwait(false)) : null;
+        var peer = databaseAddress.Length > 0
+            ? links.GetPeer(await links.ConnectAsync(firstSeed, CancellationToken.None).ConfigureAwait(false))
+            : null;
         var firstName = peer?.Name ?? welcome.Seed.Name;
-        var roster = SeedRoster.Empty.Merge([(firstName, firstSeed), .. SeedRoster.ParseAddresses(databaseAddress.Length > 0 ? [] : welcome.Others)], []);
+        var roster = SeedRoster.Empty.Merge(
+            [(firstName, firstSeed), .. SeedRoster.ParseAddresses(databaseAddress.Length > 0 ? [] : welcome.Others)], []);
         SeedList.Write(folder.SeedListFile, roster, FileModes.OwnerFile);
         SaveSettings(folder, settings.WithDefault(SeedStorage.StoreKey, databaseAddress, firstSeed.ToString()), name);
         context.WriteError(
@@ -135,8 +141,10 @@ internal static class JoinSeedCommand
     {
         try
         {
-            var renewalPath = await SeedActorPaths.ResolveAsync(system, firstSeed, RenewalOptions.EnrollmentActorName).ConfigureAwait(false);
-            return (await system.ActorSelection(renewalPath).Ask<StoreGiven>(new StoreWanted(), RequestTimeout).ConfigureAwait(false)).Store;
+            var renewalPath = await SeedActorPaths.ResolveAsync(system, firstSeed, RenewalOptions.EnrollmentActorName)
+                .ConfigureAwait(false);
+            return (await system.ActorSelection(renewalPath).Ask<StoreGiven>(new StoreWanted(), RequestTimeout)
+                .ConfigureAwait(false)).Store;
         }
         catch (Exception e) when (e is AskTimeoutException or TimeoutException)
         {

@@ -17,7 +17,9 @@ internal static class MaintenanceCommand
             Description = "Node name or ID; with --every, also a pattern (web-*) or label (role=db). Omit to list maintenance windows",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var duration = new Option<string?>("--for") { HelpName = "TIME", Description = "Duration, such as 30m, 2h or 1d; 0s ends the maintenance" };
+        var duration = new Option<string?>(
+            "--for")
+        { HelpName = "TIME", Description = "Duration, such as 30m, 2h or 1d; 0s ends the maintenance" };
         duration.Validators.Add(result =>
         {
             if (result.Tokens is [var token]
@@ -27,7 +29,10 @@ internal static class MaintenanceCommand
             }
         });
         var reason = CreateStringOption("--why", "TEXT", "Reason to display with the node");
-        var every = CreateStringOption("--every", "DAYS", "Days on which the window recurs, such as day (daily), sunday, \"first sunday\", \"monday to friday\", 15 or 12-24");
+        var every = CreateStringOption(
+            "--every",
+            "DAYS",
+            "Days on which the window recurs, such as day (daily), sunday, \"first sunday\", \"monday to friday\", 15 or 12-24");
         var at = CreateStringOption("--at", "TIME", "Start time of a recurring window, such as 02:00");
         var zone = CreateStringOption("--zone", "ZONE", "Time zone for --at, such as Europe/Berlin [default: local time zone]");
         var name = CreateStringOption("--name", "NAME", "Schedule name, used with --end [default: derived from the node and days]");
@@ -47,7 +52,9 @@ internal static class MaintenanceCommand
 
             if (nodes is null)
             {
-                return time is null && GetValue(every).Length == 0 ? ListAsync(run) : throw new UsageError("missing required argument NODE");
+                return time is null && GetValue(every).Length == 0
+                    ? ListAsync(run)
+                    : throw new UsageError("missing required argument NODE");
             }
 
             if (time is null)
@@ -68,7 +75,9 @@ internal static class MaintenanceCommand
             }
 
             var timeZoneId = GetValue(zone) is { Length: > 0 } requestedZone ? requestedZone : run.Context.Time.LocalTimeZone.Id;
-            var draft = new MaintenanceDraft(nodes, GetValue(every), GetValue(at), time, timeZoneId, GetValue(reason)) { Announcement = GetValue(publicMessage) };
+            var draft = new MaintenanceDraft(
+                nodes, GetValue(every), GetValue(at), time, timeZoneId, GetValue(reason))
+            { Announcement = GetValue(publicMessage) };
             var saveCommand = draft.ToCommand(GetValue(name), "", out var error) ?? throw new UsageError(error!);
             return ScheduleAsync(run, saveCommand);
         });
@@ -85,7 +94,8 @@ internal static class MaintenanceCommand
         }
 
         HoconUnits.TryDuration(duration, out var time);
-        return run.SendCommandAsync(user => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Why = reason, Who = user });
+        return run.SendCommandAsync(
+            user => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Why = reason, Who = user });
     }
 
     private static async Task<int> ScheduleAsync(ProgramRun run, KeepMaintenance saveCommand)
@@ -94,7 +104,8 @@ internal static class MaintenanceCommand
         var names = await UnmatchedNames.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
         saveCommand.Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
         var result = await link.AskAsync<OperatorDone>(saveCommand).ConfigureAwait(false);
-        foreach (var warning in names.FindIn(RuleReader.ReadNodes(new ConfigBlock(HoconReader.Read(saveCommand.Maintenance, saveCommand.Name), saveCommand.Name))))
+        foreach (var warning in names.FindIn(
+            RuleReader.ReadNodes(new ConfigBlock(HoconReader.Read(saveCommand.Maintenance, saveCommand.Name), saveCommand.Name))))
         {
             run.Context.WriteError(warning);
         }
@@ -112,7 +123,8 @@ internal static class MaintenanceCommand
             var next = schedule.FromMs == 0 ? "no upcoming windows"
                 : schedule.FromMs <= nowMs ? $"in progress until {TimestampFormat.Format(schedule.ToMs)} UTC"
                 : $"next {TimestampFormat.Format(schedule.FromMs)} UTC";
-            await run.PrintAsync($"{schedule.Name}: {schedule.Nodes}, {schedule.When}, {next}{(schedule.Why.Length > 0 ? $": {schedule.Why}" : "")}")
+            await run.PrintAsync(
+                $"{schedule.Name}: {schedule.Nodes}, {schedule.When}, {next}{(schedule.Why.Length > 0 ? $": {schedule.Why}" : "")}")
                 .ConfigureAwait(false);
         }
 
@@ -120,7 +132,8 @@ internal static class MaintenanceCommand
         foreach (var window in active.OrderBy(w => w.Key))
         {
             var names = string.Join(", ", window.Order(StringComparer.Ordinal));
-            await run.PrintAsync($"In maintenance until {TimestampFormat.Format(window.Key)} UTC (alerts suppressed): {names}").ConfigureAwait(false);
+            await run.PrintAsync($"In maintenance until {TimestampFormat.Format(window.Key)} UTC (alerts suppressed): {names}")
+                .ConfigureAwait(false);
         }
 
         return active.Count > 0 ? await run.PrintAsync("To end maintenance early, run Seed maintenance NODE --for 0s").ConfigureAwait(false)

@@ -19,7 +19,8 @@ internal static class NotifyCommand
         testCommand.Command.Add(name);
         testCommand.SetHandler(async run =>
         {
-            var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).WithSettings(run.Settings);
+            var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault)
+                .WithSettings(run.Settings);
             if (run.Arguments.GetValue(name) == DeadMansSwitchConfig.Key)
             {
                 return await SendHeartbeatAsync(run, dependencies).ConfigureAwait(false);
@@ -63,7 +64,8 @@ internal static class NotifyCommand
     {
         var file = run.GetRulesFilePath();
         var config = File.Exists(file)
-            ? DeadMansSwitchConfig.Read(HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([DeadMansSwitchConfig.Key]), dependencies)
+            ? DeadMansSwitchConfig.Read(
+                HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([DeadMansSwitchConfig.Key]), dependencies)
             : null;
         if (config is null)
         {
@@ -84,9 +86,11 @@ internal static class NotifyCommand
             throw new UserError($"no receivers configured: {path} does not exist; see docs/RECEIVERS.md");
         }
 
-        var receivers = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), dependencies).ByName;
+        var receivers = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), dependencies)
+            .ByName;
         return receivers.GetValueOrDefault(name) ?? throw new UserError(receivers.IsEmpty
             ? $"no receivers configured in {path}; see docs/RECEIVERS.md"
-            : $"receiver {name} not found in {path}; available receivers: {string.Join(", ", receivers.Keys)}{DidYouMean.FormatHint(name, receivers.Keys)}");
+            : $"receiver {name} not found in {path}; available receivers: "
+                + $"{string.Join(", ", receivers.Keys)}{DidYouMean.FormatHint(name, receivers.Keys)}");
     }
 }

@@ -26,7 +26,9 @@ internal static class OutputCommand
         foreach (var output in LoadOutputs(run))
         {
             var status = checkpoints.Outputs.GetValueOrDefault(output.Name) is not { } progress ? "never started"
-                : (progress.Trouble.Length > 0 ? $"failing since {TimestampFormat.Format(progress.TroubleMs)} UTC: {progress.Trouble}" : "OK")
+                : (progress.Trouble.Length > 0
+                    ? $"failing since {TimestampFormat.Format(progress.TroubleMs)} UTC: {progress.Trouble}"
+                    : "OK")
                     + (progress.Dropped > 0 ? $"; {progress.Dropped} sample(s) dropped since the seed started" : "");
             await run.PrintAsync($"{output.Name}  {output.Destination.Description}  {status}").ConfigureAwait(false);
         }
@@ -49,7 +51,9 @@ internal static class OutputCommand
         }
         catch (Exception e)
         {
-            var error = timeoutSource.IsCancellationRequested ? $"timed out after {s_testTimeout.TotalSeconds:0}s" : OutputException.GetMessage(e);
+            var error = timeoutSource.IsCancellationRequested
+                ? $"timed out after {s_testTimeout.TotalSeconds:0}s"
+                : OutputException.GetMessage(e);
 
             // Omit the inner exception, because it may contain a secret and would be printed at the debug log level.
             throw new UserError($"test failed for output {name} ({output.Destination.Description}): {redactor.Scrub(error)}");

@@ -12,9 +12,14 @@ internal static class ReportCommand
 
     public static void AddTo(ProgramCommand root)
     {
-        var command = root.AddCommand("report", "Generate a monthly or weekly report of availability, outages, alerts, disks and traffic (requires a running seed)");
-        var month = new Option<string?>("--month") { HelpName = "MONTH", Description = "Month to report on, for example 2026-11 [default: previous month]" };
-        var week = new Option<string?>("--week") { HelpName = "WEEK", Description = "Week to report on, for example 2026-W47", Arity = ArgumentArity.ZeroOrOne };
+        var command = root.AddCommand(
+            "report", "Generate a monthly or weekly report of availability, outages, alerts, disks and traffic (requires a running seed)");
+        var month = new Option<string?>(
+            "--month")
+        { HelpName = "MONTH", Description = "Month to report on, for example 2026-11 [default: previous month]" };
+        var week = new Option<string?>(
+            "--week")
+        { HelpName = "WEEK", Description = "Week to report on, for example 2026-W47", Arity = ArgumentArity.ZeroOrOne };
         var zone = new Option<string>("--zone")
         {
             HelpName = "ZONE",
@@ -28,7 +33,9 @@ internal static class ReportCommand
             Description = "Print a CSV table: nodes (default), outages or disks",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var decimalCommaOption = new Option<bool>("--decimal-comma") { Description = "Use a decimal comma and semicolon separators in CSV output" };
+        var decimalCommaOption = new Option<bool>(
+            "--decimal-comma")
+        { Description = "Use a decimal comma and semicolon separators in CSV output" };
         var to = new Option<string?>("--to") { HelpName = "RECEIVER", Description = "Send the report to this email receiver" };
         command.Add(month, week, zone, html, csv, decimalCommaOption, to);
         command.SetHandler(run =>
@@ -44,12 +51,15 @@ internal static class ReportCommand
             var table = isCsv ? arguments.GetValue(csv) ?? ReportCsvWriter.Nodes : null;
             if (table is not null && !ReportCsvWriter.TableNames.Contains(table))
             {
-                throw new UsageError($"invalid value \"{table}\" for --csv; expected one of {string.Join(", ", ReportCsvWriter.TableNames)}");
+                throw new UsageError(
+                    $"invalid value \"{table}\" for --csv; expected one of {string.Join(", ", ReportCsvWriter.TableNames)}");
             }
 
             var schedule = GetDefaultSchedule(run, arguments.GetValue(to));
             var length = isWeek ? ReportLength.Week : arguments.GetValue(month) is null ? schedule.Length : ReportLength.Month;
-            var decimalComma = arguments.GetResult(decimalCommaOption) is { Implicit: false } ? arguments.GetValue(decimalCommaOption) : schedule.UseDecimalComma;
+            var decimalComma = arguments.GetResult(decimalCommaOption) is { Implicit: false }
+                ? arguments.GetValue(decimalCommaOption)
+                : schedule.UseDecimalComma;
             return RunAsync(
                 run,
                 ResolvePeriod(run, length, arguments.GetValue(isWeek ? week : month), arguments.GetValue(zone)!, schedule.Zone),
@@ -61,7 +71,8 @@ internal static class ReportCommand
     private static ReportSchedule GetDefaultSchedule(ProgramRun run, string? receiver)
     {
         var fields = receiver is not null && File.Exists(run.GetRulesFilePath())
-            && HoconFile.Read(run.GetRulesFilePath(), run.Context.Environment.GetValueOrDefault).Find(["receivers", receiver]) is HoconObject block
+            && HoconFile.Read(run.GetRulesFilePath(), run.Context.Environment.GetValueOrDefault)
+                .Find(["receivers", receiver]) is HoconObject block
             ? new ConfigBlock(block, $"receivers.{receiver}")
             : null;
         return fields is not null && (fields.Contains("report") || fields.Contains("zone"))

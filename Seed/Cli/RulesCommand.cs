@@ -19,7 +19,9 @@ internal static class RulesCommand
     {
         var rules = root.AddCommand("rules", "Manage alert rules");
         var check = rules.AddCommand("check", "Validate a rules file");
-        var file = new Argument<string>("FILE") { Description = "Path to the rules file [default: the seed's rules file]", Arity = ArgumentArity.ZeroOrOne };
+        var file = new Argument<string>(
+            "FILE")
+        { Description = "Path to the rules file [default: the seed's rules file]", Arity = ArgumentArity.ZeroOrOne };
         check.Command.Add(file);
         check.SetHandler(run => CheckAsync(run, run.Arguments.GetValue(file)));
 
@@ -47,7 +49,9 @@ internal static class RulesCommand
     private static async Task<int> CheckAsync(ProgramRun run, string? path)
     {
         var rules = LoadRules(run, path, out var resolvedPath);
-        var line = $"{resolvedPath}: {Reports.ReportFormatter.FormatCount(rules.Rules.Length, "rule")}, {Reports.ReportFormatter.FormatCount(rules.Receivers.Count, "receiver")}, {Reports.ReportFormatter.FormatCount(rules.Routes.Length, "route")}";
+        var line = $"{resolvedPath}: {Reports.ReportFormatter.FormatCount(rules.Rules.Length, "rule")}, "
+            + $"{Reports.ReportFormatter.FormatCount(rules.Receivers.Count, "receiver")}, "
+            + $"{Reports.ReportFormatter.FormatCount(rules.Routes.Length, "route")}";
         await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         var unmatched = await FindUnmatchedNamesAsync(run, rules).ConfigureAwait(false);
         foreach (var warning in rules.Warnings.Concat(RouteCoverage.GetWarnings(rules)).Concat(unmatched))
@@ -57,7 +61,9 @@ internal static class RulesCommand
 
         if (rules.Receivers.IsEmpty)
         {
-            run.Context.WriteError("no receivers are configured, so no notifications will be sent; add receivers { NAME { type = … } } (see docs/RECEIVERS.md)");
+            run.Context.WriteError(
+                "no receivers are configured, so no notifications will be sent; "
+                    + "add receivers { NAME { type = … } } (see docs/RECEIVERS.md)");
         }
 
         return ExitCodes.Success;
@@ -108,7 +114,8 @@ internal static class RulesCommand
     {
         var rules = LoadRules(run, path, out var resolvedPath);
         var rule = rules.Find(name)
-            ?? throw new UserError($"rule {name} not found in {resolvedPath}{DidYouMean.FormatHint(name, rules.Rules.Select(r => r.Name))}");
+            ?? throw new UserError(
+                $"rule {name} not found in {resolvedPath}{DidYouMean.FormatHint(name, rules.Rules.Select(r => r.Name))}");
         await using var link = run.OpenLink();
         var now = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = now - (long)since.TotalMilliseconds, ToMs = now };
@@ -120,7 +127,9 @@ internal static class RulesCommand
 
         var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "checks" : "nodes";
         var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
-        var summary = $"{name} would have fired {response.Total} {(response.Total == 1 ? "time" : "times")} on {firedCount} of {response.Nodes} {targetKind} since {FormatTime(response.FromMs)}";
+        var summary =
+            $"{name} would have fired {response.Total} {(response.Total == 1 ? "time" : "times")} on {firedCount} of {response.Nodes} "
+                + $"{targetKind} since {FormatTime(response.FromMs)}";
         await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
         if (response.Total > response.Firings.Count)
         {

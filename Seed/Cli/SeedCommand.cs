@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Startup;
-
 namespace ClusterMonitor.Seed.Cli;
 
 internal static class SeedCommand
@@ -8,7 +6,8 @@ internal static class SeedCommand
     {
         var runner = new ProgramRunner(context, "Cluster monitor seed: collects metrics from agents and displays the dashboard");
         var root = runner.Root;
-        root.AddOption("--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionValidators.ValidatePort, recursive: true);
+        root.AddOption(
+            "--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionValidators.ValidatePort, recursive: true);
         AddRunOptions(root, "127.0.0.1");
         root.SetHandler(SeedRun.RunAsync);
         JoinSeedCommand.AddTo(root, command => AddRunOptions(command, "0.0.0.0"), SeedRun.RunAsync);
@@ -38,7 +37,12 @@ internal static class SeedCommand
 
     private static void AddRunOptions(ProgramCommand command, string defaultHost)
     {
-        command.AddOption("--host", "monitor.seed.host", "ADDR", $"Address to listen on; 0.0.0.0 for all interfaces [default: {defaultHost}]", OptionValidators.ValidateHost);
+        command.AddOption(
+            "--host",
+            "monitor.seed.host",
+            "ADDR",
+            $"Address to listen on; 0.0.0.0 for all interfaces [default: {defaultHost}]",
+            OptionValidators.ValidateHost);
         command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: host name]", OptionValidators.ValidateNodeName);
         command.AddFlag("--headless", "monitor.seed.headless", value: true, "Run without the dashboard and log to stderr");
         command.AddFlag("--no-agent", "monitor.seed.agent", value: false, "Do not monitor the seed host");

@@ -8,7 +8,8 @@ internal static class SeedCommandExtensions
 {
     public static DataFolder GetDataFolder(this ProgramRun run) => new(run.Settings.GetString("monitor.data"));
 
-    public static string GetRulesFilePath(this ProgramRun run) => run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;
+    public static string GetRulesFilePath(this ProgramRun run) =>
+        run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;
 
     /// <param name="validate">Returns an error message such as "must be positive", or null if the value is valid.</param>
     public static Option<T> WithValidator<T>(this Option<T> option, Func<string, string?> validate)
@@ -27,13 +28,15 @@ internal static class SeedCommandExtensions
     public static HostPort GetSeedAddress(ProgramRun run) => SeedLock.ReadAddress(run.GetDataFolder())
         ?? throw new UserError($"no seed data found in {run.GetDataFolder().Path}; set --data to the data directory of the running seed");
 
-    public static SeedLink OpenLink(this ProgramRun run) => SeedLink.Open(run, GetSeedAddress(run), run.GetDataFolder().OperatorCertificate);
+    public static SeedLink OpenLink(this ProgramRun run) =>
+        SeedLink.Open(run, GetSeedAddress(run), run.GetDataFolder().OperatorCertificate);
 
     /// <summary>Sends a command to the running seed and prints the response.</summary>
     public static async Task<int> SendCommandAsync(this ProgramRun run, Func<string, object> createRequest)
     {
         await using var link = run.OpenLink();
-        var response = await link.AskAsync<OperatorDone>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault))).ConfigureAwait(false);
+        var response = await link.AskAsync<OperatorDone>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault)))
+            .ConfigureAwait(false);
         return await run.PrintAsync(response.Text).ConfigureAwait(false);
     }
 

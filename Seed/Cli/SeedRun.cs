@@ -43,7 +43,9 @@ internal static class SeedRun
                 : throw CreateAlreadyRunningError(folder, runningAddress);
         }
 
-        using var log = showDashboard ? ProgramLog.ToFile(context, settings, folder.SeedLogFile) : ProgramLog.ToStandardError(context, settings);
+        using var log = showDashboard
+            ? ProgramLog.ToFile(context, settings, folder.SeedLogFile)
+            : ProgramLog.ToStandardError(context, settings);
         var hostName = AgentIdentity.ResolveContainerName(folder, Environment.MachineName);
         var options = new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), context.Time, context.Random)
         {
@@ -72,7 +74,8 @@ internal static class SeedRun
         var startTask = SeedHost.StartAsync(options, log);
         await (agent?.SampleWhileWaitingAsync(startTask) ?? startTask).ConfigureAwait(false);
         var host = await startTask.ConfigureAwait(false);
-        using var shutdownRegistration = ProgramShutdown.Get(host.System).ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
+        using var shutdownRegistration = ProgramShutdown.Get(host.System)
+            .ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
         seedLock.WriteAddress(host.Address);
         log.Info(LogSource, $"Listening on {host.Address}, data in {folder.Path}");
         agent?.Start(host.System);
@@ -105,7 +108,8 @@ internal static class SeedRun
         {
             log.Error(
                 LogSource,
-                $"Database {folder.SeedDatabaseFile} was deleted or moved while the seed was running. A backup was saved to {backupPath}. To recover, "
+                $"Database {folder.SeedDatabaseFile} was deleted or moved while the seed was running. A backup was saved to {backupPath}. "
+                    + $"To recover, "
                     + $"{DatabaseWatch.FormatRestoreHint(folder, backupPath)}");
         }
 
@@ -141,7 +145,8 @@ internal static class SeedRun
     }
 
     /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>
-    private static async Task RunDashboardAsync(DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
+    private static async Task RunDashboardAsync(
+        DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
     {
         if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName)).ConfigureAwait(false))
         {
@@ -171,7 +176,9 @@ internal static class SeedRun
 
     private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
     {
-        var hint = runningAddress is { } address ? $" at {address}; connect with `Tui --seed {address} {folder.CommandLineOption}`, stop it" : "; stop it";
+        var hint = runningAddress is { } address
+            ? $" at {address}; connect with `Tui --seed {address} {folder.CommandLineOption}`, stop it"
+            : "; stop it";
         return new UserError($"a seed is already running with data directory {folder.Path}{hint}, or use a different --data directory");
     }
 }

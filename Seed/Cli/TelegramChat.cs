@@ -34,7 +34,8 @@ internal sealed record TelegramChat(string Id, string Name)
                 return response.IsSuccessStatusCode
                     ? [.. JsonElement.Parse(body).GetProperty("result").EnumerateArray()]
                     : throw new UserError(
-                        redactor.Scrub($"Telegram returned HTTP {(int)response.StatusCode}: {HttpService.GetJsonValue(body, "description")}"));
+                        redactor.Scrub(
+                            $"Telegram returned HTTP {(int)response.StatusCode}: {HttpService.GetJsonValue(body, "description")}"));
             }
             catch (Exception e) when (e is HttpRequestException or JsonException or TaskCanceledException)
             {

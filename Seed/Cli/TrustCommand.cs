@@ -63,7 +63,8 @@ internal static class TrustCommand
         });
     }
 
-    private static void ConfigureRevokeCommand(ProgramCommand command, string name, string description, Func<ProgramRun, string, Task<int>> revoke)
+    private static void ConfigureRevokeCommand(
+        ProgramCommand command, string name, string description, Func<ProgramRun, string, Task<int>> revoke)
     {
         var argument = new Argument<string>(name) { Description = description };
         command.Command.Add(argument);
@@ -74,7 +75,8 @@ internal static class TrustCommand
     {
         var context = run.Context;
         var joinCommand = await JoinCommandFactory.CreateAsync(
-            run.GetDataFolder(), run.Settings, context.Time, new TokenRequest(role, pattern, uses, ttl), context.WriteError).ConfigureAwait(false);
+            run.GetDataFolder(), run.Settings, context.Time, new TokenRequest(role, pattern, uses, ttl), context.WriteError)
+            .ConfigureAwait(false);
         await context.Out.WriteLineAsync(joinCommand).ConfigureAwait(false);
         return ExitCodes.Success;
     }
@@ -120,7 +122,8 @@ internal static class TrustCommand
 
     private static async Task<int> RevokeTokenAsync(ProgramRun run, string id)
     {
-        var found = await OpenStore(run).UpdateAsync(registry => registry.RevokeToken(id, run.Context.Time.GetUtcNow())).ConfigureAwait(false);
+        var found = await OpenStore(run).UpdateAsync(registry => registry.RevokeToken(id, run.Context.Time.GetUtcNow()))
+            .ConfigureAwait(false);
         if (!found)
         {
             throw new UserError($"token {id} not found; see Seed token list");

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -59,7 +60,8 @@ internal static class WebCommand
             if (isApiToken)
             {
                 var expiresAt = $"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
-                await run.Context.Error.WriteLineAsync($"API token for {ControlCharEscaper.Escape(userName)} expires at {expiresAt}").ConfigureAwait(false);
+                await run.Context.Error.WriteLineAsync($"API token for {ControlCharEscaper.Escape(userName)} expires at {expiresAt}")
+                    .ConfigureAwait(false);
             }
 
             return ExitCodes.Success;
@@ -68,7 +70,8 @@ internal static class WebCommand
 
     private static string GetSignInUrl(ProgramRun run, string secret) => WebSettings.GetBaseUrl(run.Settings) is { } address
         ? $"{address}signin?k={secret}"
-        : throw new UserError("cannot determine the web UI URL: monitor.seed.web.enabled must be on and monitor.seed.web.port must not be 0");
+        : throw new UserError(
+            "cannot determine the web UI URL: monitor.seed.web.enabled must be on and monitor.seed.web.port must not be 0");
 
     private static async Task<int> ListAsync(ProgramRun run)
     {
@@ -85,7 +88,8 @@ internal static class WebCommand
     private static async Task<int> RevokeAsync(ProgramRun run, string name)
     {
         if (!OpenUserStore(run)
-            .Update(users => users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
+            .Update(users =>
+                users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
         {
             throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see Seed web list");
         }
@@ -100,7 +104,8 @@ internal static class WebCommand
         return Directory.Exists(folder.SeedDirectory)
             ? folder
             : throw new UserError(
-                $"{folder.Path} is not a seed data directory; specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
+                $"{folder.Path} is not a seed data directory; "
+                    + $"specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
     }
 
     private static WebUserStore OpenUserStore(ProgramRun run) => new(GetSeedDataFolder(run), run.Context.Time);

@@ -30,7 +30,8 @@ internal sealed class ConfigCommandHandler : ReceiveActor
     public ConfigCommandHandler(ConfigCommandDependencies dependencies)
     {
         _dependencies = dependencies;
-        _channelDependencies = new ChannelDependencies(dependencies.Time, dependencies.GetEnvironmentVariable).WithSettings(dependencies.Settings);
+        _channelDependencies = new ChannelDependencies(dependencies.Time, dependencies.GetEnvironmentVariable)
+            .WithSettings(dependencies.Settings);
         _rulesWriter = new RulesFileWriter(dependencies.RulesFile, dependencies.GetEnvironmentVariable, _channelDependencies);
         Receive<KeepRule>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
         Receive<KeepReceiver>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
@@ -92,7 +93,10 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         var block = HoconReader.Read(request.Rule, request.Name);
         RuleReader.Read(request.Name, block);
         var rules = _rulesWriter.Add(
-            "rules", request.Name, block, $"{FormatCurrentTime()}, added by {request.Who} from the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
+            "rules",
+            request.Name,
+            block,
+            $"{FormatCurrentTime()}, added by {request.Who} from the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
         _log.Info("{User} added rule {Rule}", request.Who, request.Name);
         return $"Added rule {request.Name} to {_dependencies.RulesFile}; the rule is now active"
             + (rules.Receivers.IsEmpty ? ". Add a receiver to get notifications" : "");
@@ -100,7 +104,8 @@ internal sealed class ConfigCommandHandler : ReceiveActor
 
     private string Save(KeepReceiver request)
     {
-        _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver), $"{FormatCurrentTime()}, added by {request.Who} from the dashboard");
+        _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(
+            request.Name, request.Receiver), $"{FormatCurrentTime()}, added by {request.Who} from the dashboard");
         _log.Info("{User} added receiver {Receiver}", request.Who, request.Name);
         return $"Added receiver {request.Name} to {_dependencies.RulesFile}; the receiver is now active";
     }
@@ -115,29 +120,36 @@ internal sealed class ConfigCommandHandler : ReceiveActor
                 + "Run `Seed maintenance` to list the affected nodes, or `Seed maintenance NODE --for 0s` to end the window for a node";
         }
 
-        var rules = _rulesWriter.Add("maintenance", request.Name, HoconReader.Read(request.Maintenance, request.Name), $"{FormatCurrentTime()}, added by {request.Who}");
+        var rules = _rulesWriter.Add("maintenance", request.Name, HoconReader.Read(
+            request.Maintenance, request.Name), $"{FormatCurrentTime()}, added by {request.Who}");
         _log.Info("{User} added recurring maintenance {Name}", request.Who, request.Name);
         var nowMs = _dependencies.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var nextWindow = rules.Maintenance.Single(m => m.Name == request.Name).ToProto(nowMs);
         return nextWindow.FromMs == 0
             ? $"Added maintenance {request.Name} to {_dependencies.RulesFile}, but the schedule has no upcoming window"
-            : nextWindow.FromMs <= nowMs ? $"Added maintenance {request.Name} to {_dependencies.RulesFile}; the current window ends at {TimestampFormat.Format(nextWindow.ToMs)} UTC"
-            : $"Added maintenance {request.Name} to {_dependencies.RulesFile}; the next window is from {TimestampFormat.Format(nextWindow.FromMs)} to {TimestampFormat.Format(nextWindow.ToMs)} UTC";
+            : nextWindow.FromMs <= nowMs
+                ? $"Added maintenance {request.Name} to {_dependencies.RulesFile}; "
+                    + $"the current window ends at {TimestampFormat.Format(nextWindow.ToMs)} UTC"
+            : $"Added maintenance {request.Name} to {_dependencies.RulesFile}; "
+                + $"the next window is from {TimestampFormat.Format(nextWindow.FromMs)} to {TimestampFormat.Format(nextWindow.ToMs)} UTC";
     }
 
     private async Task<string> TestReceiverAsync(TestReceiver request)
     {
         var receivers = request.Receiver.Length > 0
-            ? new HoconObject([new(request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver))], new HoconOrigin(request.Name, 1, 1))
+            ? new HoconObject([new(request.Name, RemoteReceiverPolicy.ParseAndValidate(request.Name, request.Receiver))], new HoconOrigin(
+                request.Name, 1, 1))
             : HoconFile.Read(_dependencies.RulesFile, _dependencies.GetEnvironmentVariable).Find(["receivers"]);
         var receiversByName = ReceiverSet.Read(receivers, _channelDependencies).ByName;
         var receiver = receiversByName.GetValueOrDefault(request.Name)
             ?? throw new UserError($"receiver {request.Name} not found{DidYouMean.FormatHint(request.Name, receiversByName.Keys)}");
-        var delivery = await receiver.TrySendAsync(TestNotification.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies).ConfigureAwait(false);
+        var delivery = await receiver.TrySendAsync(
+            TestNotification.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies).ConfigureAwait(false);
         await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
         return delivery.Outcome == DeliveryOutcome.Delivered
             ? $"Test notification delivered: {receiver.Channel.Destination}"
-            : throw new UserError($"test notification failed ({receiver.Channel.Destination}): {delivery.RestrictedReason ?? delivery.Reason}");
+            : throw new UserError(
+                $"test notification failed ({receiver.Channel.Destination}): {delivery.RestrictedReason ?? delivery.Reason}");
     }
 
     private async Task<string> CreateTokenAsync(MakeToken request)
@@ -157,7 +169,8 @@ internal sealed class ConfigCommandHandler : ReceiveActor
 
         var notes = new List<string>();
         var tokenRequest = new TokenRequest(role, request.Names.Length > 0 ? request.Names : "*", 1, lifetime);
-        var joinCommand = await JoinCommandFactory.CreateAsync(_dependencies.Folder, _dependencies.Settings, _dependencies.Time, tokenRequest, notes.Add).ConfigureAwait(false);
+        var joinCommand = await JoinCommandFactory.CreateAsync(
+            _dependencies.Folder, _dependencies.Settings, _dependencies.Time, tokenRequest, notes.Add).ConfigureAwait(false);
         _log.Info("{User} created a join token for {Role}", request.Who, PeerRoles.FormatWithArticle(role));
         return string.Join('\n', notes.Prepend(joinCommand));
     }

@@ -20,7 +20,8 @@ internal static class RemoteReceiverPolicy
         {
             if (!AllowedKeys.Contains(key) || value is not HoconScalar scalar || Secret.TryParse(scalar.Text) is not null)
             {
-                throw new UserError($"receiver setting {key} cannot be set remotely; edit the rules file on the seed (see docs/RECEIVERS.md)");
+                throw new UserError(
+                    $"receiver setting {key} cannot be set remotely; edit the rules file on the seed (see docs/RECEIVERS.md)");
             }
         }
 

@@ -49,7 +49,8 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     /// <exception cref="UserError">The name is already in use.</exception>
     public void EnsureNameAvailable(string section, string name)
     {
-        if (File.Exists(path) && HoconFile.Read(path, environment).Find([section, name]) is { } existing and not HoconScalar { IsNull: true })
+        if (File.Exists(path)
+            && HoconFile.Read(path, environment).Find([section, name]) is { } existing and not HoconScalar { IsNull: true })
         {
             throw new UserError($"{existing.Origin}: {section}.{name} already exists; choose a different name or edit the existing entry");
         }
@@ -60,7 +61,8 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     {
         try
         {
-            var rules = ConfigFileEditor.Append(path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels).Read());
+            var rules = ConfigFileEditor.Append(
+                path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels).Read());
             foreach (var (file, secret) in secrets ?? ImmutableDictionary<string, string>.Empty)
             {
                 FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes($"{secret}\n"), FileModes.OwnerFile);

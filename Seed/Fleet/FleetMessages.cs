@@ -9,7 +9,8 @@ internal sealed record FleetNodeQuery(string NameOrId);
 /// <summary>Resolves a node name and forwards a request for that node. The response is sent directly to the original sender.</summary>
 /// <param name="CreateRequest">Creates the request for the resolved node ID.</param>
 /// <param name="Fallback">Receives the original request if the node is not found. If null, the sender receives a not-found error.</param>
-internal sealed record NodeRequest(string NameOrId, Func<string, object> CreateRequest, IActorRef Target, object Original, ICanTell? Fallback);
+internal sealed record NodeRequest(
+    string NameOrId, Func<string, object> CreateRequest, IActorRef Target, object Original, ICanTell? Fallback);
 
 internal sealed record ViewersCounted(int Count);
 

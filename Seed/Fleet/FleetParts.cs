@@ -1,5 +1,3 @@
-using Akka.Configuration;
-
 namespace ClusterMonitor.Seed.Fleet;
 
 /// <summary>Splits a fleet frame that exceeds the message size limit into pages ordered by node ID.</summary>
@@ -45,7 +43,8 @@ internal static class FleetParts
 
     /// <summary>Returns the nodes of the next page and the continuation ID, which is empty for the last page.</summary>
     /// <param name="extraBytesPerNode">The number of bytes that will be added to each node later.</param>
-    public static (IReadOnlyList<FleetNode> Nodes, string NextCursor) Paginate(IEnumerable<FleetNode> nodes, string afterNodeId, int maxBytes, int extraBytesPerNode = 0)
+    public static (IReadOnlyList<FleetNode> Nodes, string NextCursor) Paginate(
+        IEnumerable<FleetNode> nodes, string afterNodeId, int maxBytes, int extraBytesPerNode = 0)
     {
         var page = new List<FleetNode>();
         var bytes = 0;

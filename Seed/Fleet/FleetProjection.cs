@@ -123,7 +123,8 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             // A large fleet changes constantly, so batch the changes to limit the viewer's frame rate.
             var knownVersion = _subscribers.NormalizeVersion(pull.SeedIncarnation, pull.KnownVersion);
             var shouldBatch = pull.Sight is not null && FleetWindow.IsLarge(_table) && knownVersion > 0 && knownVersion < _table.Version;
-            _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, shouldBatch ? knownVersion : _table.Version);
+            _subscribers.HandlePoll(
+                Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, shouldBatch ? knownVersion : _table.Version);
             if (shouldBatch)
             {
                 ScheduleFlush();

@@ -19,7 +19,8 @@ internal static class FleetWindow
     /// Returns the delay that collects one burst of updates into a single frame. Agents sample at the start of each second, and the burst
     /// lasts longer in larger fleets.
     /// </summary>
-    public static TimeSpan GetBatchDelay(FleetTable table) => TimeSpan.FromMilliseconds(IsLarge(table) ? Math.Min(table.Count / 25, 400) : 15);
+    public static TimeSpan GetBatchDelay(FleetTable table) =>
+        TimeSpan.FromMilliseconds(IsLarge(table) ? Math.Min(table.Count / 25, 400) : 15);
 
     public static bool IsLarge(FleetTable table) => table.Count > MaxUnfilteredNodes;
 
@@ -42,7 +43,8 @@ internal static class FleetWindow
             {
                 filtered.Nodes.Add(node);
             }
-            else if (visibleNodeIds.Contains(node.NodeId) || (column?.Get(vitals) is { } value && value > viewport.Above && value < viewport.Below))
+            else if (visibleNodeIds.Contains(node.NodeId)
+                || (column?.Get(vitals) is { } value && value > viewport.Above && value < viewport.Below))
             {
                 filtered.Nodes.Add(new FleetNode { NodeId = node.NodeId, Vitals = vitals, CpuTrail = table.GetTrail(node.NodeId) });
             }

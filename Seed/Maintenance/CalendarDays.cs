@@ -71,7 +71,8 @@ internal sealed class CalendarDays
         // Parse with a leap year so that 02-29 is valid.
         return ParseWeekday(text) is { } dayOfWeek ? day => (int)day.DayOfWeek == dayOfWeek
             : ParseDate(text) is { } date ? day => day == date
-            : text.Length == 5 && ParseDate("2024-" + text) is { } annualDate ? day => (day.Month, day.Day) == (annualDate.Month, annualDate.Day)
+            : text.Length == 5 && ParseDate("2024-" + text) is { } annualDate
+                ? day => (day.Month, day.Day) == (annualDate.Month, annualDate.Day)
             : null;
     }
 

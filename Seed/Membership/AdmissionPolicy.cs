@@ -50,7 +50,8 @@ internal static class AdmissionPolicy
             {
                 Reason = HelloRefusal.NameTaken,
                 Text =
-                    $"the name \"{hello.Name}\" is already in use by the node at {nameOwner.Address}; use a different --name or stop the other agent",
+                    $"the name \"{hello.Name}\" is already in use by the node at {nameOwner.Address}; "
+                        + $"use a different --name or stop the other agent",
             };
         }
 
@@ -64,13 +65,16 @@ internal static class AdmissionPolicy
     /// <param name="incarnation">The incarnation that is currently connected.</param>
     /// <param name="requestAddress">The address of the connecting agent.</param>
     public static HelloRefused? DetectCopiedKey(NodeHello hello, ulong incarnation, Address? connectedAddress, Address requestAddress) =>
-        hello.Incarnation != incarnation && connectedAddress?.Host is { } connectedHost && requestAddress.Host is { } requestHost && connectedHost != requestHost
+        hello.Incarnation != incarnation && connectedAddress?.Host is { } connectedHost && requestAddress.Host is { } requestHost
+            && connectedHost != requestHost
             ? new HelloRefused
             {
                 Reason = HelloRefusal.NotAuthorized,
-                Text = $"node \"{hello.Name}\" is already connected from {connectedAddress.Host}:{connectedAddress.Port}, but {requestHost} presented the same identity, "
+                Text = $"node \"{hello.Name}\" is already connected from {connectedAddress.Host}:{connectedAddress.Port}, "
+                    + $"but {requestHost} presented the same identity, "
                     + "so the key may have been copied. "
-                    + $"If the key was stolen, run \"Seed cert revoke {hello.Name}\" and join the node again. If the node's address changed, the old "
+                    + $"If the key was stolen, run \"Seed cert revoke {hello.Name}\" and join the node again. "
+                    + $"If the node's address changed, the old "
                     + "connection will time out in a few seconds",
             }
             : null;
@@ -80,13 +84,15 @@ internal static class AdmissionPolicy
     /// been replaced, or if the current incarnation is connected and started later.
     /// </summary>
     private static bool IsStale(NodeHello hello, NodeRegistration existing) =>
-        existing.ReplacedIncarnations.Contains(hello.Incarnation) || (existing.IsConnected && existing.Incarnation != 0 && hello.StartedMs < existing.StartedMs);
+        existing.ReplacedIncarnations.Contains(hello.Incarnation)
+            || (existing.IsConnected && existing.Incarnation != 0 && hello.StartedMs < existing.StartedMs);
 
     private static string? ValidateHello(NodeHello hello)
     {
         if (hello.NodeId.Length is 0 or > MaxNodeIdLength || hello.NodeId.Any(char.IsControl) || hello.NodeId != hello.NodeId.Trim())
         {
-            return "invalid node ID: must be 1 to 128 printable characters without surrounding whitespace; delete the ID from the agent's data directory";
+            return "invalid node ID: must be 1 to 128 printable characters without surrounding whitespace; "
+                + "delete the ID from the agent's data directory";
         }
 
         if (!NodeName.IsValid(hello.Name))

@@ -59,8 +59,9 @@ internal sealed class AgentClusters : IExtension
     public async Task<Cluster> CreateClusterAsync()
     {
         // Actor system startup blocks on its own actors, so use a dedicated thread to avoid thread pool starvation.
-        var system = await DedicatedThread.Run(() => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Get(_seedSystem)))
-            .ConfigureAwait(false);
+        var system =
+            await DedicatedThread.Run(() => MonitorSystem.Start(AkkaConfig.ForAgentCluster(_config), null, PeerLinks.Get(_seedSystem)))
+                .ConfigureAwait(false);
         _seedSystem.RegisterOnTermination(() => _ = system.Terminate());
         var cluster = Cluster.Get(system);
         cluster.Join(cluster.SelfAddress);

@@ -90,7 +90,8 @@ internal sealed class AvailabilityHistory
     {
         if (_transitions.Count > 0 && change.TimeMs < _transitions[^1].TimeMs)
         {
-            throw new ArgumentException($"transition at {change.TimeMs} is earlier than the previous transition at {_transitions[^1].TimeMs}", nameof(change));
+            throw new ArgumentException(
+                $"transition at {change.TimeMs} is earlier than the previous transition at {_transitions[^1].TimeMs}", nameof(change));
         }
 
         _transitions.Add(change);

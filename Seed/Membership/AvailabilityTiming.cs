@@ -36,7 +36,8 @@ internal sealed record AvailabilityTiming(
     /// Creates the default timing, in which a node is suspect after 2.7 seconds without a frame and unreachable after 2.9 seconds.
     /// </summary>
     /// <param name="downAfterMs">The value of <c>monitor.cluster.down-after</c>.</param>
-    public static AvailabilityTiming CreateDefault(long downAfterMs) => Create(suspectAfterMs: 2_700, downAfterMs, acceptablePauseMs: 1_700);
+    public static AvailabilityTiming CreateDefault(long downAfterMs) =>
+        Create(suspectAfterMs: 2_700, downAfterMs, acceptablePauseMs: 1_700);
 
     /// <summary>Derives the timeouts that must stay consistent with each other.</summary>
     /// <param name="acceptablePauseMs">The pause that is tolerated in addition to the normal frame interval.</param>

@@ -58,7 +58,8 @@ internal sealed partial class AvailabilityTracker
         var effects = BeginUpdate(now);
         foreach (var maintenance in commands.Maintenance)
         {
-            if (state.Find(maintenance.NodeId) is { } node && (node.History.Maintenance is not [.., var last] || last.FromMs < maintenance.FromMs))
+            if (state.Find(maintenance.NodeId) is { } node
+                && (node.History.Maintenance is not [.., var last] || last.FromMs < maintenance.FromMs))
             {
                 ApplyMaintenance(node, maintenance, now, effects);
             }
@@ -68,7 +69,8 @@ internal sealed partial class AvailabilityTracker
         foreach (var removal in commands.Forgotten)
         {
             // Ignore the removal if the node has been seen since the command was issued.
-            if (state.Find(removal.NodeId) is { } node && !IsAlive(node, now) && node.Observations.ObservingSeed is null && node.Observations.LastContactMs < removal.TimeMs
+            if (state.Find(removal.NodeId) is { } node && !IsAlive(node, now) && node.Observations.ObservingSeed is null
+                && node.Observations.LastContactMs < removal.TimeMs
                 && node.FirstSeenMs < removal.TimeMs)
             {
                 RemoveNode(removal, effects);
@@ -98,7 +100,9 @@ internal sealed partial class AvailabilityTracker
         var report = new NodesSeen { All = includeAll };
         foreach (var (id, node) in state.Nodes)
         {
-            var observation = node.Observations.HasLeft ? NodeSight.Left : node.Observations.IsConfirmed && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
+            var observation = node.Observations.HasLeft
+                ? NodeSight.Left
+                : node.Observations.IsConfirmed && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
             if (includeAll ? observation != NodeSight.None : _publishedObservations.GetValueOrDefault(id) != observation)
             {
                 report.Nodes.Add(new NodeSeen { Hello = node.Hello, Sight = observation });

@@ -66,7 +66,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     {
         var effects = BeginUpdate(now);
         var existing = state.Find(hello.NodeId);
-        rejection = AdmissionPolicy.Evaluate(hello, CreateRegistration(existing, address, now), CreateRegistration(state.FindByName(hello.Name), address, now))
+        rejection = AdmissionPolicy.Evaluate(
+            hello, CreateRegistration(existing, address, now), CreateRegistration(state.FindByName(hello.Name), address, now))
             ?? (existing is not null && (IsAlive(existing, now) || existing.Observations.ObservingSeed is not null)
                 ? AdmissionPolicy.DetectCopiedKey(hello, existing.Observations.Incarnation, existing.Address, address)
                 : null);
@@ -113,7 +114,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// <summary>Gets the members of all clusters led by this seed.</summary>
     public MemberTable Members => _members;
 
-    public MembershipEffects HandleLinkOpened(Address address, ClockReading now) => ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
+    public MembershipEffects HandleLinkOpened(Address address, ClockReading now) =>
+        ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
 
     public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now) =>
         ApplyInputByAddress(address, new NodeInput.LinkClosed(detail), now);
@@ -149,8 +151,13 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             }
 
             AreAllNodesHealthy = false;
-            if (node.Observations is { IsAwaitingContact: true, EvaluatedState: AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityUnknown }
-                && AvailabilityTiming.AreAgentsReconnecting(now.MonoMs - node.Observations.MonitoredSinceMonoMs, now.MonoMs - _lastReconnectMonoMs))
+            if (node.Observations is
+                {
+                    IsAwaitingContact: true, EvaluatedState: AvailabilityState.AvailabilityUp
+                or AvailabilityState.AvailabilityUnknown
+                }
+                && AvailabilityTiming.AreAgentsReconnecting(
+                    now.MonoMs - node.Observations.MonitoredSinceMonoMs, now.MonoMs - _lastReconnectMonoMs))
             {
                 continue;
             }
@@ -305,7 +312,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         }
     }
 
-    private void RegisterNode(NodeHello hello, NodeHello? previousHello, Address? previousAddress, ClockReading now, MembershipEffects effects)
+    private void RegisterNode(
+        NodeHello hello, NodeHello? previousHello, Address? previousAddress, ClockReading now, MembershipEffects effects)
     {
         var previousNameOwner = state.FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId ? owner : null;
         RaiseEvent(new NodeRegistered { Hello = hello, TimeMs = now.WallMs }, effects);
@@ -321,7 +329,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         }
 
         effects.AddTerminatedAgent(previousHello.NodeId, previousHello.Incarnation);
-        if (previousHello.Address != hello.Address && previousAddress is { } oldAddress && _members.IsAgent(oldAddress) && _members.GetNodeId(oldAddress) == hello.NodeId)
+        if (previousHello.Address != hello.Address && previousAddress is { } oldAddress && _members.IsAgent(oldAddress)
+            && _members.GetNodeId(oldAddress) == hello.NodeId)
         {
             // The old process will not reconnect, and its member would block the cluster until it is removed.
             effects.AddMemberToDown(oldAddress);
@@ -372,9 +381,16 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         var isConnected = IsAlive(node, now) && (requestAddress?.Host is null || !requestAddress.Equals(node.Address));
         var holdsName = isConnected || node.Observations.ObservingSeed is not null
-            || (node.Observations.IsAwaitingContact && node.Observations.EvaluatedState is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUp);
+            || (node.Observations.IsAwaitingContact
+                && node.Observations.EvaluatedState is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUp);
         return new NodeRegistration(
-            node.Hello.NodeId, node.Hello.Address, node.Observations.Incarnation, node.Hello.StartedMs, isConnected, holdsName, node.ReplacedIncarnations);
+            node.Hello.NodeId,
+            node.Hello.Address,
+            node.Observations.Incarnation,
+            node.Hello.StartedMs,
+            isConnected,
+            holdsName,
+            node.ReplacedIncarnations);
     }
 
     private void RaiseEvent(IMessage e, MembershipEffects effects)

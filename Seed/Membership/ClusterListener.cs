@@ -41,7 +41,8 @@ internal sealed class ClusterListener : ReceiveActor
             {
                 WillReconnect = e.End.IsRestarting,
             }));
-        Receive<QuarantinedEvent>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost")));
+        Receive<QuarantinedEvent>(
+            e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: false, "quarantined: system messages were lost")));
         Receive<LogEvent>(Context.System.EventStream.Publish);
     }
 

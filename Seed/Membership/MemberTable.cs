@@ -15,7 +15,8 @@ internal sealed class MemberTable
     /// The monotonic time at which the failure detector reported the member unreachable, or null if the member is reachable.
     /// </param>
     /// <param name="RemovalRequestedMonoMs">The monotonic time of the last removal request.</param>
-    private sealed record Member(MemberStatus Status, bool IsSeed, long? UnreachableSinceMonoMs = null, long RemovalRequestedMonoMs = NodeObservations.Never);
+    private sealed record Member(
+        MemberStatus Status, bool IsSeed, long? UnreachableSinceMonoMs = null, long RemovalRequestedMonoMs = NodeObservations.Never);
 
     /// <summary>Returns the ID of the node bound to the address, or null if there is none.</summary>
     public string? GetNodeId(Address address) => _nodeIdByAddress.GetValueOrDefault(address);
@@ -42,7 +43,9 @@ internal sealed class MemberTable
         }
     }
 
-    /// <summary>Marks a member as unreachable since <paramref name="unreachableSinceMonoMs"/>, or as reachable if the value is null.</summary>
+    /// <summary>
+    /// Marks a member as unreachable since <paramref name="unreachableSinceMonoMs"/>, or as reachable if the value is null.
+    /// </summary>
     public void SetReachability(Address address, long? unreachableSinceMonoMs)
     {
         if (_members.TryGetValue(address, out var member))
@@ -85,7 +88,8 @@ internal sealed class MemberTable
             AvailabilityState.AvailabilityDown => !node.IsReconnecting(monoMs, timing),
 
             // The agent closed its link after a graceful shutdown, so there is no need to wait for the failure detector.
-            AvailabilityState.AvailabilityLeft when node.DisconnectedMonoMs != NodeObservations.Never => monoMs - node.EvaluatedSinceMonoMs >= timing.ReconnectTimeoutMs,
+            AvailabilityState.AvailabilityLeft when node.DisconnectedMonoMs != NodeObservations.Never =>
+                monoMs - node.EvaluatedSinceMonoMs >= timing.ReconnectTimeoutMs,
             _ => monoMs - member.UnreachableSinceMonoMs >= timing.DownAfterMs && node?.IsAlive(monoMs, timing) != true,
         };
         if (isDead)

@@ -43,7 +43,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private MembershipQueries _queries;
     private bool _isIdle;
 
-    /// <param name="onWriteStatusChanged">Invoked with the error message when writes start failing, and with null when they recover.</param>
+    /// <param name="onWriteStatusChanged">
+    /// Invoked with the error message when writes start failing, and with null when they recover.
+    /// </param>
     public MembershipActor(MembershipSettings settings, MembershipDependencies dependencies, Action<string?> onWriteStatusChanged)
         : base(SeedPaths.Membership, settings.Persistence, dependencies.Clock)
     {
@@ -171,7 +173,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             ApplyEffects(_tracker.HandleGoodbye(change.Address, Now));
         }
 
-        ApplyEffects(change.IsOpen ? _tracker.HandleLinkOpened(change.Address, Now) : _tracker.HandleLinkClosed(change.Address, change.Detail, Now));
+        ApplyEffects(
+            change.IsOpen ? _tracker.HandleLinkOpened(change.Address, Now) : _tracker.HandleLinkClosed(change.Address, change.Detail, Now));
     }
 
     private void RegisterOperatorHandlers()
@@ -248,7 +251,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private void ExecuteNodeCommand(string nodeId, Func<NodeRecord, QueryRefused?> validate, Action<NodeRecord> execute)
     {
         var node = State.Find(nodeId);
-        var error = node is null ? MembershipQueries.CreateUnknownNodeError(nodeId) : JournalError is not null ? CreateUnavailableError() : validate(node);
+        var error = node is null
+            ? MembershipQueries.CreateUnknownNodeError(nodeId)
+            : JournalError is not null ? CreateUnavailableError() : validate(node);
         if (error is not null)
         {
             Sender.Tell(error);
@@ -269,7 +274,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     /// <summary>Publishes the effects immediately and then persists their events.</summary>
     /// <param name="onCommitted">An optional callback invoked after the events are committed.</param>
-    /// <param name="announceNodes">Whether the effects may include new or renamed nodes that must be announced to the node registry.</param>
+    /// <param name="announceNodes">
+    /// Whether the effects may include new or renamed nodes that must be announced to the node registry.
+    /// </param>
     private void ApplyEffects(MembershipEffects effects, Action? onCommitted = null, bool announceNodes = false)
     {
         if (!effects.IsEmpty)
@@ -323,7 +330,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         _publishedStatuses[node.Hello.NodeId] = status;
         var leftBeforeUpgrade = node.History.GetLeftAtMs() < State.GetDepartureCutoffMs(Now.WallMs);
-        _dependencies.Fleet.Tell(new NodeStatusChanged(node.Hello.NodeId, identity, status) { LeftBeforeUpgrade = leftBeforeUpgrade }, Self);
+        _dependencies.Fleet.Tell(
+            new NodeStatusChanged(node.Hello.NodeId, identity, status) { LeftBeforeUpgrade = leftBeforeUpgrade }, Self);
     }
 
     private void RefreshStatuses(long nowMs)

@@ -29,7 +29,8 @@ internal sealed class MembershipEffects
     public IReadOnlyCollection<string> IdentityChanges => _identityChanges;
 
     public bool IsEmpty =>
-        _events.Count == 0 && _membersToDown.Count == 0 && _terminatedAgents.Count == 0 && _disconnectedAgents.Count == 0 && _statusChanges.Count == 0 && _identityChanges.Count == 0;
+        _events.Count == 0 && _membersToDown.Count == 0 && _terminatedAgents.Count == 0 && _disconnectedAgents.Count == 0
+            && _statusChanges.Count == 0 && _identityChanges.Count == 0;
 
     public void AddEvent(IMessage e)
     {
@@ -50,7 +51,8 @@ internal sealed class MembershipEffects
 
     public void AddTerminatedAgent(string nodeId, ulong incarnation) => _terminatedAgents.Add(new AgentTerminated(nodeId, incarnation));
 
-    public void AddDisconnectedAgent(string nodeId, ulong incarnation) => _disconnectedAgents.Add(new AgentDisconnected(nodeId, incarnation));
+    public void AddDisconnectedAgent(string nodeId, ulong incarnation) =>
+        _disconnectedAgents.Add(new AgentDisconnected(nodeId, incarnation));
 
     public void MarkIdentityChanged(string nodeId) => _identityChanges.Add(nodeId);
 }

@@ -69,7 +69,11 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
 
     /// <summary>Returns an error if the maintenance duration is out of range; otherwise, null.</summary>
     public static QueryRefused? Validate(SetMaintenance command) => command.ForMs is < 0 or > MaxMaintenanceDurationMs
-        ? new QueryRefused { Reason = QueryRefusal.BadRange, Text = "maintenance duration must be between 0 and 366 days; use 0 to end maintenance" }
+        ? new QueryRefused
+        {
+            Reason = QueryRefusal.BadRange,
+            Text = "maintenance duration must be between 0 and 366 days; use 0 to end maintenance",
+        }
         : null;
 
     /// <summary>Returns an error if the node cannot be removed because its agent is still connected; otherwise, null.</summary>

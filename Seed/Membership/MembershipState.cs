@@ -63,7 +63,8 @@ internal sealed class MembershipState : IEventSourcedState
     {
         // A relabeled node is represented by its retired record before the change and by its current record afterward.
         var timelineEndByNodeId = new Dictionary<string, long>(StringComparer.Ordinal);
-        var retiredTimelines = (query.UseHistoricalIdentity ? _retiredRecords : []).Select(node => CreateTimeline(node, Math.Min(node.RetiredAtMs, query.ToMs))).ToList();
+        var retiredTimelines = (query.UseHistoricalIdentity ? _retiredRecords : []).Select(
+            node => CreateTimeline(node, Math.Min(node.RetiredAtMs, query.ToMs))).ToList();
         return new StateTimelines([.. retiredTimelines, .. _nodes.Values.Select(node => CreateTimeline(node, query.ToMs))]);
 
         StateTimeline CreateTimeline(NodeRecord node, long toMs)

@@ -39,8 +39,8 @@ internal abstract record NodeInput
     internal sealed record OwnershipTransferred : NodeInput;
 
     /// <summary>
-    /// Evidence from peer seeds. <paramref name="SeedName"/> is the seed that receives the node's live samples, or null if there is none. In that
-    /// case, <paramref name="HasLeft"/> indicates whether a peer observed a graceful shutdown.
+    /// Evidence from peer seeds. <paramref name="SeedName"/> is the seed that receives the node's live samples, or null if there is none.
+    /// In that case, <paramref name="HasLeft"/> indicates whether a peer observed a graceful shutdown.
     /// </summary>
     internal sealed record PeerObservation(string? SeedName, bool HasLeft, ulong Incarnation) : NodeInput;
 

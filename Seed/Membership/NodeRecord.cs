@@ -134,7 +134,9 @@ internal sealed class NodeRecord
         Availability7D = History.GetAvailability(2, nowMs),
         Availability30D = History.GetAvailability(3, nowMs),
         ClockSkewMs = ClockSkewMs,
-        MaintenanceUntilMs = nowMs >= Observations.MaintenanceFromMs && nowMs < Observations.MaintenanceToMs ? Observations.MaintenanceToMs : 0,
+        MaintenanceUntilMs = nowMs >= Observations.MaintenanceFromMs && nowMs < Observations.MaintenanceToMs
+            ? Observations.MaintenanceToMs
+            : 0,
     };
 
     /// <summary>Returns the state and availability ratios at a past time, or null if the node had not been seen yet.</summary>

@@ -93,8 +93,10 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
 
     private static NodeObservations ClearObsoleteFlags(NodeObservations current) => current.EvaluatedState switch
     {
-        AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when current.HasRestarted => current with { HasRestarted = false },
-        AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when current.IsConfirmed => current with { IsConfirmed = false },
+        AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when current.HasRestarted =>
+            current with { HasRestarted = false },
+        AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when current.IsConfirmed =>
+            current with { IsConfirmed = false },
         _ => current,
     };
 
@@ -128,7 +130,12 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             return new NodeTransition(updated, null);
         }
 
-        updated = updated with { EvaluatedState = AvailabilityState.AvailabilityUnknown, EvaluatedReason = reason, EvaluatedSinceMonoMs = now.MonoMs };
+        updated = updated with
+        {
+            EvaluatedState = AvailabilityState.AvailabilityUnknown,
+            EvaluatedReason = reason,
+            EvaluatedSinceMonoMs = now.MonoMs,
+        };
         var isInMaintenance = observations.State == AvailabilityState.AvailabilityExpectedOff && observations.IsInMaintenance(now.WallMs);
         return isInMaintenance || observations.State is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUnspecified
             ? new NodeTransition(updated, null)
@@ -141,7 +148,9 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         var sinceMonoMs = now.MonoMs - Math.Max(0, now.WallMs - observations.SinceMs);
         return ResetContact(observations, now) with
         {
-            EvaluatedState = observations.EvaluatedState == AvailabilityState.AvailabilityExpectedOff ? AvailabilityState.AvailabilityUnknown : observations.EvaluatedState,
+            EvaluatedState = observations.EvaluatedState == AvailabilityState.AvailabilityExpectedOff
+                ? AvailabilityState.AvailabilityUnknown
+                : observations.EvaluatedState,
             EvaluatedSinceMonoMs = sinceMonoMs,
             SuspectSinceMonoMs = sinceMonoMs,
             IsConfirmed = observations.EvaluatedState == AvailabilityState.AvailabilityUp,
@@ -165,7 +174,8 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     private NodeObservations UpdateObservations(NodeObservations current, NodeInput input, ClockReading now) => input switch
     {
         NodeInput.Sample s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
-        NodeInput.FrameReceived s when s.AtMonoMs > current.LastContactMonoMs && current.IsSameProcess => RecordContact(current, s.AtMonoMs, now),
+        NodeInput.FrameReceived s when s.AtMonoMs > current.LastContactMonoMs && current.IsSameProcess =>
+            RecordContact(current, s.AtMonoMs, now),
         NodeInput.Hello h => ApplyHello(current, h.Incarnation, now, timing),
         NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
         NodeInput.LinkClosed c => current with { DisconnectedMonoMs = now.MonoMs, LinkDetail = c.Detail, Link = LinkState.LinkBroken },
@@ -180,8 +190,13 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     /// Restarts the timeouts of available nodes and extends the timeouts of unavailable nodes by the duration of the pause.
     /// </summary>
     private static NodeObservations ApplyPause(NodeObservations current, long pauseDurationMs, ClockReading now) =>
-        current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown
-            ? current with { MonitoredSinceMonoMs = current.InactiveSinceMonoMs + pauseDurationMs, EvaluatedSinceMonoMs = current.EvaluatedSinceMonoMs + pauseDurationMs }
+        current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable
+            or AvailabilityState.AvailabilityDown
+            ? current with
+            {
+                MonitoredSinceMonoMs = current.InactiveSinceMonoMs + pauseDurationMs,
+                EvaluatedSinceMonoMs = current.EvaluatedSinceMonoMs + pauseDurationMs,
+            }
             : current with { MonitoredSinceMonoMs = now.MonoMs };
 
     /// <summary>
@@ -229,12 +244,15 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         var isSameIncarnation = incarnation == current.Incarnation;
         var isRejoining = current.EvaluatedState is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft
             or AvailabilityState.AvailabilityUnknown;
-        var wasUnavailable = isRejoining || current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable;
+        var wasUnavailable = isRejoining
+            || current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable;
         return RecordContact(current, now.MonoMs, now) with
         {
             Incarnation = incarnation,
             IsConfirmed = current.IsConfirmed && isSameIncarnation && !isRejoining,
-            ReconnectedMonoMs = !wasUnavailable ? NodeObservations.Never : current.IsReconnecting(now.MonoMs, timing) ? current.ReconnectedMonoMs : now.MonoMs,
+            ReconnectedMonoMs = !wasUnavailable
+                ? NodeObservations.Never
+                : current.IsReconnecting(now.MonoMs, timing) ? current.ReconnectedMonoMs : now.MonoMs,
             HasRestarted = current.HasRestarted || (!isSameIncarnation && current.Incarnation != 0),
             HasLeft = false,
         };

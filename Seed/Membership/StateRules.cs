@@ -40,7 +40,9 @@ internal static class StateRules
         if (node.IsAwaitingContact && now.MonoMs - node.MonitoredSinceMonoMs is var elapsedMs)
         {
             return node.EvaluatedState != AvailabilityUnknown
-                ? elapsedMs < AvailabilityTiming.FailoverGraceMs ? (node.EvaluatedState, node.EvaluatedReason) : EvaluateUnavailable(node, now, timing)
+                ? elapsedMs < AvailabilityTiming.FailoverGraceMs
+                    ? (node.EvaluatedState, node.EvaluatedReason)
+                    : EvaluateUnavailable(node, now, timing)
                 : elapsedMs < timing.ReturnGraceMs
                     ? (AvailabilityUnknown, node.EvaluatedReason)
                     : (AvailabilityDown, "not seen since the seed started");
@@ -77,7 +79,8 @@ internal static class StateRules
             ? $"no heartbeat for {Durations.Say(now.MonoMs - node.LastContactMonoMs)}"
             : node.EvaluatedReason;
 
-    private static (AvailabilityState State, string Reason) EvaluateUnavailable(NodeObservations node, ClockReading now, AvailabilityTiming timing)
+    private static (AvailabilityState State, string Reason) EvaluateUnavailable(
+        NodeObservations node, ClockReading now, AvailabilityTiming timing)
     {
         var inactiveMs = now.MonoMs - node.InactiveSinceMonoMs;
         if (node.EvaluatedState == AvailabilityDown)

@@ -10,7 +10,8 @@ internal static class CounterRate
     /// </summary>
     public static double PerSecond(MetricDescriptor metric, long previousValue, long currentValue, long elapsedMs)
     {
-        if (previousValue == MetricValue.Missing || currentValue == MetricValue.Missing || elapsedMs is <= 0 or > MaxGapMs || currentValue < previousValue)
+        if (previousValue == MetricValue.Missing || currentValue == MetricValue.Missing || elapsedMs is <= 0 or > MaxGapMs
+            || currentValue < previousValue)
         {
             return double.NaN;
         }

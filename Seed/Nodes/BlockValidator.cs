@@ -47,6 +47,8 @@ internal static class BlockValidator
             return $"block has too many values ({reader.Count} samples, {reader.Columns} series)";
         }
 
-        return ArchiveTimes.IsValidTimestamp(block.FirstMs) && ArchiveTimes.IsValidTimestamp(block.LastMs) ? null : "block timestamps are out of range";
+        return ArchiveTimes.IsValidTimestamp(block.FirstMs) && ArchiveTimes.IsValidTimestamp(block.LastMs)
+            ? null
+            : "block timestamps are out of range";
     }
 }

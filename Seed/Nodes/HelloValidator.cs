@@ -61,7 +61,8 @@ internal static partial class HelloValidator
 
         foreach (var descriptor in schema.Descriptors)
         {
-            if (descriptor.Name.Length is 0 or > MaxStringLength || descriptor.Unit.Length > MaxStringLength || descriptor.Attributes.Count > 16
+            if (descriptor.Name.Length is 0 or > MaxStringLength || descriptor.Unit.Length > MaxStringLength
+                || descriptor.Attributes.Count > 16
                 || descriptor.Attributes.Any(a => a.Key.Length is 0 or > MaxStringLength || a.Value.Length > 4 * MaxStringLength))
             {
                 return "schema contains a metric with an empty name, or with a name, unit or attributes that exceed the size limits";

@@ -139,7 +139,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             Sender.Tell(detail, Self);
         });
         Receive<HistoryQuery>(query => RunWhenHistoryLoaded(() => HandleHistoryQuery(query)));
-        Receive<GetHistoryContext>(request => RunWhenHistoryLoaded(() => Sender.Tell(CreateHistoryContext(request.FromMs, request.ToMs), Self)));
+        Receive<GetHistoryContext>(
+            request => RunWhenHistoryLoaded(() => Sender.Tell(CreateHistoryContext(request.FromMs, request.ToMs), Self)));
     }
 
     /// <summary>Runs the action after the initial journal recovery has completed.</summary>
@@ -178,7 +179,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         var live = _stream.Live;
         var tail = live.Tail.Entries;
         var lookbackStartMs = fromMs < long.MinValue + CounterRate.MaxGapMs ? fromMs : fromMs - CounterRate.MaxGapMs;
-        return new HistoryContext(_nodeId, _store.Name, _store.Schemas.All, live.Schema, index.Find(lookbackStartMs, toMs, _store.LastSequenceNr), [.. tail])
+        return new HistoryContext(
+            _nodeId, _store.Name, _store.Schemas.All, live.Schema, index.Find(lookbackStartMs, toMs, _store.LastSequenceNr), [.. tail])
         {
             OldestMs = Math.Min(index.FirstMs, tail.Count == 0 ? long.MaxValue : tail.Min(e => e.Sample.TimeMs)),
             NewestMs = Math.Max(index.LastMs, tail.Count == 0 ? long.MinValue : tail.Max(e => e.Sample.TimeMs)),

@@ -161,7 +161,8 @@ internal sealed class NodeRegistry : ReceiveActor
         Receive<NodeReady>(ready =>
         {
             // After a write failure, only a successful write clears the error; a successful read does not.
-            if (_nodes.TryGetValue(ready.NodeId, out var node) && node.StorageError is not null && (ready.HasWritten || !node.HasWriteFailure))
+            if (_nodes.TryGetValue(ready.NodeId, out var node) && node.StorageError is not null
+                && (ready.HasWritten || !node.HasWriteFailure))
             {
                 node.StorageError = null;
                 _failedNodes.Remove(node);
@@ -179,7 +180,10 @@ internal sealed class NodeRegistry : ReceiveActor
                 // A full disk affects all nodes, so log each distinct error only once.
                 if (!_failedNodes.Any(n => n.StorageError == failure.Reason))
                 {
-                    _log.Error("Storage failed for node {Node} (identical errors for other nodes are suppressed): {Error}", node.Name, failure.Reason);
+                    _log.Error(
+                        "Storage failed for node {Node} (identical errors for other nodes are suppressed): {Error}",
+                        node.Name,
+                        failure.Reason);
                 }
 
                 node.StorageError = failure.Reason;

@@ -127,7 +127,8 @@ internal sealed class NodeStore(
                 // After a write failure, do not retry until the storage is reported writable.
                 if (_isStorageWritable || _lastFailure is not { IsWriteFailure: true })
                 {
-                    timers.Timers.StartSingleTimer(nameof(ReopenTimerElapsed), default(ReopenTimerElapsed), _backoff.GetDelay(++_failureCount));
+                    timers.Timers.StartSingleTimer(
+                        nameof(ReopenTimerElapsed), default(ReopenTimerElapsed), _backoff.GetDelay(++_failureCount));
                 }
 
                 break;
@@ -381,7 +382,9 @@ internal sealed class NodeStore(
         if (dependencies.Clock.GetElapsedTime(_recoveredTimestamp!.Value) >= settings.MaxArchiveLag)
         {
             // Expiration is delayed after startup so that blocks buffered during a seed outage are archived first.
-            _state.Expire(NowMs - (long)((settings.SharedRawRetention?.Invoke() ?? settings.RawRetention) + settings.MaxArchiveLag).TotalMilliseconds);
+            _state.Expire(
+                NowMs
+                    - (long)((settings.SharedRawRetention?.Invoke() ?? settings.RawRetention) + settings.MaxArchiveLag).TotalMilliseconds);
         }
 
         _journal!.Tell(new SaveNodeSnapshot(_state.ToSnapshot()), context.Self);

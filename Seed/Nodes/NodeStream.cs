@@ -267,7 +267,8 @@ internal sealed class NodeStream(
     {
         if (_admission is { } admission && admission.Hello.Incarnation == incarnation)
         {
-            admission.Agent.Tell(new BlockAcked { Incarnation = incarnation, Sequence = store.Watermarks.GetAckedSequence(incarnation) }, context.Self);
+            admission.Agent.Tell(
+                new BlockAcked { Incarnation = incarnation, Sequence = store.Watermarks.GetAckedSequence(incarnation) }, context.Self);
         }
     }
 

@@ -21,7 +21,8 @@ internal sealed class PendingHandshakes(TimeProvider clock)
     /// <summary>Returns false if the same handshake is already in progress.</summary>
     public bool TryBegin(IActorRef agent, ulong incarnation)
     {
-        if (_pending.TryGetValue(agent, out var pending) && pending.Incarnation == incarnation && clock.GetElapsedTime(pending.Since) < HandshakeTimeout)
+        if (_pending.TryGetValue(agent, out var pending) && pending.Incarnation == incarnation
+            && clock.GetElapsedTime(pending.Since) < HandshakeTimeout)
         {
             return false;
         }

@@ -29,7 +29,8 @@ internal sealed class SequenceWatermarks(int window)
 
     /// <summary>The watermark of each incarnation, oldest first.</summary>
     public IEnumerable<SequenceMark> All =>
-        _incarnationOrder.Select(i => new SequenceMark { Incarnation = i, AckedSequence = _watermarks[i].Acked, LastSampleMs = _watermarks[i].LastSampleMs });
+        _incarnationOrder.Select(
+            i => new SequenceMark { Incarnation = i, AckedSequence = _watermarks[i].Acked, LastSampleMs = _watermarks[i].LastSampleMs });
 
     /// <summary>Returns the highest acknowledged sequence number, or 0 if the incarnation has none.</summary>
     public long GetAckedSequence(ulong incarnation) => _watermarks.TryGetValue(incarnation, out var watermark) ? watermark.Acked : 0;

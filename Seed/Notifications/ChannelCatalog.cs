@@ -1,13 +1,13 @@
 using System.Collections.Frozen;
 using ClusterMonitor.Seed.Notifications.Channels;
-using ClusterMonitor.Seed.Outbound;
 
 namespace ClusterMonitor.Seed.Notifications;
 
 /// <summary>A receiver setting that <c>Seed notify add</c> collects and writes to the configuration.</summary>
 /// <param name="IsSecret">Whether the value is stored in a separate file.</param>
 /// <param name="ShouldPrompt">Whether to prompt for the value if it is not given as an option.</param>
-internal sealed record ChannelField(string Key, string Description, bool IsOptional = false, bool IsSecret = false, bool ShouldPrompt = true);
+internal sealed record ChannelField(
+    string Key, string Description, bool IsOptional = false, bool IsSecret = false, bool ShouldPrompt = true);
 
 /// <summary>Describes a type of notification channel.</summary>
 /// <param name="Read">Creates the channel from the receiver's configuration block.</param>
@@ -99,7 +99,8 @@ internal static class ChannelCatalog
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     private static ChannelType CreateChatWebhook(string description, string format) =>
-        new(description, (fields, dependencies) => WebhookChannel.Read(fields, dependencies, format), Secret("url", "Incoming webhook URL"));
+        new(description, (fields, dependencies) =>
+            WebhookChannel.Read(fields, dependencies, format), Secret("url", "Incoming webhook URL"));
 
     private static ChannelField Required(string key, string description) => new(key, description);
 
@@ -107,5 +108,6 @@ internal static class ChannelCatalog
 
     private static ChannelField Advanced(string key, string description) => new(key, description, IsOptional: true, ShouldPrompt: false);
 
-    private static ChannelField Secret(string key, string description, bool isOptional = false) => new(key, description, isOptional, IsSecret: true);
+    private static ChannelField Secret(string key, string description, bool isOptional = false) =>
+        new(key, description, isOptional, IsSecret: true);
 }

@@ -43,8 +43,11 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, Url.Resolve(redactor));
             request.Headers.UserAgent.ParseAdd("ClusterMonitor");
-            var delivery = await HttpPost.SendAsync(request, HttpService.Generic, Tls, Dependencies, redactor, timeout.Token).ConfigureAwait(false);
-            return delivery.Outcome == DeliveryOutcome.Delivered ? null : Formatting.TextSanitizer.ToSingleLine(redactor.Scrub(delivery.Reason), 300);
+            var delivery = await HttpPost.SendAsync(request, HttpService.Generic, Tls, Dependencies, redactor, timeout.Token)
+                .ConfigureAwait(false);
+            return delivery.Outcome == DeliveryOutcome.Delivered
+                ? null
+                : Formatting.TextSanitizer.ToSingleLine(redactor.Scrub(delivery.Reason), 300);
         }
         catch (OperationCanceledException)
         {

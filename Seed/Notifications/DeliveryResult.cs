@@ -21,7 +21,8 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     public static DeliveryResult Delivered(string details = "") => new(DeliveryOutcome.Delivered, details);
 
     /// <summary>Creates a result for a recoverable failure, such as a timeout, an overloaded server or a configuration error.</summary>
-    public static DeliveryResult Retry(string reason, TimeSpan? retryAfter = null) => new(DeliveryOutcome.Retry, reason) { RetryAfter = retryAfter };
+    public static DeliveryResult Retry(string reason, TimeSpan? retryAfter = null) =>
+        new(DeliveryOutcome.Retry, reason) { RetryAfter = retryAfter };
 
     /// <summary>Creates a result for a permanent failure that must not be retried.</summary>
     public static DeliveryResult Rejected(string reason) => new(DeliveryOutcome.Rejected, reason);

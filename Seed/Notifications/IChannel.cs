@@ -40,5 +40,6 @@ internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, stri
     public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
 
     /// <exception cref="UserError">The egress settings are invalid.</exception>
-    public ChannelDependencies WithSettings(MonitorSettings settings) => this with { RestrictedEgressPolicy = CheckPermissions.FromSettings(settings).Egress ?? EgressPolicy.AllowAll };
+    public ChannelDependencies WithSettings(MonitorSettings settings) =>
+        this with { RestrictedEgressPolicy = CheckPermissions.FromSettings(settings).Egress ?? EgressPolicy.AllowAll };
 }

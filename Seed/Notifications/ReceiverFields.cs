@@ -53,14 +53,15 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
         return ParseSecretReference(text) is { } secret ? new WebAddress(null, secret)
             : WebAddress.TryParse(text) is { } uri ? new WebAddress(uri, null)
             : throw CreateError(
-                key, $"has invalid value \"{RedactPath(text)}\": must be {WebAddress.Hint}; use env:NAME or file:/PATH if the URL contains a secret");
+                key, $"has invalid value \"{RedactPath(text)}\": must be {WebAddress.Hint}; "
+                    + $"use env:NAME or file:/PATH if the URL contains a secret");
     }
 
     public string? GetOptionalPath(string key) => GetOptionalString(key) is not { } path ? null
         : Path.IsPathFullyQualified(path) ? path
         : throw InvalidValueError(key, "an absolute path");
 
-    public TlsTrust ReadTlsTrust() => new(OptionalPath("tls-ca"));
+    public TlsTrust ReadTlsTrust() => new(GetOptionalPath("tls-ca"));
 
     protected override string ReadString(string key, HoconValue value) =>
         value is HoconScalar { IsNull: false, Text.Length: > 0 } scalar && !scalar.Text.Any(char.IsControl)
@@ -122,5 +123,6 @@ internal sealed record WebAddress(Uri? PlainUrl, Secret? SecretUrl)
 
     /// <summary>Resolves the base URL and appends a path.</summary>
     /// <param name="path">The relative path, without a leading slash.</param>
-    public Uri Resolve(SecretRedactor redactor, string path) => new($"{Resolve(redactor).GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}");
+    public Uri Resolve(SecretRedactor redactor, string path) =>
+        new($"{Resolve(redactor).GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}");
 }

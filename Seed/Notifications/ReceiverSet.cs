@@ -35,7 +35,8 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
     private static Receiver ReadReceiver(string name, HoconValue value, ChannelDependencies dependencies)
     {
         var block = value as HoconObject
-            ?? throw new HoconException(value.Origin, $"receivers.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = email … }}");
+            ?? throw new HoconException(
+                value.Origin, $"receivers.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = email … }}");
         if (!NodeName.IsValid(name))
         {
             throw new HoconException(block.Origin, $"invalid receiver name \"{name}\": must be {NodeName.Hint}");
@@ -51,7 +52,8 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
 
         var timeout = fields.GetDuration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         var isRestricted = fields.GetBoolean(RestrictedKey, defaultValue: false);
-        var channel = channelType.Read(fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
+        var channel = channelType.Read(
+            fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
         _ = fields.Contains(QuietKey) | fields.Contains(ZoneKey); // Parsed by RuleSetReader.
         if (fields.Contains(ReportKey) && channel is not EmailChannel)
         {

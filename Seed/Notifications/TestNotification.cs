@@ -16,7 +16,8 @@ internal static class TestNotification
             SinceMs = now.ToUnixTimeMilliseconds(),
         };
         var key = $"test-{now.ToUnixTimeMilliseconds()}-{random.Next():x}";
-        return new Notification(key, receiver, NotificationKind.Test, Severity.Info, $"test notification for receiver {receiver}", [alert], now)
+        return new Notification(
+            key, receiver, NotificationKind.Test, Severity.Info, $"test notification for receiver {receiver}", [alert], now)
         {
             Link = externalUrl.Length == 0 ? "" : externalUrl + "alerts",
         };

@@ -27,11 +27,13 @@ internal static class RestrictedConnector
     /// <summary>Resolves a host and returns the addresses that the policy allows. The result is never empty.</summary>
     /// <exception cref="IOException">The policy denies all addresses.</exception>
     /// <exception cref="SocketException">The host cannot be resolved.</exception>
-    public static async Task<IPAddress[]> ResolveAllowedAddressesAsync(string host, int port, EgressPolicy policy, CancellationToken cancellationToken)
+    public static async Task<IPAddress[]> ResolveAllowedAddressesAsync(
+        string host, int port, EgressPolicy policy, CancellationToken cancellationToken)
     {
         var resolved = await Dns.GetHostAddressesAsync(host, cancellationToken).ConfigureAwait(false);
         var allowed = resolved.Where(a => policy.GetDenialReason(host, a, port) is null).ToArray();
         return allowed.Length > 0 ? allowed
-            : throw new IOException(resolved.Length > 0 ? policy.GetDenialReason(host, resolved[0], port) : $"no addresses found for {host}");
+            : throw new IOException(
+                resolved.Length > 0 ? policy.GetDenialReason(host, resolved[0], port) : $"no addresses found for {host}");
     }
 }

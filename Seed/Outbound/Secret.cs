@@ -43,7 +43,8 @@ internal sealed record Secret(string Reference)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new SecretException($"cannot read secret {Reference}: {(e is UnauthorizedAccessException ? "permission denied" : e.Message)}");
+            throw new SecretException(
+                $"cannot read secret {Reference}: {(e is UnauthorizedAccessException ? "permission denied" : e.Message)}");
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Outbound;
 

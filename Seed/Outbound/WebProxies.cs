@@ -29,7 +29,8 @@ internal sealed class WebProxies(Func<string, string?> getEnvironmentVariable) :
         foreach (var entry in noProxy.Split([',', ' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
         {
             var (name, port) = SplitHostPort(entry);
-            if ((port is null || port == address.Port) && (name == "*" || (ip is null ? MatchesDomain(host, name) : MatchesAddress(name, ip))))
+            if ((port is null || port == address.Port)
+                && (name == "*" || (ip is null ? MatchesDomain(host, name) : MatchesAddress(name, ip))))
             {
                 return true;
             }
@@ -72,7 +73,8 @@ internal sealed class WebProxies(Func<string, string?> getEnvironmentVariable) :
         var closingBracket = entry.IndexOf(']', StringComparison.Ordinal);
         if (entry.StartsWith('[') && closingBracket > 0)
         {
-            return (entry[1..closingBracket], TryParseNumber(entry.AsSpan(closingBracket + 1).TrimStart(':'), out var ipv6Port) ? ipv6Port : null);
+            return (entry[1..closingBracket],
+                TryParseNumber(entry.AsSpan(closingBracket + 1).TrimStart(':'), out var ipv6Port) ? ipv6Port : null);
         }
 
         var parts = entry.Split(':');

@@ -20,7 +20,9 @@ internal sealed record ChangeCheckpoint(long TimeMs, int Count)
                 continue;
             }
 
-            checkpoint = change.TimeMs == checkpoint.TimeMs ? checkpoint with { Count = checkpoint.Count + 1 } : new ChangeCheckpoint(change.TimeMs, 1);
+            checkpoint = change.TimeMs == checkpoint.TimeMs
+                ? checkpoint with { Count = checkpoint.Count + 1 }
+                : new ChangeCheckpoint(change.TimeMs, 1);
             yield return (change, checkpoint);
         }
     }

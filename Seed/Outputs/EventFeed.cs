@@ -59,7 +59,8 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
         PruneRemovedNodes();
         foreach (var (id, node) in source.Nodes)
         {
-            await ReadChangesAsync(NodeSubjectPrefix, id, node.Status, eventSources.Membership, events, cancellationToken).ConfigureAwait(false);
+            await ReadChangesAsync(NodeSubjectPrefix, id, node.Status, eventSources.Membership, events, cancellationToken)
+                .ConfigureAwait(false);
         }
 
         foreach (var (name, status) in source.Checks)
@@ -72,7 +73,12 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
     }
 
     private async Task ReadChangesAsync(
-        string subjectPrefix, string id, NodeStanding? status, ICanTell historyActor, List<OutputEvent> events, CancellationToken cancellationToken)
+        string subjectPrefix,
+        string id,
+        NodeStanding? status,
+        ICanTell historyActor,
+        List<OutputEvent> events,
+        CancellationToken cancellationToken)
     {
         var subject = subjectPrefix + id;
         var checkpoint = Progress.GetCheckpoint(subject);
@@ -96,7 +102,8 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
     /// <summary>Deletes the checkpoints of removed nodes.</summary>
     private void PruneRemovedNodes()
     {
-        var removedSubjects = _lastSeenStatus.Keys.Where(s => s.StartsWith(NodeSubjectPrefix, StringComparison.Ordinal) && !source.ContainsNode(s[NodeSubjectPrefix.Length..])).ToList();
+        var removedSubjects = _lastSeenStatus.Keys.Where(
+            s => s.StartsWith(NodeSubjectPrefix, StringComparison.Ordinal) && !source.ContainsNode(s[NodeSubjectPrefix.Length..])).ToList();
         foreach (var subject in removedSubjects)
         {
             _lastSeenStatus.Remove(subject);
@@ -108,7 +115,8 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var query = new AlertsQuery { FromMs = _alertsFromMs, ToMs = long.MaxValue, Limit = int.MaxValue };
-        if (await eventSources.Alerts.Ask<object>(query, s_queryTimeout, cancellationToken).ConfigureAwait(false) is not AlertsAnswer response)
+        if (await eventSources.Alerts.Ask<object>(query, s_queryTimeout, cancellationToken)
+            .ConfigureAwait(false) is not AlertsAnswer response)
         {
             return;
         }

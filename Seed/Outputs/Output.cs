@@ -27,7 +27,8 @@ internal sealed record Output(string Name, IOutput Destination)
     private static Output Load(string name, HoconValue value, ChannelDependencies dependencies)
     {
         var block = value as HoconObject
-            ?? throw new HoconException(value.Origin, $"{ConfigPath}.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = rabbitmq … }}");
+            ?? throw new HoconException(
+                value.Origin, $"{ConfigPath}.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = rabbitmq … }}");
         if (!NodeName.IsValid(name))
         {
             throw new HoconException(block.Origin, $"invalid output name \"{name}\": must be {NodeName.Hint}");
@@ -38,7 +39,8 @@ internal sealed record Output(string Name, IOutput Destination)
         if (!OutputCatalog.Factories.TryGetValue(type, out var factory))
         {
             throw fields.InvalidValueError(
-                TypeKey, $"one of {string.Join(", ", OutputCatalog.Factories.Keys)}{DidYouMean.FormatHint(type, OutputCatalog.Factories.Keys)}");
+                TypeKey,
+                $"one of {string.Join(", ", OutputCatalog.Factories.Keys)}{DidYouMean.FormatHint(type, OutputCatalog.Factories.Keys)}");
         }
 
         var output = new Output(name, factory(fields, dependencies));

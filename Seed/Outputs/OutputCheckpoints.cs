@@ -40,7 +40,8 @@ internal sealed record OutputCheckpoints(ImmutableSortedDictionary<string, Outpu
         Empty,
         "move the file aside and restart the seed; outputs will then send only new events");
 
-    public static SqlDocumentStore<OutputCheckpoints> CreateStore(Func<DbConnection> openConnection) => new(openConnection, "outputs", OutputJson.Default.OutputCheckpoints, Empty);
+    public static SqlDocumentStore<OutputCheckpoints> CreateStore(Func<DbConnection> openConnection) =>
+        new(openConnection, "outputs", OutputJson.Default.OutputCheckpoints, Empty);
 }
 
 [JsonSourceGenerationOptions(

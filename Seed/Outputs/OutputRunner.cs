@@ -9,7 +9,12 @@ namespace ClusterMonitor.Seed.Outputs;
 /// <param name="QueryRouter">The actor that handles API queries.</param>
 /// <param name="Fleet">The actor that displays warnings to operators.</param>
 internal sealed record OutputDependencies(
-    OutputSource Source, OutputEventSources EventSources, IActorRef QueryRouter, ICanTell Fleet, IDocumentStore<OutputCheckpoints> CheckpointStore, ChannelDependencies Channels)
+    OutputSource Source,
+    OutputEventSources EventSources,
+    IActorRef QueryRouter,
+    ICanTell Fleet,
+    IDocumentStore<OutputCheckpoints> CheckpointStore,
+    ChannelDependencies Channels)
 {
     /// <summary>Writes a log message. The first argument is true for warnings.</summary>
     public Action<bool, string> Log { get; init; } = (_, _) => { };
@@ -83,13 +88,15 @@ internal sealed class OutputRunner
         while (!stoppingToken.IsCancellationRequested)
         {
             await RunAttemptAsync(stoppingToken).ConfigureAwait(false);
-            await Task.Delay(_dependencies.RetryBackoff.GetDelay(_failureCount), Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(_dependencies.RetryBackoff.GetDelay(_failureCount), Time, stoppingToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await collectTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public Task<object> QueryAsync(object request, CancellationToken cancellationToken) => _dependencies.QueryRouter.Ask<object>(request, s_queryTimeout, cancellationToken);
+    public Task<object> QueryAsync(object request, CancellationToken cancellationToken) =>
+        _dependencies.QueryRouter.Ask<object>(request, s_queryTimeout, cancellationToken);
 
     /// <param name="error">The current error, or an empty string if the output is healthy.</param>
     public void UpdateStatus(string error, SecretRedactor redactor)
@@ -105,7 +112,8 @@ internal sealed class OutputRunner
         _errorChangedMs = NowMs;
         var isFailing = text.Length > 0;
         var droppedSuffix = Samples.DroppedCount > 0 ? $"; {Samples.DroppedCount} sample(s) dropped since the seed started" : "";
-        _dependencies.Log(isFailing, $"{_output.Name}: {(isFailing ? text : $"{_output.Destination.Description} recovered{droppedSuffix}")}");
+        _dependencies.Log(
+            isFailing, $"{_output.Name}: {(isFailing ? text : $"{_output.Destination.Description} recovered{droppedSuffix}")}");
         var source = $"output {_output.Name}";
         _dependencies.Fleet.Tell(new WarningRaised(source, isFailing ? $"{source}: {text}" : ""), ActorRefs.NoSender);
         SaveProgress();
@@ -122,7 +130,8 @@ internal sealed class OutputRunner
             var progress = Events.Progress with { Trouble = _error, TroubleMs = _errorChangedMs, Dropped = _savedDroppedCount };
             try
             {
-                _dependencies.CheckpointStore.Update(checkpoints => (checkpoints with { Outputs = checkpoints.Outputs.SetItem(_output.Name, progress) }, true));
+                _dependencies.CheckpointStore.Update(
+                    checkpoints => (checkpoints with { Outputs = checkpoints.Outputs.SetItem(_output.Name, progress) }, true));
             }
             catch (UserError e)
             {

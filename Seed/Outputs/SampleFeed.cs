@@ -57,7 +57,9 @@ internal sealed class SampleFeed
         _source = source;
         _interval = interval;
         _time = time;
-        var options = new BoundedChannelOptions(Math.Max(1, (int)(s_bufferDuration / interval))) { FullMode = BoundedChannelFullMode.DropOldest };
+        var options = new BoundedChannelOptions(
+            Math.Max(1, (int)(s_bufferDuration / interval)))
+        { FullMode = BoundedChannelFullMode.DropOldest };
         _pendingBatches = Channel.CreateBounded<IReadOnlyList<OutputSample>>(options, RecordDropped);
     }
 

@@ -4,7 +4,8 @@ namespace ClusterMonitor.Seed.Reports;
 internal static class ComponentUptime
 {
     /// <param name="nodes">The timelines of all nodes, including removed nodes with the names and labels they had at the time.</param>
-    public static ServicesPast Calculate(ServicesQuery query, IReadOnlyList<StateTimeline> nodes, IReadOnlyList<StateTimeline> checks, long nowMs)
+    public static ServicesPast Calculate(
+        ServicesQuery query, IReadOnlyList<StateTimeline> nodes, IReadOnlyList<StateTimeline> checks, long nowMs)
     {
         var rows = nodes.Select(n => (Row: FleetRow.From(new FleetNode { NodeId = n.Id, Identity = n.Identity }), n.Spans)).ToList();
         var history = new ServicesPast { Services = { query.Services.Select(s => BuildHistory(GetIntervals(s), s.Needs, nowMs)) } };
@@ -45,7 +46,8 @@ internal static class ComponentUptime
     public static ServicePast BuildHistory(IEnumerable<StateInterval> intervals, int minUp, long nowMs)
     {
         var changes = intervals
-            .SelectMany<StateInterval, (long TimeMs, int Nodes, AvailabilityState State)>(s => [(s.FromMs, 1, s.State), (s.ToMs, -1, s.State)])
+            .SelectMany<StateInterval, (long TimeMs, int Nodes, AvailabilityState State)>(
+                s => [(s.FromMs, 1, s.State), (s.ToMs, -1, s.State)])
             .Where(c => c.TimeMs < nowMs)
             .Order()
             .ToList();
@@ -116,8 +118,10 @@ internal static class ComponentUptime
     public static double GetAvailability(this ServicePast history, long fromMs, long toMs)
     {
         var startMs = Math.Max(fromMs, history.SinceMs);
-        var excludedMs = history.Spells.Where(s => s.State is ServiceState.Unknown or ServiceState.Maintenance).Sum(s => s.GetOverlapMs(startMs, toMs));
-        var downtimeMs = history.Spells.Where(s => s.State is ServiceState.Limited or ServiceState.Down).Sum(s => s.GetOverlapMs(startMs, toMs));
+        var excludedMs = history.Spells.Where(s => s.State is ServiceState.Unknown or ServiceState.Maintenance)
+            .Sum(s => s.GetOverlapMs(startMs, toMs));
+        var downtimeMs = history.Spells.Where(s => s.State is ServiceState.Limited or ServiceState.Down)
+            .Sum(s => s.GetOverlapMs(startMs, toMs));
         var monitoredMs = toMs - startMs - excludedMs;
         return monitoredMs <= 0 ? double.NaN : (double)(monitoredMs - downtimeMs) / monitoredMs;
     }
@@ -136,7 +140,8 @@ internal static class ComponentUptime
         // Checks are named after their host by default, so a common mistake is to omit the domain.
         var qualifiedName = names.Find(n => n.StartsWith(name + ".", StringComparison.OrdinalIgnoreCase));
         return names.Contains(name, comparer) ? null
-            : $"{noun} \"{name}\" not found{(qualifiedName is null ? DidYouMean.FormatHint(name, names) : $"; did you mean {qualifiedName}?")}";
+            : $"{noun} \"{name}\" not "
+                + $"found{(qualifiedName is null ? DidYouMean.FormatHint(name, names) : $"; did you mean {qualifiedName}?")}";
     }
 
     /// <param name="stateCounts">The number of nodes in each <see cref="AvailabilityState"/>.</param>

@@ -40,11 +40,13 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         // Read one extra hour before the range to get the baseline for counters.
         var alignedFromMs = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
         var alignedToMs = ArchiveTimes.Floor(toMs + ArchiveTimes.HourMs - 1, ArchiveTimes.HourMs);
-        var series = metrics.ConvertAll(c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = c.Kind == MetricKind.Counter });
+        var series = metrics.ConvertAll(
+            c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = c.Kind == MetricKind.Counter });
         var points = history.Read(series, alignedFromMs - ArchiveTimes.HourMs, alignedToMs, ArchiveTimes.HourMs, cancellationToken);
         var seriesPoints = metrics.Zip(points).ToList();
         return new NodeUsage(
-            [.. seriesPoints.Where(r => r.First.Name == DiskUsageMetric).Select(r => CreateDiskForecast(r.First, r.Second, fromMs, toMs)).OfType<ReportedDisk>()],
+            [.. seriesPoints.Where(r => r.First.Name == DiskUsageMetric).Select(r => CreateDiskForecast(r.First, r.Second, fromMs, toMs))
+                .OfType<ReportedDisk>()],
             SumTraffic("receive"),
             SumTraffic("transmit"));
 
@@ -80,7 +82,9 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
             // Estimate the increase from the rates if there is no previous value. An hour that spans multiple schemas stores the highest
             // counter value, so a reset is not visible until the next hour. Subtract the excess in that hour to avoid counting it twice.
             var rateEstimate = hour.Mean * hour.Count;
-            var counterDelta = double.IsNaN(previousValue) ? rateEstimate : hour.Last >= previousValue ? hour.Last - previousValue : Math.Max(0, hour.Last - excess);
+            var counterDelta = double.IsNaN(previousValue)
+                ? rateEstimate
+                : hour.Last >= previousValue ? hour.Last - previousValue : Math.Max(0, hour.Last - excess);
             var increase = rateEstimate > counterDelta + ToleranceBytes ? rateEstimate : counterDelta;
             excess = hour.Last >= previousValue ? increase - counterDelta : 0;
             if (overlapFraction > 0)

@@ -42,10 +42,13 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
         {
             yield return
             [
-                subject.Name, kind, Round(ReportFormatter.GetAvailability(subject) * 100, 4), ToMinutes(subject.UpMs), ToMinutes(subject.DownMs),
-                ToMinutes(subject.MaintenanceMs), ToMinutes(subject.OffMs), ToMinutes(subject.UnwatchedMs), subject.Outages, ToMinutes(subject.LongestMs),
+                subject.Name, kind, Round(ReportFormatter.GetAvailability(subject) * 100, 4), ToMinutes(subject.UpMs),
+                ToMinutes(subject.DownMs),
+                ToMinutes(subject.MaintenanceMs), ToMinutes(subject.OffMs), ToMinutes(subject.UnwatchedMs), subject.Outages,
+                ToMinutes(subject.LongestMs),
                 subject.Alerts, ToGigabytes(subject.ReceivedBytes), ToGigabytes(subject.SentBytes),
-                subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.QuotaBytes), subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.CountedBytes),
+                subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.QuotaBytes),
+                subject.QuotaBytes == 0 ? "" : ToGigabytes(subject.CountedBytes),
             ];
         }
     }
@@ -57,7 +60,8 @@ internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bo
         {
             yield return
             [
-                outage.Name, outage.Service ? "service" : "node", ReportFormatter.FormatTime(outage.FromMs, zone), ReportFormatter.FormatTime(outage.ToMs, zone),
+                outage.Name, outage.Service ? "service" : "node", ReportFormatter.FormatTime(outage.FromMs, zone),
+                ReportFormatter.FormatTime(outage.ToMs, zone),
                 ToMinutes(outage.ToMs - outage.FromMs), outage.Lasts ? "yes" : "no", outage.Reason,
             ];
         }

@@ -55,7 +55,8 @@ internal static class ReportFormatter
     public static string FormatTime(long unixMs, TimeZoneInfo zone) =>
         ToLocalTime(unixMs, zone).ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
 
-    public static string FormatDate(long unixMs, TimeZoneInfo zone) => ToLocalTime(unixMs, zone).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+    public static string FormatDate(long unixMs, TimeZoneInfo zone) =>
+        ToLocalTime(unixMs, zone).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 
     /// <summary>Formats a timestamp without the year, for example <c>Tue 3 Nov, 02:15</c>.</summary>
     public static string FormatShortTime(long unixMs, TimeZoneInfo zone) =>
@@ -74,7 +75,8 @@ internal static class ReportFormatter
         $"{(count == 0 ? "no" : count.ToString("N0", CultureInfo.InvariantCulture))} {singularNoun}{(count == 1 ? "" : "s")}";
 
     public static string FormatTotals(IReadOnlyList<ReportedThing> subjects, string singularNoun) =>
-        $"{FormatCount(subjects.Count, singularNoun)}, {FormatCount(subjects.Sum(t => t.Outages), "outage")}, {FormatCount(subjects.Sum(t => t.Alerts), "alert")}";
+        $"{FormatCount(subjects.Count, singularNoun)}, {FormatCount(subjects.Sum(t => t.Outages), "outage")}, "
+            + $"{FormatCount(subjects.Sum(t => t.Alerts), "alert")}";
 
     private static DateTimeOffset ToLocalTime(long unixMs, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), zone);

@@ -30,7 +30,8 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         {
             if (_queue.Count >= MaxQueuedJobs)
             {
-                Sender.Tell(new QueryRefused { Reason = QueryRefusal.TooLarge, Text = "too many pending report requests; try again in a minute" });
+                Sender.Tell(
+                    new QueryRefused { Reason = QueryRefusal.TooLarge, Text = "too many pending report requests; try again in a minute" });
             }
             else
             {

@@ -112,7 +112,8 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         foreach (var (i, ratio) in days.Index())
         {
             var color = double.IsNaN(ratio) ? NoDataColor : ratio >= 0.99999 ? GoodColor : ratio >= 0.99 ? WarningColor : CriticalColor;
-            var title = $"{period.Start.AddDays(i).ToString("d MMM", CultureInfo.InvariantCulture)}: {ReportFormatter.FormatPercent(ratio)}";
+            var title =
+                $"{period.Start.AddDays(i).ToString("d MMM", CultureInfo.InvariantCulture)}: {ReportFormatter.FormatPercent(ratio)}";
             html.Append(cellWidth == 0
                 ? $"<td height=\"22\" bgcolor=\"{color}\" title=\"{title}\">&nbsp;</td>"
                 : $"<td width=\"{cellWidth}\" height=\"14\" bgcolor=\"{color}\" title=\"{title}\">&nbsp;</td>");
@@ -144,7 +145,8 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
         var color = ratio >= 0.95 ? CriticalColor : ratio >= 0.8 ? WarningColor : GoodColor;
         return $"{ratio:0%}<table role=\"presentation\" cellpadding=\"0\" cellspacing=\"0\" width=\"80\" style=\"font-size:1px\"><tr>"
             + (filledWidth > 0 ? $"<td width=\"{filledWidth}\" height=\"10\" bgcolor=\"{color}\">&nbsp;</td>" : "")
-            + (filledWidth < 80 ? $"<td width=\"{80 - filledWidth}\" height=\"10\" bgcolor=\"{NoDataColor}\">&nbsp;</td>" : "") + "</tr></table>";
+            + (filledWidth < 80 ? $"<td width=\"{80 - filledWidth}\" height=\"10\" bgcolor=\"{NoDataColor}\">&nbsp;</td>" : "")
+            + "</tr></table>";
     }
 
     /// <param name="renderCells">Returns the HTML for each cell of a row.</param>
@@ -177,7 +179,8 @@ internal sealed class ReportHtml(ReportAnswer report, ReportPeriod period, int m
             _html.Append("<tr style=\"page-break-inside:avoid\">");
             foreach (var (i, cell) in renderCells(row).Index())
             {
-                _html.Append($"<td style=\"{CellStyle}{(i == 0 ? ";font-weight:600;overflow-wrap:anywhere;min-width:64px" : "")}\">{cell}</td>");
+                _html.Append(
+                    $"<td style=\"{CellStyle}{(i == 0 ? ";font-weight:600;overflow-wrap:anywhere;min-width:64px" : "")}\">{cell}</td>");
             }
 
             _html.Append("</tr>\n");

@@ -31,7 +31,8 @@ internal sealed class ReportReader(ReportSources sources)
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
         var activeNodes = nodes.Timelines.Where(l => l.Spans.Count > 0).ToList();
         var usage = await sources.History.ReadManyAsync(
-            [.. activeNodes.Select(l => l.Id)], fromMs, toMs, history => NodeUsage.FromHistory(history, fromMs, toMs, default)).ConfigureAwait(false);
+            [.. activeNodes.Select(l => l.Id)], fromMs, toMs, history => NodeUsage.FromHistory(history, fromMs, toMs, default))
+            .ConfigureAwait(false);
 
         var dayBoundaries = GetDayBoundaries(period, toMs);
         var report = new ReportAnswer
@@ -104,7 +105,10 @@ internal sealed class ReportReader(ReportSources sources)
     }
 
     private static void AddUsage(
-        ReportAnswer report, List<StateTimeline> timelines, IReadOnlyDictionary<string, NodeUsage> usage, ImmutableArray<TrafficQuota> quotas)
+        ReportAnswer report,
+        List<StateTimeline> timelines,
+        IReadOnlyDictionary<string, NodeUsage> usage,
+        ImmutableArray<TrafficQuota> quotas)
     {
         var nodeIdByName = timelines.ToDictionary(l => l.Name, l => l.Id, StringComparer.Ordinal);
         var disks = new List<ReportedDisk>();
@@ -119,7 +123,8 @@ internal sealed class ReportReader(ReportSources sources)
 
             node.ReceivedBytes = nodeUsage.ReceivedBytes;
             node.SentBytes = nodeUsage.SentBytes;
-            node.CountedBytes = (quota is { CountsReceived: false } ? 0 : nodeUsage.ReceivedBytes) + (quota is { CountsSent: false } ? 0 : nodeUsage.SentBytes);
+            node.CountedBytes = (quota is { CountsReceived: false } ? 0 : nodeUsage.ReceivedBytes)
+                + (quota is { CountsSent: false } ? 0 : nodeUsage.SentBytes);
             foreach (var disk in nodeUsage.Disks)
             {
                 disk.Node = node.Name;
@@ -132,7 +137,8 @@ internal sealed class ReportReader(ReportSources sources)
 
     private static void AddAlerts(ReportAnswer report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes)
     {
-        if (alerts.Count >= Alerts.Lifecycle.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs && oldestFiredMs > report.FromMs)
+        if (alerts.Count >= Alerts.Lifecycle.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs
+            && oldestFiredMs > report.FromMs)
         {
             report.AlertsFromMs = oldestFiredMs;
         }

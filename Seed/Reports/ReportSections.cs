@@ -11,7 +11,8 @@ internal sealed class ReportSections(ReportAnswer report, int maxRows)
     public (IReadOnlyList<ReportedThing> Rows, int OmittedCount) Downtime { get; } = Truncate(
         report.Services.Concat(report.Nodes).Where(t => t.DownMs > 0).OrderByDescending(t => t.DownMs), maxRows);
 
-    public (IReadOnlyList<ReportedOutage> Rows, int OmittedCount) Outages { get; } = Truncate(report.Outages, maxRows, report.OutagesLeftOut);
+    public (IReadOnlyList<ReportedOutage> Rows, int OmittedCount) Outages { get; } = Truncate(
+        report.Outages, maxRows, report.OutagesLeftOut);
 
     public (IReadOnlyList<ReportedRule> Rows, int OmittedCount) Rules { get; } = Truncate(report.Rules, maxRows);
 
@@ -43,7 +44,8 @@ internal sealed class ReportSections(ReportAnswer report, int maxRows)
 
         if (report.Nodes.Count > 0 && report.Nodes.Max(n => n.UnwatchedMs) is > 60_000 and var unmonitoredMs)
         {
-            yield return $"Monitoring was offline for up to {ReportFormatter.FormatDuration(unmonitoredMs)}. This time is excluded from availability.";
+            yield return $"Monitoring was offline for up to {ReportFormatter.FormatDuration(unmonitoredMs)}. "
+                + $"This time is excluded from availability.";
         }
 
         if (report.AlertsFromMs > 0)

@@ -25,11 +25,17 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
 
         AppendTable("Availability", _sections.Downtime, t =>
             [
-                t.Name, $"down {ReportFormatter.FormatDuration(t.DownMs)}", ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(t)),
+                t.Name, $"down {ReportFormatter.FormatDuration(t.DownMs)}",
+                ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(t)),
                 ReportFormatter.FormatCount(t.Outages, "outage"),
             ]);
         AppendTable("Longest outages", _sections.Outages, o =>
-            [o.Name, ReportFormatter.FormatShortTime(o.FromMs, Zone), ReportFormatter.FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? ", ongoing" : ""), o.Reason]);
+            [
+                o.Name,
+                ReportFormatter.FormatShortTime(o.FromMs, Zone),
+                ReportFormatter.FormatDuration(o.ToMs - o.FromMs) + (o.Lasts ? ", ongoing" : ""),
+                o.Reason,
+            ]);
         AppendTable("Alerts", _sections.Rules, r =>
             [r.Rule, ((Severity)r.Severity).Word(), $"{r.Alerts:N0}", $"longest {ReportFormatter.FormatDuration(r.LongestMs)}"]);
         AppendTable("Disk forecast", _sections.Disks, d =>
@@ -58,7 +64,9 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
     {
         if (subjects.Count > 0)
         {
-            _builder.Append($"{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(subjects))} available: {ReportFormatter.FormatTotals(subjects, singularNoun)}\n");
+            _builder.Append(
+                $"{ReportFormatter.FormatPercent(ReportFormatter.GetAvailability(subjects))} available: "
+                    + $"{ReportFormatter.FormatTotals(subjects, singularNoun)}\n");
         }
     }
 

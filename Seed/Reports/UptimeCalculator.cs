@@ -86,7 +86,8 @@ internal sealed class UptimeCalculator
         var day = Array.BinarySearch(_dayBoundariesMs, interval.FromMs);
         for (day = day < 0 ? Math.Max(0, ~day - 1) : day; day < totals.Length && _dayBoundariesMs[day] < interval.ToMs; day++)
         {
-            totals[day] += Math.Max(0, Math.Min(interval.ToMs, _dayBoundariesMs[day + 1]) - Math.Max(interval.FromMs, _dayBoundariesMs[day]));
+            totals[day] += Math.Max(
+                0, Math.Min(interval.ToMs, _dayBoundariesMs[day + 1]) - Math.Max(interval.FromMs, _dayBoundariesMs[day]));
         }
     }
 }

@@ -24,7 +24,8 @@ internal static class AlertsModule
         var channels = new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
         var queue = new NotificationQueue(RetryPolicy.Default);
         var senderDependencies = new NotificationSenderDependencies(actorRefs.Alerts, channels, new Random(options.Random.Next()));
-        var notificationSender = actorFactory.ActorOf(Props.Create(() => new NotificationSender(queue, senderDependencies)), SeedPaths.Notifications);
+        var notificationSender = actorFactory.ActorOf(
+            Props.Create(() => new NotificationSender(queue, senderDependencies)), SeedPaths.Notifications);
 
         var rulesFile = new RulesFile(options.RulesFile, options.GetEnvironmentVariable, channels);
         var alertDependencies = new AlertDependencies(

@@ -38,7 +38,8 @@ internal sealed class EmbeddedDashboard : IDisposable
             return ExitCodes.Failure; // The seed logs its startup error.
         }
 
-        var exitReason = await DashboardCommand.RunDashboardAsync(run, seed, dashboard.ConfigureOptions, dashboard._seedExited.Token).ConfigureAwait(false);
+        var exitReason = await DashboardCommand.RunDashboardAsync(run, seed, dashboard.ConfigureOptions, dashboard._seedExited.Token)
+            .ConfigureAwait(false);
         return exitReason == ExitReason.Quit ? ExitCodes.Success : ExitCodes.Failure;
     }
 

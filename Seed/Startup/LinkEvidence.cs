@@ -4,5 +4,6 @@ namespace ClusterMonitor.Seed.Startup;
 internal sealed class LinkEvidence(ActorSystem system) : IPeerEvidence
 {
     /// <inheritdoc/>
-    public long? GetIdleMs(Address address) => address.Equals(Cluster.Get(system).SelfAddress) ? 0 : PeerLinks.Get(system).GetIdleMs(address);
+    public long? GetIdleMs(Address address) =>
+        address.Equals(Cluster.Get(system).SelfAddress) ? 0 : PeerLinks.Get(system).GetIdleMs(address);
 }

@@ -14,7 +14,8 @@ internal static class OutageMonitor
     /// trigger notifications.
     /// </summary>
     public static Task OnStartupFailedAsync(SeedOptions options, UserError error, Action<string> logWarning) =>
-        error.InnerException is DbException && SeedStorage.FromSettings(options.Settings).IsShared && File.Exists(options.Folder.StoreMarkerFile)
+        error.InnerException is DbException && SeedStorage.FromSettings(options.Settings).IsShared
+            && File.Exists(options.Folder.StoreMarkerFile)
             ? new OutageNotifier(options, logWarning).ReportAsync()
             : Task.CompletedTask;
 

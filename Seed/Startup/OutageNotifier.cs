@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Notifications;
@@ -81,7 +80,8 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
         Save(outage.Notified.IsEmpty ? null : outage);
     }
 
-    private ChannelDependencies CreateChannelDependencies() => new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
+    private ChannelDependencies CreateChannelDependencies() =>
+        new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings);
 
     // The upper bound guards against the clock moving backward.
     private bool IsRetryPending(OutageState outage) => outage.RetryAtMs - NowMs is > 0 and <= RetryIntervalMs;

@@ -10,6 +10,7 @@ using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Outputs;
 using ClusterMonitor.Seed.Reports;
+using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Startup;
 
@@ -63,13 +64,16 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         INodeHistory history = new NodeHistory(actorRefs.Nodes, database, text => system.Log.Warning("{Text}", text));
         history = singleton is null ? history : new ShardedHistory(history, system);
         var outputs = new OutputsModule(
-            system, options, singleton is null ? OutputCheckpoints.CreateStore(options.Folder) : OutputCheckpoints.CreateStore(database.Database.Open));
+            system,
+            options,
+            singleton is null ? OutputCheckpoints.CreateStore(options.Folder) : OutputCheckpoints.CreateStore(database.Database.Open));
         Func<IEnumerable<ClusterMember>>? members =
             singleton is null ? null : () => ClusterMembers.From(Cluster.Get(system).State, singleton.LinkEvidence.Members);
         var fleet = actorFactory.ActorOf(
             Props.Create(() => new FleetProjection(identity, actorRefs.Membership, clock, history, members)), SeedPaths.Fleet);
         var journal = new JournalHealth();
-        var alerts = AlertsModule.Start(actorFactory, options, incarnation, history, fleet, actorRefs, journal, isSoleNotifier: singleton is not null);
+        var alerts = AlertsModule.Start(
+            actorFactory, options, incarnation, history, fleet, actorRefs, journal, isSoleNotifier: singleton is not null);
 
         // Start the registry first, because the membership actor sends it the known nodes immediately after recovery.
         var nodesDependencies = new NodesDependencies(actorRefs.Membership, fleet, database, clock)
@@ -77,9 +81,12 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
             Archive = actorRefs.Archive,
             Alerts = outputs.Tee(alerts),
             Checks = actorRefs.Checks,
-            ProxyFactory = singleton?.CreateNodeProxyFactory(new SampleConsumers(fleet, actorRefs.Membership, outputs.Tee(alerts), actorRefs.Checks)),
+            ProxyFactory = singleton?.CreateNodeProxyFactory(
+                new SampleConsumers(fleet, actorRefs.Membership, outputs.Tee(alerts), actorRefs.Checks)),
         };
-        var nodesSettings = new NodesSettings(options.Name, incarnation) { RawRetention = options.RawRetention, MaxArchiveLag = TimeSpan.FromHours(6) };
+        var nodesSettings = new NodesSettings(
+            options.Name, incarnation)
+        { RawRetention = options.RawRetention, MaxArchiveLag = TimeSpan.FromHours(6) };
         var nodes = actorFactory.ActorOf(Props.Create(() => new NodeRegistry(nodesSettings, nodesDependencies)), SeedPaths.Nodes);
 
         var listenerProps = singleton is null ? Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)) : null;
@@ -96,13 +103,16 @@ internal sealed record SeedActors(IActorRef Membership, IActorRef Fleet, IActorR
         };
         var settings = new MembershipSettings(options.Name, incarnation, options.Timing) { SharedDatabaseSinceMs = singleton?.JoinedAtMs };
         var onJournalStatus = journal.Report + onRecoveryCompleted;
-        var membership = actorFactory.ActorOf(Props.Create(() => new MembershipActor(settings, membershipDependencies, onJournalStatus)), SeedPaths.Membership);
+        var membership = actorFactory.ActorOf(
+            Props.Create(() => new MembershipActor(settings, membershipDependencies, onJournalStatus)), SeedPaths.Membership);
 
         // The checks actor requests node statuses on startup because they may already have been published.
         var localNodeName = options.IsEmbeddedAgentEnabled ? options.Name : "";
         var checksSettings = new ChecksSettings(options.Name, incarnation, localNodeName) { IsMeshEnabled = options.IsMeshEnabled };
         var checksFile = new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable);
-        var checksDependencies = new ChecksDependencies(membership, nodes, outputs.Tee(alerts), fleet, checksFile, clock) { Peers = actorRefs.Peers };
+        var checksDependencies = new ChecksDependencies(
+            membership, nodes, outputs.Tee(alerts), fleet, checksFile, clock)
+        { Peers = actorRefs.Peers };
         var checks = actorFactory.ActorOf(Props.Create(() => new ChecksActor(checksSettings, checksDependencies)), SeedPaths.Checks);
 
         var sources = new ReportSources(membership, checks, alerts, history, clock);
@@ -174,5 +184,6 @@ internal sealed class SeedActorRefs(IActorRefFactory actorFactory, string parent
 
     public ICanTell Alerts { get; } = SelectActor(actorFactory, parentPath, SeedPaths.Alerts);
 
-    private static ActorSelection SelectActor(IActorRefFactory actorFactory, string parentPath, string name) => actorFactory.ActorSelection($"{parentPath}/{name}");
+    private static ActorSelection SelectActor(IActorRefFactory actorFactory, string parentPath, string name) =>
+        actorFactory.ActorSelection($"{parentPath}/{name}");
 }

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using ClusterMonitor.Hosting.Seeds;
-using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.Configuration;
@@ -23,7 +22,8 @@ internal sealed class SeedHost
     private readonly ProgramLog _log;
 
     /// <param name="shutdownListener">The actor to notify before the seed stops.</param>
-    private SeedHost(ActorSystem system, HostPort address, ICanTell shutdownListener, IActorRef requestRouter, SeedTrust trust, ProgramLog log)
+    private SeedHost(
+        ActorSystem system, HostPort address, ICanTell shutdownListener, IActorRef requestRouter, SeedTrust trust, ProgramLog log)
     {
         _log = log;
         Trust = trust;
@@ -59,7 +59,8 @@ internal sealed class SeedHost
     {
         try
         {
-            await Task.Run(() => new StoreGuard(options.Settings, options.Folder, options.Time).Validate(options.Name)).ConfigureAwait(false);
+            await Task.Run(() => new StoreGuard(options.Settings, options.Folder, options.Time).Validate(options.Name))
+                .ConfigureAwait(false);
             return await StartSystemAsync(options, log).ConfigureAwait(false);
         }
         catch (UserError e)
@@ -141,7 +142,9 @@ internal sealed class SeedHost
         using var database = DatabaseRecovery;
         if (database is { IsDeletedOrMoved: false } && database.Checkpoint() is { } error)
         {
-            _log.Warning("seed", $"Failed to checkpoint the database; copy {database.FilePath}-wal together with the database to include the latest data: {error}");
+            _log.Warning(
+                "seed", $"Failed to checkpoint the database; "
+                    + $"copy {database.FilePath}-wal together with the database to include the latest data: {error}");
         }
 
         return database?.SaveBackupIfDeleted();
@@ -159,19 +162,30 @@ internal sealed class SeedHost
         var history = new SqlHistory(HistoryDatabase.FromConfig(system.Settings.Config), text => system.Log.Warning("{Text}", text));
         using var tableLock = isShared ? null : ClaimDatabase(history.Database, text => system.Log.Info("{Text}", text));
         var setup = new ConfigCommandDependencies(
-            options.Folder, options.Settings, options.RulesFile, options.GetEnvironmentVariable, options.Time, new Random(options.Random.Next()))
+            options.Folder,
+            options.Settings,
+            options.RulesFile,
+            options.GetEnvironmentVariable,
+            options.Time,
+            new Random(options.Random.Next()))
         {
             Peers = new SeedActorRefs(system).Peers,
         };
         var configHandler = system.ActorOf(Props.Create(() => new ConfigCommandHandler(setup)), SeedPaths.Setup);
         if (isShared)
         {
-            var (requestRouter, outageMonitorTask) = await ShardedTopology.StartAsync(system, address, options, history, configHandler, trust).ConfigureAwait(false);
-            return new SeedHost(system, address, new SeedActorRefs(system).Nodes, requestRouter, trust, log) { IsShared = true, OutageMonitorTask = outageMonitorTask };
+            var (requestRouter, outageMonitorTask) =
+                await ShardedTopology.StartAsync(system, address, options, history, configHandler, trust).ConfigureAwait(false);
+            return new SeedHost(system, address, new SeedActorRefs(system).Nodes, requestRouter, trust, log)
+            {
+                IsShared = true,
+                OutageMonitorTask = outageMonitorTask,
+            };
         }
 
         var actors = SeedActors.Start(system, options, address, history, error => started.TrySetResult(error), configHandler, trust);
-        var startupError = await WaitForStartupAsync(started.Task, options.Time, text => system.Log.Info("{Text}", text)).ConfigureAwait(false);
+        var startupError = await WaitForStartupAsync(started.Task, options.Time, text => system.Log.Info("{Text}", text))
+            .ConfigureAwait(false);
 
         // A full disk is not fatal if the journal is readable, because the seed can still evaluate and send alerts.
         if (startupError is not null && !(startupError == DatabaseErrors.DiskFull && IsReadable(history.Database)))

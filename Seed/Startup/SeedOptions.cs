@@ -51,11 +51,14 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
             return settings with
             {
                 PollInterval = compactionInterval < settings.PollInterval ? compactionInterval : settings.PollInterval,
-                MinRecompactionInterval = compactionInterval < settings.MinRecompactionInterval ? compactionInterval : settings.MinRecompactionInterval,
+                MinRecompactionInterval = compactionInterval < settings.MinRecompactionInterval
+                    ? compactionInterval
+                    : settings.MinRecompactionInterval,
             };
         }
     }
 
     public AvailabilityTiming Timing =>
-        AvailabilityTiming.CreateDefault((long)Settings.GetDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)).TotalMilliseconds);
+        AvailabilityTiming.CreateDefault(
+            (long)Settings.GetDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)).TotalMilliseconds);
 }

@@ -40,7 +40,9 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
         _name = name;
         _linkEvidence = new ClusterLinkEvidence(options.Time);
-        var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), name, region, _linkEvidence) { JoinedAtMs = joinedAtMs };
+        var dependencies = new SingletonDependencies(
+            Context, Self.Path.ToStringWithoutAddress(), name, region, _linkEvidence)
+        { JoinedAtMs = joinedAtMs };
         _seeds = options.Seeds;
 
         // Subscribe before starting the actors that publish this event.
@@ -71,7 +73,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         {
             var membershipEvent = ToMembershipEvent(agentEvent);
             _linkEvidence.RecordMemberEvent(membershipEvent, Sender.Path.Address);
-            if (membershipEvent is not LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect || _linkEvidence.RecordLinkFailure(disconnect.Address))
+            if (membershipEvent is not LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect
+                || _linkEvidence.RecordLinkFailure(disconnect.Address))
             {
                 _actors.Membership.Tell(membershipEvent, Self);
             }

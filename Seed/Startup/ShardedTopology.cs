@@ -42,13 +42,18 @@ internal static class ShardedTopology
         var health = new SeedHealth(clock);
         var retention = new SharedRetention(database.Database, options.Archive.Retention);
         var discoveryDependencies = new SeedDiscoveryDependencies(
-            options.Seeds, retention, health, () => trust.GetRevokedSeedCertificates().Select(c => (c.Name, c.Serial)), new SeedActorRefs(system).Nodes);
+            options.Seeds,
+            retention,
+            health,
+            () => trust.GetRevokedSeedCertificates().Select(c => (c.Name, c.Serial)),
+            new SeedActorRefs(system).Nodes);
         var name = await RegisterSeedAsync(system, options, database.Database, discoveryDependencies).ConfigureAwait(false);
         SeedFailureDetector.SubscribeToConnectionErrors(system);
         var memberUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Cluster.Get(system).RegisterOnMemberUp(() => memberUp.TrySetResult());
         using (ProgramShutdown.Get(system).ShutdownStarted.Register(
-            () => memberUp.TrySetException(new UserError("this seed was removed before it could join the cluster; see the seed log for details"))))
+            () => memberUp.TrySetException(
+                new UserError("this seed was removed before it could join the cluster; see the seed log for details"))))
         {
             await memberUp.Task.ConfigureAwait(false);
         }
@@ -77,10 +82,12 @@ internal static class ShardedTopology
         });
         var (links, downAgent) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Get(system).Down));
         var agents = system.ActorOf(
-            Props.Create(() => new AgentProxyManager(identity, singleton, region, listenerProps, downAgent, links, files, localName, health, clock)),
+            Props.Create(
+                () => new AgentProxyManager(identity, singleton, region, listenerProps, downAgent, links, files, localName, health, clock)),
             SeedPaths.Nodes);
         var jobNode = options.IsEmbeddedAgentEnabled ? localName : name;
-        var requestRouter = system.ActorOf(Props.Create(() => new RequestRouterProxy(singleton, agents, configHandler, jobNode)), SeedPaths.Dashboards);
+        var requestRouter = system.ActorOf(
+            Props.Create(() => new RequestRouterProxy(singleton, agents, configHandler, jobNode)), SeedPaths.Dashboards);
 
         // Certificates, rules and receivers are stored in per-seed files, so peers need the seed's own name.
         var localIdentity = identity with { Name = localName };
@@ -175,7 +182,9 @@ internal static class ShardedTopology
             SharedRawRetention = () => retention.Current.Raw,
             MaxArchiveLag = TimeSpan.FromHours(6),
         };
-        var nodeDependencies = new ShardedNodeDependencies(settings, database, localRegistry, samples, clock) { IsPing = r => Ping.GetPeerId(r) is not null };
+        var nodeDependencies = new ShardedNodeDependencies(
+            settings, database, localRegistry, samples, clock)
+        { IsPing = r => Ping.GetPeerId(r) is not null };
         var history = new HistoryReader(database, text => log.Warning("{Text}", text));
         var sharding = ClusterSharding.Get(system);
         var shardingSettings = ClusterShardingSettings.Create(system);

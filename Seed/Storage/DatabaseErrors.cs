@@ -16,7 +16,8 @@ internal static class DatabaseErrors
         SqliteException sqlite => Describe(sqlite),
         DbException when IsConcurrentWriter(e) => ConcurrentWriter,
         { InnerException: AuthenticationException tls } =>
-            $"TLS handshake failed; verify that the server certificate matches the host and is signed by sslrootcert: {tls.GetBaseException().Message}",
+            $"TLS handshake failed; verify that the server certificate matches the host and is signed by sslrootcert: "
+                + $"{tls.GetBaseException().Message}",
         var cause => cause.Message,
     };
 
@@ -45,7 +46,8 @@ internal static class DatabaseErrors
         SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another process; stop that process",
         SQLITE_FULL => DiskFull,
         SQLITE_IOERR when e.SqliteExtendedErrorCode == SQLITE_IOERR_SHMSIZE => DiskFull,
-        SQLITE_READONLY or SQLITE_PERM => "the database is read-only; grant the current user write permission to the file and its directory",
+        SQLITE_READONLY or SQLITE_PERM =>
+            "the database is read-only; grant the current user write permission to the file and its directory",
         SQLITE_CANTOPEN => "cannot open the database; verify that its directory exists and is writable by the current user",
         SQLITE_IOERR => $"database I/O error ({e.Message}); check the system log",
         SQLITE_CORRUPT => $"the database is corrupt ({e.Message}); if it was copied without its -wal file, copy both files again; "

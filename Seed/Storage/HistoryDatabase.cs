@@ -71,7 +71,9 @@ internal sealed class HistoryDatabase
     {
         var connectionString = config.GetString(JournalPluginPath + ".connection-string") ?? "";
         var provider = config.GetString(JournalPluginPath + ".provider-name") ?? "";
-        return provider.StartsWith("PostgreSQL", StringComparison.OrdinalIgnoreCase) ? CreatePostgres(connectionString) : CreateSqlite(connectionString);
+        return provider.StartsWith("PostgreSQL", StringComparison.OrdinalIgnoreCase)
+            ? CreatePostgres(connectionString)
+            : CreateSqlite(connectionString);
     }
 
     /// <summary>Creates an instance for a SQLite file. Opening a connection never creates the file.</summary>
@@ -82,7 +84,8 @@ internal sealed class HistoryDatabase
         return new HistoryDatabase(builder.DataSource, () => new SqliteConnection(sqliteConnectionString));
     }
 
-    public static HistoryDatabase CreatePostgres(string connectionString) => new(filePath: null, () => new NpgsqlConnection(connectionString));
+    public static HistoryDatabase CreatePostgres(string connectionString) =>
+        new(filePath: null, () => new NpgsqlConnection(connectionString));
 
     /// <summary>
     /// Verifies that the database is empty or belongs to this application, and initializes the SQLite file with <see cref="DatabaseFile"/>.
@@ -255,7 +258,8 @@ internal sealed class HistoryDatabase
 
             Execute(
                 connection,
-                $"INSERT INTO history_meta(name, value) VALUES ('{SchemaVersionKey}', '{SchemaVersion}') ON CONFLICT(name) DO UPDATE SET value = "
+                $"INSERT INTO history_meta(name, value) VALUES ('{SchemaVersionKey}', "
+                    + $"'{SchemaVersion}') ON CONFLICT(name) DO UPDATE SET value = "
                     + "excluded.value");
             Execute(connection, "COMMIT");
         }

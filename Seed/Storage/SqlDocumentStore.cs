@@ -5,7 +5,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace ClusterMonitor.Seed.Storage;
 
 /// <summary>Stores a document in a PostgreSQL row so that multiple seeds can share it.</summary>
-internal sealed class SqlDocumentStore<T>(Func<DbConnection> openConnection, string name, JsonTypeInfo<T> typeInfo, T empty) : IDocumentStore<T>
+internal sealed class SqlDocumentStore<T>(Func<DbConnection> openConnection, string name, JsonTypeInfo<T> typeInfo, T empty)
+    : IDocumentStore<T>
     where T : class, IVersionedDocument
 {
     public const string CreateTableSql = "CREATE TABLE IF NOT EXISTS seed_book(name VARCHAR(64) NOT NULL PRIMARY KEY, data TEXT NOT NULL)";
@@ -25,7 +26,8 @@ internal sealed class SqlDocumentStore<T>(Func<DbConnection> openConnection, str
                 (string)ExecuteScalar(connection, "SELECT data FROM seed_book WHERE name = @name FOR UPDATE", empty)!, typeInfo)!;
             if (current.Version != empty.Version)
             {
-                throw new UserError($"the {name} document in the database has unsupported version {current.Version} (expected {empty.Version})");
+                throw new UserError(
+                    $"the {name} document in the database has unsupported version {current.Version} (expected {empty.Version})");
             }
 
             var (document, result) = update(current);

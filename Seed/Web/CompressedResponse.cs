@@ -18,10 +18,12 @@ internal sealed class CompressedResponse(string contentType, byte[] content, Com
 
     public byte[] GzipContent { get; } = Compress(content, level);
 
-    public static CompressedResponse FromJson<T>(T value) => new(JsonContentType, JsonSerializer.SerializeToUtf8Bytes(value, Json.GetTypeInfo<T>()));
+    public static CompressedResponse FromJson<T>(T value) =>
+        new(JsonContentType, JsonSerializer.SerializeToUtf8Bytes(value, Json.GetTypeInfo<T>()));
 
     /// <summary>Serializes a value as gzip-compressed JSON for a WebSocket client.</summary>
-    public static byte[] CreateLiveMessage<T>(T value) => CreateLiveMessage(writer => JsonSerializer.Serialize(writer, value, Json.GetTypeInfo<T>()));
+    public static byte[] CreateLiveMessage<T>(T value) =>
+        CreateLiveMessage(writer => JsonSerializer.Serialize(writer, value, Json.GetTypeInfo<T>()));
 
     /// <summary>Writes a single JSON value as a gzip-compressed message for a WebSocket client.</summary>
     public static byte[] CreateLiveMessage(Action<Utf8JsonWriter> write)

@@ -63,6 +63,7 @@ internal sealed class ReloadingCertificate(string certificatePath, string keyPat
     {
         var intermediates = new X509Certificate2Collection();
         intermediates.ImportFromPemFile(certificatePath);
-        return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(certificatePath, keyPath), intermediates, offline: true);
+        return SslStreamCertificateContext.Create(
+            X509Certificate2.CreateFromPemFile(certificatePath, keyPath), intermediates, offline: true);
     }
 }

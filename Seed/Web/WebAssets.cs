@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 
 namespace ClusterMonitor.Seed.Web;
 
@@ -65,7 +64,8 @@ internal static partial class WebAssets
         List<string> scripts = [script];
         for (var i = 0; i < scripts.Count; i++)
         {
-            scripts.AddRange(ImportRegex().Matches(Encoding.UTF8.GetString(ReadResource(scripts[i]))).Select(m => m.Groups[1].Value).Except(scripts));
+            scripts.AddRange(
+                ImportRegex().Matches(Encoding.UTF8.GetString(ReadResource(scripts[i]))).Select(m => m.Groups[1].Value).Except(scripts));
         }
 
         return scripts[1..];

@@ -38,7 +38,12 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly WebApplication _app;
 
     private WebServer(
-        WebSettings settings, IActorRef router, WebUserStore userStore, TimeProvider time, StatusPageService? statusPage, Action<string> logWarning)
+        WebSettings settings,
+        IActorRef router,
+        WebUserStore userStore,
+        TimeProvider time,
+        StatusPageService? statusPage,
+        Action<string> logWarning)
     {
         _settings = settings;
         _router = router;
@@ -73,7 +78,8 @@ internal sealed class WebServer : IAsyncDisposable
         statusPage?.Map(_app);
 
         // Over HTTP/2, browsers open WebSockets with the CONNECT method (RFC 8441).
-        var liveSocket = new LiveSocket(feed, router, new ConnectionLimiter(MaxWebSockets), context => _authenticator.Authenticate(context.Request) is not null);
+        var liveSocket = new LiveSocket(
+            feed, router, new ConnectionLimiter(MaxWebSockets), context => _authenticator.Authenticate(context.Request) is not null);
         _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], liveSocket.HandleAsync);
     }
 
@@ -139,7 +145,8 @@ internal sealed class WebServer : IAsyncDisposable
         {
             listen.Use(next => async connection =>
             {
-                using var slot = _connectionLimiter.Acquire(() => connection.Abort(new ConnectionAbortedException("connection evicted because the connection limit was reached")));
+                using var slot = _connectionLimiter.Acquire(
+                    () => connection.Abort(new ConnectionAbortedException("connection evicted because the connection limit was reached")));
                 connection.Features.Set(slot);
                 await next(connection).ConfigureAwait(false);
             });
@@ -182,7 +189,8 @@ internal sealed class WebServer : IAsyncDisposable
             context.Response.StatusCode = StatusCodes.Status403Forbidden;
             context.Response.ContentType = "text/plain; charset=utf-8";
             return context.Response.WriteAsync(
-                "HTTPS is required. Only the proxies listed in monitor.seed.web.proxies can connect without TLS.\n", context.RequestAborted);
+                "HTTPS is required. Only the proxies listed in monitor.seed.web.proxies can connect without TLS.\n",
+                context.RequestAborted);
         }
 
         if (!request.Path.HasValue)
@@ -202,7 +210,8 @@ internal sealed class WebServer : IAsyncDisposable
                 + "set monitor.seed.web.address to its public URL.";
             return request.Path.StartsWithSegments("/api")
                 ? ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, reason)
-                : WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "Cross-origin request blocked", HtmlEncoder.Default.Encode(reason));
+                : WriteMessagePageAsync(
+                    context, StatusCodes.Status403Forbidden, "Cross-origin request blocked", HtmlEncoder.Default.Encode(reason));
         }
 
         if (context.GetEndpoint() is null || allowAnonymous is not null)
@@ -217,7 +226,8 @@ internal sealed class WebServer : IAsyncDisposable
                 ? ErrorMiddleware.WriteErrorAsync(
                     context,
                     StatusCodes.Status401Unauthorized,
-                    "Authentication required. Create a sign-in link with `Seed web invite NAME`, or an API token with `Seed web token NAME`.")
+                    "Authentication required. Create a sign-in link with `Seed web invite NAME`, "
+                        + "or an API token with `Seed web token NAME`.")
                 : WriteMessagePageAsync(
                     context,
                     StatusCodes.Status401Unauthorized,
@@ -275,7 +285,8 @@ internal sealed class WebServer : IAsyncDisposable
                 ? ($"You are already signed in with the {user.Role} role.",
                     """<form action="./"><button class="first">Continue</button></form>""")
                 : ("To get a new link, run <code>Seed web invite NAME</code> on the seed host.", "");
-            await WriteMessagePageAsync(context, StatusCodes.Status403Forbidden, "This link has expired or has already been used", text, continueForm)
+            await WriteMessagePageAsync(
+                context, StatusCodes.Status403Forbidden, "This link has expired or has already been used", text, continueForm)
                 .ConfigureAwait(false);
             return;
         }

@@ -9,8 +9,9 @@ internal sealed class WebServerStarter : IAsyncDisposable
     /// <param name="start">Starts the server, or throws a <see cref="UserError"/> on failure.</param>
     /// <param name="retryDelay">The delay between attempts.</param>
     /// <param name="logWarning">Called with the error message whenever it differs from the previous one.</param>
-    public WebServerStarter(Func<Task<WebServer>> start, TimeProvider time, TimeSpan retryDelay, Action<WebServer> onStarted, Action<string> logWarning) =>
-        _startTask = StartWithRetryAsync(start, time, retryDelay, onStarted, logWarning);
+    public WebServerStarter(
+        Func<Task<WebServer>> start, TimeProvider time, TimeSpan retryDelay, Action<WebServer> onStarted, Action<string> logWarning) =>
+            _startTask = StartWithRetryAsync(start, time, retryDelay, onStarted, logWarning);
 
     public async ValueTask DisposeAsync()
     {

@@ -19,7 +19,8 @@ internal sealed record WebSettings(
 
     /// <summary>Returns true if the address can connect without TLS and its forwarded host and scheme are trusted.</summary>
     public bool IsTrustedProxy(IPAddress remoteAddress) =>
-        (remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress) is var address && (IPAddress.IsLoopback(address) || TrustedProxies.Contains(address));
+        (remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress) is var address
+            && (IPAddress.IsLoopback(address) || TrustedProxies.Contains(address));
 
     /// <summary>Returns the base URL of the web UI, or null if the web UI is disabled or its port is assigned dynamically.</summary>
     public static string? GetBaseUrl(MonitorSettings settings)
@@ -71,7 +72,8 @@ internal sealed record WebSettings(
                     + "monitor.seed.web.key, or list a TLS-terminating proxy in monitor.seed.web.proxies");
     }
 
-    private static Uri? ReadPublicUrl(MonitorSettings settings) => settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null
-        : Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri
-        : throw settings.InvalidValueError("monitor.seed.web.address", "a URL such as https://monitor.example/");
+    private static Uri? ReadPublicUrl(MonitorSettings settings) =>
+        settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null
+            : Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri
+            : throw settings.InvalidValueError("monitor.seed.web.address", "a URL such as https://monitor.example/");
 }

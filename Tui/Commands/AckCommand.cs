@@ -8,7 +8,9 @@ internal static class AckCommand
     {
         var command = runner.Root.AddCommand("ack", "Acknowledge an alert to stop repeat notifications and escalation");
         var id = new Argument<string>("ID") { Description = "Alert ID (a17) or alert group ID (i3)" };
-        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to show with the acknowledgement", DefaultValueFactory = _ => "" };
+        var reason = new Option<string>(
+            "--why")
+        { HelpName = "TEXT", Description = "Reason to show with the acknowledgement", DefaultValueFactory = _ => "" };
         var undo = new Option<bool>("--undo") { Description = "Remove the acknowledgement" };
         command.Add(id, reason, undo);
         command.SetHandler(run => OperatorCommandRunner.RunAsync(run, userName => new AckAlert

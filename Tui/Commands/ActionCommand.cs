@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ClusterMonitor.Tui.Views;
 
 namespace ClusterMonitor.Tui.Commands;
 
@@ -24,7 +23,9 @@ internal static class ActionCommand
         var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to record in the audit log" };
         var alert = new Option<string>("--alert") { HelpName = "ID", Description = "ID of the related alert, such as a17" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow the log output (log only)" };
-        var lines = new Option<int>("--lines", "-n") { HelpName = "COUNT", Description = "Number of previous lines to show (log only) [default: 200]" };
+        var lines = new Option<int>(
+            "--lines", "-n")
+        { HelpName = "COUNT", Description = "Number of previous lines to show (log only) [default: 200]" };
         var grep = new Option<string>("--with") { HelpName = "TEXT", Description = "Show only lines that contain TEXT (log only)" };
         command.Add(node, action, target, skipConfirmation, reason, alert, follow, lines, grep);
         command.SetHandler(async run =>
@@ -41,7 +42,8 @@ internal static class ActionCommand
                 Lines = run.Arguments.GetValue(lines),
                 Filter = run.Arguments.GetValue(grep) ?? "",
             };
-            await using var link = SeedLink.OpenWithFailover(run, JoinedSeed.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
+            await using var link = SeedLink.OpenWithFailover(
+                run, JoinedSeed.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
             if (actionRequest.Verb.Length == 0)
             {
                 await ListAllowedActionsAsync(run, link, actionRequest).ConfigureAwait(false);
@@ -50,7 +52,9 @@ internal static class ActionCommand
 
             if (actionRequest.Target.Length == 0)
             {
-                throw new UsageError($"{actionRequest.Verb} requires a target; run `Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
+                throw new UsageError(
+                    $"{actionRequest.Verb} requires a target; "
+                        + $"run `Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
             }
 
             if (actionRequest.Verb == "end")
@@ -58,7 +62,8 @@ internal static class ActionCommand
                 actionRequest.StartedMs = (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).StartedMs;
             }
 
-            return actionRequest.Verb == "log" || run.Arguments.GetValue(skipConfirmation) || await ConfirmAsync(run, link, actionRequest).ConfigureAwait(false)
+            return actionRequest.Verb == "log" || run.Arguments.GetValue(skipConfirmation)
+                || await ConfirmAsync(run, link, actionRequest).ConfigureAwait(false)
                 ? await RunSessionAsync(run, link, new ActionSession(actionRequest, run.Context.Time)).ConfigureAwait(false)
                 : ExitCodes.Failure;
         });
@@ -102,7 +107,8 @@ internal static class ActionCommand
             ? (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).Name
             : (await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false))
                 .Actions.FirstOrDefault(a => ActionSession.Matches(actionRequest, a))?.State ?? "not allowed";
-        run.Context.Error.Write(ControlCharEscaper.Escape($"{actionRequest.Verb} {actionRequest.Target} ({state}) on {actionRequest.Node}? [y/N] "));
+        run.Context.Error.Write(
+            ControlCharEscaper.Escape($"{actionRequest.Verb} {actionRequest.Target} ({state}) on {actionRequest.Node}? [y/N] "));
         return run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
     }
 

@@ -1,5 +1,3 @@
-using System.CommandLine;
-
 namespace ClusterMonitor.Tui.Commands;
 
 internal static class AlertsCommand
@@ -29,7 +27,8 @@ internal static class AlertsCommand
         });
     }
 
-    private static async Task<(IReadOnlyList<AlertInfo> Alerts, AlertsFrame? Now)> QueryAlertsAsync(SeedLink link, (long FromMs, long ToMs)? range)
+    private static async Task<(IReadOnlyList<AlertInfo> Alerts, AlertsFrame? Now)> QueryAlertsAsync(
+        SeedLink link, (long FromMs, long ToMs)? range)
     {
         if (range is var (from, to))
         {

@@ -21,7 +21,8 @@ internal static class CheckHistoryQuery
         foreach (var (phase, _) in Phases.Where(p => p.Phase == "all"
             || locations.Exists(s => p.Microseconds(s.Last.Phases ?? new CheckPhases()) > 0)))
         {
-            query.Selectors.Add(new MetricSelector { Metric = "check.duration", Attributes = { ["check"] = checkName, ["phase"] = phase } });
+            query.Selectors.Add(
+                new MetricSelector { Metric = "check.duration", Attributes = { ["check"] = checkName, ["phase"] = phase } });
         }
 
         return locations.Count > 0

@@ -40,13 +40,15 @@ internal static class DashboardCommand
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
         if (!run.Context.Terminals.IsInteractive)
         {
-            throw new UserError("the dashboard requires a terminal; in scripts, use `Tui status`, `Tui events`, `Tui history` or `Tui frame`");
+            throw new UserError(
+                "the dashboard requires a terminal; in scripts, use `Tui status`, `Tui events`, `Tui history` or `Tui frame`");
         }
 
         if (GetEnvironmentVariable("TERM") is null or "" or "dumb")
         {
             throw new UserError(
-                $"unsupported terminal type \"{GetEnvironmentVariable("TERM")}\"; set TERM to a value such as xterm-256color, or use `Tui status`");
+                $"unsupported terminal type \"{GetEnvironmentVariable("TERM")}\"; set TERM to a value such as xterm-256color, "
+                    + $"or use `Tui status`");
         }
 
         var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);

@@ -13,7 +13,9 @@ internal static class FrameCommand
     {
         var viewNames = ViewCatalog.Names.ToArray();
         var command = runner.Root.AddCommand("frame", "Print one dashboard frame as plain text");
-        var view = new Option<string>("--view") { HelpName = "NAME", Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
+        var view = new Option<string>(
+            "--view")
+        { HelpName = "NAME", Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
         var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "Frame size [default: 120x40]" };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Node to show in the node view [default: first node]" };
         var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show: {TimeParser.Hint}" };
@@ -30,7 +32,8 @@ internal static class FrameCommand
             var atMs = run.Arguments.GetValue(at) is { } time
                 ? TimeRangeOptions.ParseTime("--at", time, run.Context.Time).ToUnixTimeMilliseconds()
                 : (long?)null;
-            var text = await RenderAsync(run, name, new FrameOptions(run.Arguments.GetValue(node), atMs), width, height).ConfigureAwait(false);
+            var text = await RenderAsync(run, name, new FrameOptions(run.Arguments.GetValue(node), atMs), width, height)
+                .ConfigureAwait(false);
             run.Context.Out.Write(text);
             return ExitCodes.Success;
         });
@@ -59,7 +62,9 @@ internal static class FrameCommand
         var time = run.Context.Time;
         var state = new AppState(new Clock(time), link.Seed.ToString(), theme, ViewCatalog.Default);
         var channel = Channel.CreateUnbounded<Action<AppState>>();
-        var settings = new SeedPollerOptions(CurrentUser.GetName(GetEnvironmentVariable), ProgramContext.Version, time) { Failover = link.Failover };
+        var settings = new SeedPollerOptions(
+            CurrentUser.GetName(GetEnvironmentVariable), ProgramContext.Version, time)
+        { Failover = link.Failover };
         Action<Action<AppState>> post = change => channel.Writer.TryWrite(change);
         var router = link.Router;
         var poller = link.System.ActorOf(Props.Create(() => new SeedPoller(router, settings, post)), "dashboard-asker");
@@ -72,7 +77,8 @@ internal static class FrameCommand
         {
             var detail = state.ConnectionError.Length > 0 ? $": {state.ConnectionError}" : "";
             throw new UserError(
-                $"no response from seed {link.Seed} after {LoadTimeout.TotalSeconds:0}s{detail}; check that the seed is running, or specify "
+                $"no response from seed {link.Seed} after {LoadTimeout.TotalSeconds:0}s{detail}; check that the seed is running, "
+                    + $"or specify "
                     + "its address with --seed HOST:PORT");
         }
 
@@ -84,7 +90,13 @@ internal static class FrameCommand
     /// determines its requests.
     /// </summary>
     internal static async Task LoadViewDataAsync(
-        AppState state, IView view, FrameOptions options, Action draw, ChannelReader<Action<AppState>> changes, Action<ActiveRequests> sendRequests, TimeProvider time)
+        AppState state,
+        IView view,
+        FrameOptions options,
+        Action draw,
+        ChannelReader<Action<AppState>> changes,
+        Action<ActiveRequests> sendRequests,
+        TimeProvider time)
     {
         using var timeoutSource = new CancellationTokenSource(LoadTimeout, time);
         try
@@ -123,7 +135,8 @@ internal static class FrameCommand
 
         if (options.Node is { } nodeName)
         {
-            var row = state.LiveFleet.FindByName(nodeName) ?? throw new UserError($"node \"{nodeName}\" not found; run `Tui status` to list nodes");
+            var row = state.LiveFleet.FindByName(nodeName)
+                ?? throw new UserError($"node \"{nodeName}\" not found; run `Tui status` to list nodes");
             state.Nodes.Select(row.Id);
             state.Node.Open(row.Id);
         }

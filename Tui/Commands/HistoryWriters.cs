@@ -23,7 +23,8 @@ internal sealed class HistoryJsonWriter(TextWriter output, MetricSelector reques
         series.Selector ??= requestedSelector;
         if (_separator is null)
         {
-            var emptySeriesJson = Json.Serialize(new SeriesDto(chunk, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
+            var emptySeriesJson = Json.Serialize(
+                new SeriesDto(chunk, new HistorySeries { Selector = series.Selector, Unit = series.Unit }));
             output.Write(emptySeriesJson[..^"]}".Length]);
             _separator = "";
         }
@@ -76,7 +77,9 @@ internal sealed class HistoryCsvWriter(TextWriter output, bool isMultiSeries) : 
         foreach (var series in chunk.Series)
         {
             var attributes = MetricSelectors.FormatAttributes(series.Selector);
-            var seriesColumns = isMultiSeries ? $"{EscapeField(chunk.Node)},{EscapeField(series.Selector?.Metric ?? "")},{EscapeField(attributes)}," : "";
+            var seriesColumns = isMultiSeries
+                ? $"{EscapeField(chunk.Node)},{EscapeField(series.Selector?.Metric ?? "")},{EscapeField(attributes)},"
+                : "";
             for (var i = 0; i < series.TimeMs.Count; i++)
             {
                 _buffer.Append(culture, $"{series.TimeMs[i]},{seriesColumns}{series.MinOf(i):R},{series.Avg[i]:R},{series.MaxOf(i):R}\r\n");

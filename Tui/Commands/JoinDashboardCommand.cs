@@ -29,7 +29,11 @@ internal static class JoinDashboardCommand
         };
         command.Add(seed, token);
         command.AddOption(
-            "--name", "monitor.name", "NAME", "Certificate name shown on the seed [default: USER-HOSTNAME]", OptionValidators.ValidateNodeName);
+            "--name",
+            "monitor.name",
+            "NAME",
+            "Certificate name shown on the seed [default: USER-HOSTNAME]",
+            OptionValidators.ValidateNodeName);
         command.SetHandler(run =>
         {
             HostPort.TryParse(run.Arguments.GetValue(seed)!, JoinedSeed.DefaultPort, out var seedAddress, out _);
@@ -46,20 +50,25 @@ internal static class JoinDashboardCommand
         if (Directory.Exists(dataFolder.CaDirectory) || File.Exists(dataFolder.SeedCertificate.Certificate))
         {
             throw new UserError(
-                $"{dataFolder.Path} is a seed data directory and does not require a token; run `Tui {dataFolder.CommandLineOption}`. To join "
+                $"{dataFolder.Path} is a seed data directory and does not require a token; run `Tui {dataFolder.CommandLineOption}`. "
+                    + $"To join "
                     + "another seed, specify a different directory with --data");
         }
 
         dataFolder.Create(dataFolder.DashboardDirectory);
-        var user = context.Environment.GetValueOrDefault("USER") is { Length: > 0 } environmentUser ? environmentUser : Environment.UserName;
+        var user = context.Environment.GetValueOrDefault("USER") is { Length: > 0 } environmentUser
+            ? environmentUser
+            : Environment.UserName;
         var name = run.Settings.GetNodeName("monitor.name", $"{user}-{Environment.MachineName}");
         using var enrollment = await EnrollmentClient
             .RunAsync(new EnrollmentOptions(seed, token, name, "", AkkaConfig.DashboardRole), context.Time, CancellationToken.None)
             .ConfigureAwait(false);
-        LocalCertificateFile.Write(dataFolder.DashboardCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.GroupFile);
+        LocalCertificateFile.Write(
+            dataFolder.DashboardCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.GroupFile);
         FileModes.WriteAtomically(JoinedSeed.GetFilePath(dataFolder), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
         context.WriteError(
-            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}) and saved the key and certificate in {dataFolder.DashboardDirectory}. To connect, run `Tui` "
+            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}) and saved the key and certificate in "
+                + $"{dataFolder.DashboardDirectory}. To connect, run `Tui` "
                 + "with the same --data directory");
         return ExitCodes.Success;
     }

@@ -1,5 +1,3 @@
-using System.CommandLine;
-
 namespace ClusterMonitor.Tui.Commands;
 
 internal static class MeshCommand
@@ -46,6 +44,10 @@ internal static class MeshCommand
             pair.Reason,
         }).ToList();
         ReportTables.Write(
-            context, ["FROM", "TO", "METHOD", "ROUND TRIP", "SINCE", "PREVIOUS", "REASON"], rows, firstNumericColumn: 3, lastNumericColumn: 3);
+            context,
+            ["FROM", "TO", "METHOD", "ROUND TRIP", "SINCE", "PREVIOUS", "REASON"],
+            rows,
+            firstNumericColumn: 3,
+            lastNumericColumn: 3);
     }
 }

@@ -15,9 +15,13 @@ internal static class SilenceCommand
             HelpName = "K=V",
             Description = "Label or attribute matcher, such as rack=a* (repeatable)",
         };
-        var durationOption = new Option<string>("--for") { HelpName = "DURATION", Description = "Silence duration, for example 30m, 2h or 1d" };
+        var durationOption = new Option<string>(
+            "--for")
+        { HelpName = "DURATION", Description = "Silence duration, for example 30m, 2h or 1d" };
         durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
-        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
+        var reason = new Option<string>(
+            "--why")
+        { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
         var end = new Option<bool>("--end") { Description = "Expire the silence with the specified ID" };
         command.Add(id, rule, node, labels, durationOption, reason, end);
         command.SetHandler(run =>
@@ -27,7 +31,11 @@ internal static class SilenceCommand
             if (arguments.GetValue(end))
             {
                 return OperatorCommandRunner.RunAsync(
-                    run, userName => new EndSilence { Id = RequireNonEmpty(targetId, "a silence ID is required; run `Tui alerts` to list silences"), Who = userName });
+                    run, userName => new EndSilence
+                    {
+                        Id = RequireNonEmpty(targetId, "a silence ID is required; run `Tui alerts` to list silences"),
+                        Who = userName,
+                    });
             }
 
             var silence = new SetSilence
@@ -48,7 +56,8 @@ internal static class SilenceCommand
             RequireNonEmpty(
                 silence.AlertId + silence.Rule + silence.Node + string.Concat(silence.Labels.Keys),
                 "specify an alert ID, --rule, --node or --label");
-            var duration = TimeRangeOptions.ParseDuration("--for", RequireNonEmpty(arguments.GetValue(durationOption) ?? "", "--for is required, for example --for 2h"), default);
+            var duration = TimeRangeOptions.ParseDuration(
+                "--for", RequireNonEmpty(arguments.GetValue(durationOption) ?? "", "--for is required, for example --for 2h"), default);
             silence.ForMs = (long)duration.TotalMilliseconds;
             return OperatorCommandRunner.RunAsync(run, userName =>
             {
@@ -58,5 +67,6 @@ internal static class SilenceCommand
         });
     }
 
-    private static string RequireNonEmpty(string value, string errorMessage) => value.Length > 0 ? value : throw new UsageError(errorMessage);
+    private static string RequireNonEmpty(string value, string errorMessage) =>
+        value.Length > 0 ? value : throw new UsageError(errorMessage);
 }

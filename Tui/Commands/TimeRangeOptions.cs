@@ -56,5 +56,7 @@ internal sealed class TimeRangeOptions
     }
 
     public static DateTimeOffset ParseTime(string option, string text, TimeProvider time) =>
-        TimeParser.TryParse(text, time, out var value) ? value : throw new UsageError($"invalid {option} \"{text}\": must be {TimeParser.Hint}");
+        TimeParser.TryParse(text, time, out var value)
+            ? value
+            : throw new UsageError($"invalid {option} \"{text}\": must be {TimeParser.Hint}");
 }

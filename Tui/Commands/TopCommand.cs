@@ -18,7 +18,9 @@ internal static class TopCommand
             HelpName = "KEY=VALUE",
             Description = "Attribute filter, such as device=eth0 (repeatable)",
         };
-        var count = new Option<int>("--count", "-k") { HelpName = "N", Description = "Number of nodes to list", DefaultValueFactory = _ => 10 };
+        var count = new Option<int>(
+            "--count", "-k")
+        { HelpName = "N", Description = "Number of nodes to list", DefaultValueFactory = _ => 10 };
         count.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && !(int.TryParse(token.Value, out var number) && number is >= 1 and <= MaxCount))
@@ -26,7 +28,9 @@ internal static class TopCommand
                 result.AddError($"invalid --count \"{token.Value}\": must be between 1 and {MaxCount}");
             }
         });
-        var aggregation = new Option<string>("--by") { HelpName = "AGGREGATION", Description = "Aggregation: mean, max, min or last [default: mean]" };
+        var aggregation = new Option<string>(
+            "--by")
+        { HelpName = "AGGREGATION", Description = "Aggregation: mean, max, min or last [default: mean]" };
         var lowest = new Option<bool>("--lowest") { Description = "List the nodes with the lowest values" };
         var json = new Option<bool>("--json") { Description = "Output a JSON object" };
         var rangeOptions = new TimeRangeOptions();
@@ -61,5 +65,6 @@ internal static class TopCommand
 
     private static TopBy ParseAggregation(string name) => TopAggregations.Find(name)
         ?? throw new UsageError(string.Create(
-            CultureInfo.InvariantCulture, $"invalid --by \"{name}\": must be one of {string.Join(", ", TopAggregations.All.Select(TopAggregations.GetName))}"));
+            CultureInfo.InvariantCulture,
+            $"invalid --by \"{name}\": must be one of {string.Join(", ", TopAggregations.All.Select(TopAggregations.GetName))}"));
 }

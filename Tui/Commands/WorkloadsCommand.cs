@@ -42,7 +42,8 @@ internal static class WorkloadsCommand
 
             var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} {(list.Silent == 1 ? "node" : "nodes")} did not respond" : "";
             var countText = list.Workloads.Count < list.Total ? $"{list.Workloads.Count} of {list.Total}" : $"{list.Total}";
-            run.Context.Out.WriteLine($"{(list.Total == 0 ? "no" : countText)} {(list.Total == 1 ? name.TrimEnd('s') : name)}{unresponsiveSuffix}");
+            run.Context.Out.WriteLine(
+                $"{(list.Total == 0 ? "no" : countText)} {(list.Total == 1 ? name.TrimEnd('s') : name)}{unresponsiveSuffix}");
             return ExitCodes.Success;
         });
     }
@@ -59,11 +60,17 @@ internal static class WorkloadsCommand
             Quantity.Percent(workload.CpuPermyriad / 10_000.0, buffer).ToString(),
             workload.MemoryBytes < 0 ? "" : Quantity.Size(workload.MemoryBytes, buffer).ToString(),
             workload.MemoryLimitBytes < 0 ? "" : Quantity.Size(workload.MemoryLimitBytes, buffer).ToString(),
-            workload.StartedMs == 0 ? "" : Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, list.TimeMs - workload.StartedMs)), buffer).ToString(),
+            workload.StartedMs == 0
+                ? ""
+                : Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, list.TimeMs - workload.StartedMs)), buffer).ToString(),
             workload.Image,
         }).ToList();
         ReportTables.Write(
-            context, ["NODE", "NAME", "STATE", "HEALTH", "CPU", "MEM", "LIMIT", "AGE", "IMAGE"], rows, firstNumericColumn: 4, lastNumericColumn: 7);
+            context,
+            ["NODE", "NAME", "STATE", "HEALTH", "CPU", "MEM", "LIMIT", "AGE", "IMAGE"],
+            rows,
+            firstNumericColumn: 4,
+            lastNumericColumn: 7);
     }
 
     private static void WriteJobTable(ProgramContext context, WorkloadList list)
@@ -80,6 +87,15 @@ internal static class WorkloadsCommand
             workload.NextMs == 0 ? "" : clock.FormatLongTime(workload.NextMs, buffer).ToString(),
             workload.Output,
         }).ToList();
-        ReportTables.Write(context, ["NODE", "NAME", "STATE", "LAST RUN", "DURATION", "NEXT", "OUTPUT"], rows, firstNumericColumn: 4, lastNumericColumn: 4);
+        ReportTables.Write(context,
+        [
+            "NODE",
+            "NAME",
+            "STATE",
+            "LAST RUN",
+            "DURATION",
+            "NEXT",
+            "OUTPUT",
+        ], rows, firstNumericColumn: 4, lastNumericColumn: 4);
     }
 }

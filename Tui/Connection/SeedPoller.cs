@@ -61,7 +61,8 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private TimeSpan Now => _options.Time.GetElapsedTime(0);
 
     private void SendHello() =>
-        Send(new DashboardHello { Who = _options.User, Version = _options.Version }, HandshakeTimeout, static response => new HandshakeCompleted(response));
+        Send(new DashboardHello { Who = _options.User, Version = _options.Version }, HandshakeTimeout, static response =>
+            new HandshakeCompleted(response));
 
     private void OnHandshakeCompleted(HandshakeCompleted handshake)
     {
@@ -99,7 +100,8 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         {
             var seedRequest = entry.Request;
             var isReachable = seedRequest.IsRequired ? _isHandshakeComplete : _isLive;
-            if (isReachable && entry.DueAt <= Now && !seedRequest.IsPaused && entry.RequiredHandledCount <= _handledCount && _postedCount - _handledCount <= MaxPendingResponses
+            if (isReachable && entry.DueAt <= Now && !seedRequest.IsPaused && entry.RequiredHandledCount <= _handledCount
+                && _postedCount - _handledCount <= MaxPendingResponses
                 && (seedRequest.QueueName.Length == 0 || _busyQueues.Add(seedRequest.QueueName)))
             {
                 entry.DueAt = null;

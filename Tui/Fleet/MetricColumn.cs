@@ -54,7 +54,14 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
     public SeedRequest CreateRequest(long? atMs, long nowMs)
     {
         var end = atMs ?? nowMs;
-        var query = new TopQuery { Selector = metric.GetSelector(), FromMs = end - WindowMs, ToMs = end + 1, Count = MaxNodes, By = TopBy.Last };
+        var query = new TopQuery
+        {
+            Selector = metric.GetSelector(),
+            FromMs = end - WindowMs,
+            ToMs = end + 1,
+            Count = MaxNodes,
+            By = TopBy.Last,
+        };
         return new SeedRequest($"column {Key} {atMs}", query, HandleResponse)
         {
             Interval = atMs is null ? PollInterval : null,
@@ -96,6 +103,8 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
         var values = parts.Length > 1
             ? string.Concat(parts[1].Split(',').Select(a => " " + a[(a.IndexOf('=', StringComparison.Ordinal) + 1)..]))
             : "";
-        return name.Length + values.Length <= MaxHeadingLength ? name + values : name.Length <= MaxHeadingLength ? name : name[^MaxHeadingLength..];
+        return name.Length + values.Length <= MaxHeadingLength
+            ? name + values
+            : name.Length <= MaxHeadingLength ? name : name[^MaxHeadingLength..];
     }
 }

@@ -13,7 +13,12 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
 
     /// <summary>The default columns, excluding the name column, which is always shown first.</summary>
     public static readonly IReadOnlyList<NodeColumn> DefaultColumns =
-        [State, FromSummary(SummaryColumn.Cpu), CpuSparkline, .. SummaryColumn.All.Where(c => c.ListRank is not null && c != SummaryColumn.Cpu).Select(FromSummary)];
+        [
+            State,
+            FromSummary(SummaryColumn.Cpu),
+            CpuSparkline,
+            .. SummaryColumn.All.Where(c => c.ListRank is not null && c != SummaryColumn.Cpu).Select(FromSummary),
+        ];
 
     public string Key { get; } = key;
     public string Heading { get; } = heading;
@@ -55,7 +60,8 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
     {
         var color = ratio >= 0.75 ? cell.Theme.GetLevelColor(ratio) : cell.Theme.Accent;
         DrawBar(cell, ratio, freshness.GetColor(color, cell.Theme));
-        cell.DrawNumber(Quantity.Percent(ratio, cell.Buffer), cell.GetStyle(freshness.GetColor(cell.Theme.GetLevelColor(ratio), cell.Theme)));
+        cell.DrawNumber(
+            Quantity.Percent(ratio, cell.Buffer), cell.GetStyle(freshness.GetColor(cell.Theme.GetLevelColor(ratio), cell.Theme)));
     }
 
     /// <summary>Draws a value with its unit. Inbound and outbound rates use different colors.</summary>
@@ -135,7 +141,8 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
                     "By/s" => (Math.Max(minWidth, 8), 9),
                     _ => (minWidth, minWidth + 1),
                 };
-                return new Column(Heading, preferredWidth, preferredWidth, Math.Max(minWidth, maxWidth), column.ListRank ?? 6, RightAligned: true);
+                return new Column(
+                    Heading, preferredWidth, preferredWidth, Math.Max(minWidth, maxWidth), column.ListRank ?? 6, RightAligned: true);
             }
         }
 

@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Drawing;
 using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
@@ -50,7 +49,11 @@ internal sealed class FormTextField : TextField
         var textElements = StringInfo.ParseCombiningCharacters(Text);
         var cursor = InsertionPoint < textElements.Length ? textElements[InsertionPoint] : Text.Length;
         InputLineRenderer.Draw(
-            new Screen(App!.Driver!.GetOutputBuffer()), new Rect(bounds.X, bounds.Y, bounds.Width, 1), Text, HasFocus ? cursor : -1, _theme);
+            new Screen(App!.Driver!.GetOutputBuffer()),
+            new Rect(bounds.X, bounds.Y, bounds.Width, 1),
+            Text,
+            HasFocus ? cursor : -1,
+            _theme);
         return true;
     }
 }
@@ -119,7 +122,9 @@ internal sealed class FormButton(Theme theme) : Button
         var bounds = FrameToScreen();
         var style = HasFocus
             ? new Style(
-                theme.IsMonochrome ? Rgb.Default : theme.Panel, theme.IsMonochrome ? Rgb.Default : theme.Accent, TextStyle.Bold | theme.SelectionAttributes)
+                theme.IsMonochrome ? Rgb.Default : theme.Panel,
+                theme.IsMonochrome ? Rgb.Default : theme.Accent,
+                TextStyle.Bold | theme.SelectionAttributes)
             : new Style(theme.Accent, theme.IsMonochrome ? Rgb.Default : theme.Selection);
         new Screen(App!.Driver!.GetOutputBuffer()).DrawText(bounds.X, bounds.Y, $" {Text} ", style);
         return true;

@@ -1,6 +1,3 @@
-using ClusterMonitor.Tui.Views;
-using Terminal.Gui.Drawing;
-using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
 using Terminal.Gui.Views;
 

@@ -56,7 +56,8 @@ internal sealed record RuleDraft
         fields.Add(new("severity", CreateScalar(Severity)));
         if (Nodes.Trim() is not ("" or "*"))
         {
-            fields.Add(new("nodes", new HoconObject([new("name", CreateArray(Nodes.Split(' ', StringSplitOptions.RemoveEmptyEntries)))], Origin)));
+            fields.Add(
+                new("nodes", new HoconObject([new("name", CreateArray(Nodes.Split(' ', StringSplitOptions.RemoveEmptyEntries)))], Origin)));
         }
 
         fields.Add(new("text", CreateScalar($"{{node}}: {Metric.Title} is {{value}}, {(IsAbove ? "above" : "below")} {{limit}}")));

@@ -12,11 +12,15 @@ internal sealed class RuleForm : Form
     private static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(60);
 
     private readonly FormField _metric;
-    private readonly FormField _comparison = new("Condition", "above", "Press Space to select above or below") { Options = ["above", "below"] };
+    private readonly FormField _comparison = new(
+        "Condition", "above", "Press Space to select above or below")
+    { Options = ["above", "below"] };
     private readonly FormField _threshold;
     private readonly FormField _duration = new("Duration", "1m", "How long the condition must hold before firing: 30s, 5m, 1h");
     private readonly FormField _nodes = new("Nodes", "*", "Name patterns such as web-* db-1, or * for all nodes");
-    private readonly FormField _severity = new("Severity", "warning", "Press Space to select info, warning or critical") { Options = ["info", "warning", "critical"] };
+    private readonly FormField _severity = new(
+        "Severity", "warning", "Press Space to select info, warning or critical")
+    { Options = ["info", "warning", "critical"] };
     private readonly FormField _name = new("Name", "", "Leave empty to generate a name");
     private string _replayedRule = "";
     private bool _isSaved;
@@ -93,7 +97,8 @@ internal sealed class RuleForm : Form
         }
 
         var firingsByNode = replay.Firings.GroupBy(f => f.Node).OrderByDescending(g => g.Count()).ToList();
-        var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} {g.Count()}x")) + (firingsByNode.Count > 3 ? " and more" : "");
+        var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} {g.Count()}x"))
+            + (firingsByNode.Count > 3 ? " and more" : "");
         return $"Would have fired {(replay.Total == 1 ? "once" : $"{replay.Total} times")} in the last 24 hours on {firingsByNode.Count} "
             + $"of {replay.Nodes} {(replay.Nodes == 1 ? "node" : "nodes")}: {topNodes}."
             + (replay.Total > 20 ? " This rule may be too noisy." : "");
@@ -107,7 +112,8 @@ internal sealed class RuleForm : Form
         }
         else if (_replayedRule != draft.ToHocon())
         {
-            Message = new FormMessage(Message.IsSuccess == false ? Message.Text : "testing the rule against the last 24 hours; please wait", Message.IsSuccess);
+            Message = new FormMessage(
+                Message.IsSuccess == false ? Message.Text : "testing the rule against the last 24 hours; please wait", Message.IsSuccess);
         }
         else
         {

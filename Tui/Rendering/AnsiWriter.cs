@@ -108,7 +108,8 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
             if (unchangedCount > 0)
             {
                 x += unchangedCount;
-                if (x < next.Length && unchangedCount <= MaxRewriteGap && _cursorX == x - unchangedCount && _cursorY == y && IsInCurrentStyle(next.Slice(x - unchangedCount, unchangedCount)))
+                if (x < next.Length && unchangedCount <= MaxRewriteGap && _cursorX == x - unchangedCount && _cursorY == y
+                    && IsInCurrentStyle(next.Slice(x - unchangedCount, unchangedCount)))
                 {
                     for (var i = x - unchangedCount; i < x; i++)
                     {

@@ -16,7 +16,8 @@ internal static class Graphemes
     // This range covers Latin, box drawing, block and braille characters, which account for almost all output.
     private static readonly string?[] CommonCache = new string?[0x2900];
     private static readonly HashSet<string> RareCache = new(StringComparer.Ordinal);
-    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> RareCacheLookup = RareCache.GetAlternateLookup<ReadOnlySpan<char>>();
+    private static readonly HashSet<string>.AlternateLookup<ReadOnlySpan<char>> RareCacheLookup =
+        RareCache.GetAlternateLookup<ReadOnlySpan<char>>();
 
     public static string Intern(uint codePoint)
     {

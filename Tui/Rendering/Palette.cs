@@ -58,7 +58,8 @@ internal sealed class Palette(ColorDepth depth)
         int best = 1, bestDistance = int.MaxValue;
         for (var i = 1; i < 15; i++)
         {
-            var distance = SquaredDistance(red - (BasicColors[i] >> 16), green - ((BasicColors[i] >> 8) & 255), blue - (BasicColors[i] & 255));
+            var distance = SquaredDistance(
+                red - (BasicColors[i] >> 16), green - ((BasicColors[i] >> 8) & 255), blue - (BasicColors[i] & 255));
             if (i is not (7 or 8) && distance < bestDistance)
             {
                 best = i;

@@ -10,11 +10,12 @@ internal sealed class ThemeCatalog
 
     private const string ConfigKey = "monitor.dashboard.themes";
 
-    private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes = ImmutableSortedDictionary<string, ThemeColors>.Empty
-        .Add("dark", ThemeColors.Dark)
-        .Add("light", ThemeColors.Light)
-        .Add("contrast", ThemeColors.HighContrast)
-        .Add("colour-blind", ThemeColors.ColorBlind);
+    private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes =
+        ImmutableSortedDictionary<string, ThemeColors>.Empty
+            .Add("dark", ThemeColors.Dark)
+            .Add("light", ThemeColors.Light)
+            .Add("contrast", ThemeColors.HighContrast)
+            .Add("colour-blind", ThemeColors.ColorBlind);
 
     private static readonly (string Name, Func<ThemeColors, uint, ThemeColors> Set)[] Roles =
     [
@@ -53,7 +54,8 @@ internal sealed class ThemeCatalog
         return new ThemeCatalog(themes, IsLightBackground(getEnvironmentVariable("COLORFGBG")));
     }
 
-    public ThemeColors? Find(string name) => name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(name);
+    public ThemeColors? Find(string name) =>
+        name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(name);
 
     /// <summary>
     /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c> with the background last. Colors 7 and 15 are white.
@@ -100,7 +102,8 @@ internal sealed class ThemeCatalog
             : throw CreateInvalidValueError(value, key, "a quoted color such as \"#73daca\"");
 
     private static UserError CreateInvalidValueError(HoconValue value, string key, string expected) =>
-        new($"{value.Origin}: invalid value {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)} for {ConfigKey}.{key}; expected {expected}")
+        new($"{value.Origin}: invalid value {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)} for {ConfigKey}.{key}; "
+            + $"expected {expected}")
         {
             ExitCode = ExitCodes.Usage,
         };

@@ -28,7 +28,8 @@ internal sealed class AlertCurve
         }
 
         var alertEndMs = alert.ResolvedMs > 0 ? alert.ResolvedMs : nowMs;
-        var paddingMs = Math.Clamp((alertEndMs - alert.SinceMs) / 3, (long)MinPadding.TotalMilliseconds, (long)MaxPadding.TotalMilliseconds);
+        var paddingMs = Math.Clamp(
+            (alertEndMs - alert.SinceMs) / 3, (long)MinPadding.TotalMilliseconds, (long)MaxPadding.TotalMilliseconds);
         var fromMs = alert.SinceMs - paddingMs;
         var toMs = Math.Min(nowMs, alertEndMs + paddingMs);
         var stepMs = Math.Max(1, (toMs - fromMs) / TargetPointCount / 1000) * 1000;

@@ -149,13 +149,14 @@ internal sealed class AppState
     /// <summary>Returns the active requests for the fleet, the alerts, the selected point in time, and the current form and view.</summary>
     public IEnumerable<SeedRequest> GetRequests()
     {
-        yield return new SeedRequest("fleet", LiveFleet.CreatePull(MaxWaitMs, LiveFleet.Count > FullUpdateNodeLimit ? CreateViewport() : null), response =>
-        {
-            if (response is FleetFrame frame)
+        yield return new SeedRequest(
+            "fleet", LiveFleet.CreatePull(MaxWaitMs, LiveFleet.Count > FullUpdateNodeLimit ? CreateViewport() : null), response =>
             {
-                Apply(frame);
-            }
-        })
+                if (response is FleetFrame frame)
+                {
+                    Apply(frame);
+                }
+            })
         { IsRequired = true, IsPaused = IsFramePending, Interval = CoalesceInterval };
         yield return Alerts.CreateRequest();
         if (History.CreateRequest(Apply) is { } historyRequest)
@@ -225,17 +226,18 @@ internal sealed class AppState
     /// <summary>Queues a command for the seed and shows the result as the <see cref="Notice"/>.</summary>
     public void SendCommand(IMessage command) => SendCommand(command, (text, succeeded) => Notice = (text, succeeded));
 
-    public void SendCommand(IMessage command, Action<string, bool> onCompleted) => PendingCommands.Enqueue(new SeedRequest("order", WithUser(command), response =>
-    {
-        var (text, succeeded) = response switch
+    public void SendCommand(IMessage command, Action<string, bool> onCompleted) =>
+        PendingCommands.Enqueue(new SeedRequest("order", WithUser(command), response =>
         {
-            OperatorDone done => (done.Text, true),
-            QueryRefused refused => (refused.Text, false),
-            _ => ("no response from the seed; the command may or may not have been applied", false),
-        };
-        onCompleted(text, succeeded);
-    })
-    { Timeout = CommandTimeout });
+            var (text, succeeded) = response switch
+            {
+                OperatorDone done => (done.Text, true),
+                QueryRefused refused => (refused.Text, false),
+                _ => ("no response from the seed; the command may or may not have been applied", false),
+            };
+            onCompleted(text, succeeded);
+        })
+        { Timeout = CommandTimeout });
 
     public bool TrySetTheme(string name)
     {
@@ -348,7 +350,8 @@ internal sealed class AppState
     private FleetSight CreateViewport()
     {
         var viewport = Nodes.CreateViewport(Node.Id);
-        viewport.LeftAlone = !View.ShowsAllNodes && Nodes.FilterText.Length == 0 && Clock.Time.GetElapsedTime(_lastInputTimestamp) > IdleTimeout;
+        viewport.LeftAlone = !View.ShowsAllNodes && Nodes.FilterText.Length == 0
+            && Clock.Time.GetElapsedTime(_lastInputTimestamp) > IdleTimeout;
         return viewport;
     }
 }

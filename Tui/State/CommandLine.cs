@@ -79,7 +79,8 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
                 isSelected ? theme.Selection : theme.IsMonochrome ? Rgb.Default : theme.Panel,
                 isSelected ? theme.SelectionAttributes : default);
             screen.DrawField(area.X + 1, area.Y + i, text, nameWidth, style.Bold);
-            screen.DrawField(area.X + nameWidth + 2, area.Y + i, description, width - nameWidth - 3, isSelected ? style : new Style(theme.Muted));
+            screen.DrawField(
+                area.X + nameWidth + 2, area.Y + i, description, width - nameWidth - 3, isSelected ? style : new Style(theme.Muted));
         }
     }
 
@@ -133,9 +134,12 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
     }
 
     private void MoveSelection(int offset) =>
-        SelectedIndex = _suggestions.Count == 0 ? -1 : SelectedIndex < 0 ? 0 : (SelectedIndex + offset + _suggestions.Count) % _suggestions.Count;
+        SelectedIndex = _suggestions.Count == 0
+            ? -1
+            : SelectedIndex < 0 ? 0 : (SelectedIndex + offset + _suggestions.Count) % _suggestions.Count;
 
-    private void AcceptSuggestion(Suggestion suggestion) => _prompt.SetText(_prompt.Text[..(_prompt.Text.LastIndexOf(' ') + 1)] + suggestion.Text + " ");
+    private void AcceptSuggestion(Suggestion suggestion) =>
+        _prompt.SetText(_prompt.Text[..(_prompt.Text.LastIndexOf(' ') + 1)] + suggestion.Text + " ");
 
     private void UpdateSuggestions(AppState state)
     {
@@ -149,7 +153,8 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
         var (name, _) = Split(text);
         if (!text.Contains(' ', StringComparison.Ordinal))
         {
-            return FilterSuggestions(available.Select(c => new Suggestion(c.Name, c.Arguments.Length > 0 ? $"{c.Arguments}  {c.Description}" : c.Description)), text);
+            return FilterSuggestions(available.Select(
+                c => new Suggestion(c.Name, c.Arguments.Length > 0 ? $"{c.Arguments}  {c.Description}" : c.Description)), text);
         }
 
         if (available.FirstOrDefault(c => c.Name == name) is not { } command)
@@ -160,7 +165,8 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
         var parts = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var partialArg = text.EndsWith(' ') ? "" : parts[^1];
         var completedArgs = parts[1..(text.EndsWith(' ') ? parts.Length : parts.Length - 1)];
-        return FilterSuggestions(command.GetCompletions(state, completedArgs).Select(c => new Suggestion(c, "")), partialArg).Where(s => s.Text != partialArg);
+        return FilterSuggestions(command.GetCompletions(state, completedArgs).Select(c => new Suggestion(c, "")), partialArg)
+            .Where(s => s.Text != partialArg);
     }
 
     private static IEnumerable<Suggestion> FilterSuggestions(IEnumerable<Suggestion> suggestions, string input) => suggestions

@@ -12,9 +12,11 @@ internal sealed class DetailMetrics
             _values.Add((detail.Metrics[i], detail.Current[i]));
         }
 
-        Filesystems = [.. GetAttributeValues("system.filesystem.utilization", "mountpoint").Select(GetFilesystemUsage).OrderByDescending(f => f.Fraction)];
+        Filesystems = [.. GetAttributeValues("system.filesystem.utilization", "mountpoint").Select(GetFilesystemUsage)
+            .OrderByDescending(f => f.Fraction)];
         Disks = [.. GetAttributeValues("system.disk.io", "device").Select(GetDiskActivity).OrderByDescending(d => d.Busy)];
-        Interfaces = [.. GetAttributeValues("system.network.io", "device").Select(GetInterfaceActivity).OrderByDescending(i => i.Receive + i.Transmit)];
+        Interfaces = [.. GetAttributeValues("system.network.io", "device").Select(GetInterfaceActivity)
+            .OrderByDescending(i => i.Receive + i.Transmit)];
         Temperatures = [.. GetSensors()];
         Hardware = HardwarePart.FromMetrics(_values);
         CustomMetrics = [.. _values.Where(m => !m.Metric.Name.Contains('.', StringComparison.Ordinal)).Select(CreateCustomMetric)];
@@ -77,7 +79,8 @@ internal sealed class DetailMetrics
         var (metric, value) = entry;
         var labels = string.Join(' ', metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
         var rateSuffix = metric.Kind == MetricKindProto.MetricKindCounter ? "/s" : "";
-        return new CustomMetric($"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rateSuffix));
+        return new CustomMetric(
+            $"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rateSuffix));
     }
 
     private string FormatUpdateStatus()

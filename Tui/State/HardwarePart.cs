@@ -39,7 +39,8 @@ internal sealed record HardwarePart(string Name, string Readings, string State, 
             FormatReading("hw.physical_disk.endurance_utilization", "1", " life remaining"),
         ];
         var states = values.Where(v => v.Metric.Name == "hw.status").ToList();
-        var (_, label, severityLevel) = Array.Find(ReportedStates, s => states.Exists(v => v.Value > 0 && GetAttribute(v.Metric, "state") == s.State));
+        var (_, label, severityLevel) = Array.Find(
+            ReportedStates, s => states.Exists(v => v.Value > 0 && GetAttribute(v.Metric, "state") == s.State));
         var isSuspended = type == "gpu" && double.IsNaN(GetValue("hw.gpu.utilization"));
         label ??= isSuspended ? "suspended" : states.Exists(v => !double.IsNaN(v.Value)) ? "ok" : "";
         return new HardwarePart($"{type} {device}", string.Join("  ", readings.Where(f => f.Length > 0)), label, severityLevel);

@@ -1,5 +1,4 @@
 using System.Collections;
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.State;
@@ -68,5 +67,6 @@ internal sealed class KeyMap : IEnumerable
     private bool TryFind(Key key, out KeyBinding binding) =>
         key.TypedRune is { } typed
             ? _bindings.TryGet(Key.FromRune(typed), out binding)
-            : _bindings.TryGet(key, out binding) || (key.WithoutModifiers.TypedRune is null && _bindings.TryGet(key.WithoutModifiers, out binding));
+            : _bindings.TryGet(key, out binding)
+                || (key.WithoutModifiers.TypedRune is null && _bindings.TryGet(key.WithoutModifiers, out binding));
 }

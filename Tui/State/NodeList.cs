@@ -106,7 +106,8 @@ internal sealed class NodeList : RowList<FleetRow>
         _structureVersion = fleet.StructureVersion;
         _frameCount = fleet.FrameCount;
         var rankInputs = (fleet.Counts, GetAlertsVersion());
-        var orderMayHaveChanged = _filter.Text.Length > 0 || SortColumn.IsNumeric || (SortColumn == NodeColumn.State && rankInputs != _lastRankInputs);
+        var orderMayHaveChanged = _filter.Text.Length > 0 || SortColumn.IsNumeric
+            || (SortColumn == NodeColumn.State && rankInputs != _lastRankInputs);
         if (nodeSetChanged || _needsSort || (orderMayHaveChanged && second != _lastSortSecond))
         {
             _lastSortSecond = second;

@@ -52,7 +52,9 @@ internal sealed class NodeViewState
             yield break;
         }
 
-        yield return new SeedRequest($"node {id}", new NodeQuery { Node = id }, response => HandleDetailResponse(id, response)) { Interval = DetailPollInterval };
+        yield return new SeedRequest(
+            $"node {id}", new NodeQuery { Node = id }, response => HandleDetailResponse(id, response))
+        { Interval = DetailPollInterval };
         var range = Range;
         var atMs = _clock.SelectedTimeMs;
         foreach (var (i, chart) in Charts.Index())
@@ -74,7 +76,9 @@ internal sealed class NodeViewState
         if (atMs is { } processesAtMs)
         {
             yield return new SeedRequest(
-                $"processes then {id} {processesAtMs}", new ProcessesQuery { Node = id, TimeMs = processesAtMs }, response => HandleProcessesResponse(id, response))
+                $"processes then {id} {processesAtMs}",
+                new ProcessesQuery { Node = id, TimeMs = processesAtMs },
+                response => HandleProcessesResponse(id, response))
             {
                 Timeout = HistoryTimeout,
                 QueueName = "processes",
@@ -190,7 +194,9 @@ internal sealed class NodeViewState
             return;
         }
 
-        _historicalResponses = _historicalResponses.AtMs == atMs && _historicalResponses.Parts.Length == chunkCount ? _historicalResponses : (atMs, new object?[chunkCount]);
+        _historicalResponses = _historicalResponses.AtMs == atMs && _historicalResponses.Parts.Length == chunkCount
+            ? _historicalResponses
+            : (atMs, new object?[chunkCount]);
         _historicalResponses.Parts[chunkIndex] = response;
         if (_historicalResponses.Parts.All(p => p is not null))
         {

@@ -48,7 +48,8 @@ internal sealed record Preferences
         var origin = new HoconOrigin("preferences", 0, 0);
         return new HoconObject(
             [
-                new("theme", CreateScalar(Theme)), new("sort", CreateScalar(Sort)), new("descending", CreateScalar(Descending ? "on" : "off")),
+                new("theme", CreateScalar(Theme)), new("sort", CreateScalar(Sort)),
+                new("descending", CreateScalar(Descending ? "on" : "off")),
                 new("filter", CreateScalar(Filter)), new("zoom", CreateScalar(Zoom)),
                 new("columns", new HoconArray([.. Columns.Split('\n').Select(CreateScalar)], origin)),
             ],
@@ -122,5 +123,6 @@ internal sealed class PreferencesFile(string path)
 
     /// <summary>Returns a task that completes when the pending write has succeeded or failed.</summary>
     public Task FlushAsync() =>
-        _writeTask.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _writeTask.ContinueWith(
+            static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 }

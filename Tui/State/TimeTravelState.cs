@@ -56,17 +56,18 @@ internal sealed class TimeTravelState(Clock clock)
 
         var partialFleet = _partialFleet?.TimeMs == atMs ? _partialFleet : null;
         var continuationToken = partialFleet?.More ?? "";
-        return new SeedRequest($"past {atMs} {continuationToken}", new FleetAtQuery { TimeMs = atMs, Parts = true, After = continuationToken }, response =>
-        {
-            if (response is FleetAt part)
+        return new SeedRequest(
+            $"past {atMs} {continuationToken}", new FleetAtQuery { TimeMs = atMs, Parts = true, After = continuationToken }, response =>
             {
-                AppendPart(partialFleet, part, onLoaded);
-            }
-            else
-            {
-                SetError(atMs, response is QueryRefused refused ? refused.Text : "no response from the seed");
-            }
-        })
+                if (response is FleetAt part)
+                {
+                    AppendPart(partialFleet, part, onLoaded);
+                }
+                else
+                {
+                    SetError(atMs, response is QueryRefused refused ? refused.Text : "no response from the seed");
+                }
+            })
         {
             // Requests share a queue, so holding down an arrow key requests only the latest selected time.
             Timeout = RequestTimeout,

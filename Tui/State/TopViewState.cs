@@ -51,7 +51,8 @@ internal sealed class TopViewState
     {
         var selection = GetSelection(atMs);
         return new SeedRequest(
-            $"top {selection.Metric.Text} {selection.Range.Name} {TopAggregations.GetName(selection.Aggregation)} {selection.LowestFirst} {atMs}",
+            $"top {selection.Metric.Text} {selection.Range.Name} {TopAggregations.GetName(selection.Aggregation)} {selection.LowestFirst} "
+                + $"{atMs}",
             selection.CreateQuery(nowMs),
             response =>
             {

@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 using Terminal.Gui.ViewBase;
 

@@ -76,7 +76,8 @@ internal static class Dashboard
             loop.RequestExit(ExitReason.Terminated);
         });
         var pollerChannel = new SeedPollerChannel();
-        var callbacks = new WindowCallbacks(pollerChannel.Tell, () => loop.RequestExit(ExitReason.Quit), loop.RequestRedraw, loop.RequestSuspend)
+        var callbacks = new WindowCallbacks(
+            pollerChannel.Tell, () => loop.RequestExit(ExitReason.Quit), loop.RequestRedraw, loop.RequestSuspend)
         {
             Wake = port.Wake,
             CopyToClipboard = text => port.Write(TerminalModes.GetClipboardSequence(text)),
@@ -124,7 +125,8 @@ internal static class Dashboard
             {
                 var link = await linkTask.ConfigureAwait(false);
                 var pollerOptions = new SeedPollerOptions(options.User, options.Version, options.Time) { Failover = link.Failover };
-                var poller = link.System.ActorOf(Props.Create(() => new SeedPoller(link.Router, pollerOptions, window.Post)), "dashboard-asker");
+                var poller = link.System.ActorOf(
+                    Props.Create(() => new SeedPoller(link.Router, pollerOptions, window.Post)), "dashboard-asker");
                 link.System.ActorOf(Props.Create(() => new ConnectionErrorTracker(poller)), "dashboard-link");
                 pollerChannel.Attach(poller);
             }

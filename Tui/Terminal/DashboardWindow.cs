@@ -91,7 +91,8 @@ internal sealed class DashboardWindow : Runnable
         }
 
         var position = mouse.ScreenPosition;
-        if (mouse.IsLeftPress && position.Y == Frame.Height - 1 && Footer.GetKeyAt(position.X, Frame.Width, _state, _state.Theme) is { } key)
+        if (mouse.IsLeftPress && position.Y == Frame.Height - 1
+            && Footer.GetKeyAt(position.X, Frame.Width, _state, _state.Theme) is { } key)
         {
             HandleKey(key);
         }

@@ -5,8 +5,8 @@ namespace ClusterMonitor.Tui.Terminal;
 /// frame is drawn when the response arrives. Without this, a slow connection queues frames and delays key presses by up to half a minute.
 /// </summary>
 /// <remarks>
-/// The next frame is drawn anyway after <see cref="ResponseTimeout"/>. After several consecutive timeouts, status requests are disabled until a
-/// response arrives. A shorter timeout applies to a terminal that has never responded.
+/// The next frame is drawn anyway after <see cref="ResponseTimeout"/>. After several consecutive timeouts, status requests are disabled
+/// until a response arrives. A shorter timeout applies to a terminal that has never responded.
 /// </remarks>
 internal sealed class FlowControl
 {

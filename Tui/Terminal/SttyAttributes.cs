@@ -21,7 +21,8 @@ internal static class SttyAttributes
 
         for (var i = 0; i < ControlCharacterCount; i++)
         {
-            text.Append(CultureInfo.InvariantCulture, $"{termios[LineDisciplineOffset + 1 + i]:x}{(i + 1 < ControlCharacterCount ? ":" : "")}");
+            text.Append(
+                CultureInfo.InvariantCulture, $"{termios[LineDisciplineOffset + 1 + i]:x}{(i + 1 < ControlCharacterCount ? ":" : "")}");
         }
 
         return text.ToString();

@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.App;
 using Terminal.Gui.Drivers;
 
@@ -108,7 +107,8 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
         driver
             .GetInputProcessor()
             .GetParser()
-            .ExpectResponse(StatusResponseTerminator, FlowControl.StatusOkValue, _ => _frameSender.OnResponseReceived(), null, persistent: true);
+            .ExpectResponse(
+                StatusResponseTerminator, FlowControl.StatusOkValue, _ => _frameSender.OnResponseReceived(), null, persistent: true);
         port.Write(TerminalModes.GetSetupSequence(options.EnableMouse));
         _window.DrawComplete += (_, _) =>
         {
@@ -179,7 +179,9 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
     {
         var hasPendingWork = _app.Driver!.GetInputProcessor().GetParser().State != AnsiResponseParserState.Normal
             || _app.TimedEvents!.Timeouts.Count > 0;
-        var timeoutMs = _window.NeedsDraw ? 0 : hasPendingWork || _exitStartTimestamp != 0 ? ShortPollIntervalMs : 1000 + TickOffsetMs - _time.GetUtcNow().Millisecond;
+        var timeoutMs = _window.NeedsDraw
+            ? 0
+            : hasPendingWork || _exitStartTimestamp != 0 ? ShortPollIntervalMs : 1000 + TickOffsetMs - _time.GetUtcNow().Millisecond;
         if (_frameSender.TimeUntilNextFrame is { } untilNextFrame)
         {
             timeoutMs = Math.Min(timeoutMs, (int)untilNextFrame.TotalMilliseconds + 1);

@@ -11,7 +11,8 @@ internal static class TerminalModes
     /// <summary>
     /// Returns the xterm OSC 52 sequence that copies text to the clipboard. Terminals without support ignore the sequence.
     /// </summary>
-    public static byte[] GetClipboardSequence(string text) => Encoding.ASCII.GetBytes($"\e]52;c;{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}\a");
+    public static byte[] GetClipboardSequence(string text) =>
+        Encoding.ASCII.GetBytes($"\e]52;c;{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}\a");
 
     /// <summary>
     /// Returns the sequence that enables the alternate screen and bracketed paste, hides the cursor and disables line wrapping. Mouse

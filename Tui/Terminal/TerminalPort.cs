@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using ClusterMonitor.Tui.Views;
 
 namespace ClusterMonitor.Tui.Terminal;
 

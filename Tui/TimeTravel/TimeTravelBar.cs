@@ -13,7 +13,9 @@ internal static class TimeTravelBar
 
         screen.Fill(new Rect(0, y, screen.Width, 1), theme.IsMonochrome ? Rgb.Default : theme.Panel);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var badgeStyle = theme.IsMonochrome ? new Style(0, 0, TextStyle.Reverse | TextStyle.Bold) : new Style(theme.Panel, theme.Warn, TextStyle.Bold);
+        var badgeStyle = theme.IsMonochrome
+            ? new Style(0, 0, TextStyle.Reverse | TextStyle.Bold)
+            : new Style(theme.Panel, theme.Warn, TextStyle.Bold);
         var x = screen.DrawText(1, y, " HISTORY ", badgeStyle) + 1;
         x = screen.DrawText(x, y, state.Clock.FormatTimestamp(atMs, buffer), new Style(theme.Warn).Bold) + 2;
         x = screen.DrawText(

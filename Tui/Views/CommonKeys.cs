@@ -21,7 +21,9 @@ internal static class CommonKeys
     public static readonly ViewKey Time = new("←→", "time", 0);
     public static readonly ViewKey Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
 
-    public static readonly ViewKey NewAlert = new('w', "new alert", 0, static state => state.Form = CreateRuleForm(state)) { RequiresOperator = true };
+    public static readonly ViewKey NewAlert = new(
+        'w', "new alert", 0, static state => state.Form = CreateRuleForm(state))
+    { RequiresOperator = true };
 
     public static readonly ViewKey AddNode =
         new('a', "add node", 0, static state => state.Form = new TokenForm()) { RequiresOperator = true };

@@ -17,7 +17,8 @@ internal static class Footer
         var x = 1;
         if (GetNotice(state) is { Text.Length: > 0 } notice)
         {
-            screen.DrawField(x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.IsSuccess ? theme.Good : theme.Warn));
+            screen.DrawField(
+                x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.IsSuccess ? theme.Good : theme.Warn));
             x = GetKeyHintsStart(state, screen.Width);
         }
 
@@ -64,7 +65,8 @@ internal static class Footer
 
     private static int MeasureWidth(string notice, int width) => Math.Min(DisplayWidth.GetTextWidth(notice), width - 2);
 
-    private static int MeasureWidth(ViewKey key, Theme theme) => DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
+    private static int MeasureWidth(ViewKey key, Theme theme) =>
+        DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
 
     private static void DrawPrompt(Screen screen, int y, Prompt prompt, Theme theme)
     {

@@ -137,7 +137,8 @@ internal static class Header
             if (count > 0 && x - length >= left)
             {
                 x -= length;
-                screen.DrawText(x, 0, buffer[..length], new Style(state.IsStale ? theme.Muted : AlertColors.GetColor(severity, theme)).Bold);
+                screen.DrawText(
+                    x, 0, buffer[..length], new Style(state.IsStale ? theme.Muted : AlertColors.GetColor(severity, theme)).Bold);
                 x -= 2;
             }
         }
@@ -158,7 +159,8 @@ internal static class Header
         return label.Length + 1;
     }
 
-    private static void DrawCount(Screen screen, int x, AvailabilityState availability, int count, bool showLabels, bool isStale, Theme theme)
+    private static void DrawCount(
+        Screen screen, int x, AvailabilityState availability, int count, bool showLabels, bool isStale, Theme theme)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var style = new Style(isStale ? theme.Muted : theme.GetStateColor(availability));
@@ -197,7 +199,8 @@ internal static class Header
             { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Bad),
             { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warn),
             { LiveFleet.Seed.FramesShed: > 0 } =>
-                ($"{Quantity.Say(state.LiveFleet.Seed.FramesShed, "{sample}")} dropped in the last minute: an agent exceeded its rate limit", theme.Warn),
+                ($"{Quantity.Say(state.LiveFleet.Seed.FramesShed, "{sample}")} dropped in the last minute: "
+                    + $"an agent exceeded its rate limit", theme.Warn),
             _ => ("", 0u),
         };
         if (text.Length == 0)

@@ -2,7 +2,6 @@ using ClusterMonitor.Tui.Forms;
 using ClusterMonitor.Tui.TimeTravel;
 using ClusterMonitor.Tui.Views.Alerts;
 using ClusterMonitor.Tui.Views.Help;
-using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Views;
 
@@ -17,12 +16,19 @@ internal static class Input
         {
             "switch view",
             new ViewKey(
-                "1 2 3 …  Tab", "", 0, (Key.Tab, static state => CycleTab(state, 1)), (Key.Tab.WithShift, static state => CycleTab(state, -1)))
+                "1 2 3 …  Tab",
+                "",
+                0,
+                (Key.Tab, static state => CycleTab(state, 1)),
+                (Key.Tab.WithShift, static state => CycleTab(state, -1)))
         },
         { "toggle help", new ViewKey("?", "", 0, ('?', ToggleHelp), (Key.F1, ToggleHelp)) },
         { "open the command line; Tab completes", new ViewKey(':', "", 0, static state => state.CommandInput.Begin(state)) },
         { "redraw the screen", new ViewKey("Ctrl-L", "", 0, (Key.L.WithCtrl, static state => state.RedrawRequested = true)) },
-        { "suspend to the shell; resume with fg", new ViewKey("Ctrl-Z", "", 0, (Key.Z.WithCtrl, static state => state.SuspendRequested = true)) },
+        {
+            "suspend to the shell; resume with fg",
+            new ViewKey("Ctrl-Z", "", 0, (Key.Z.WithCtrl, static state => state.SuspendRequested = true))
+        },
         { "quit", new ViewKey("q  Ctrl-C", "", 0, ('q', Quit), (Key.C.WithCtrl, Quit)) },
     });
 

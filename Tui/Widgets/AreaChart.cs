@@ -187,7 +187,8 @@ internal static class AreaChart
         return written;
     }
 
-    private static void DrawBraille(Screen screen, Rect plot, Theme theme, uint color, ReadOnlySpan<double> values, double scale, bool isStale)
+    private static void DrawBraille(
+        Screen screen, Rect plot, Theme theme, uint color, ReadOnlySpan<double> values, double scale, bool isStale)
     {
         for (var cellX = 0; cellX < plot.Width; cellX++)
         {
@@ -228,7 +229,8 @@ internal static class AreaChart
 
     private static uint GetRightDotMask(int dots) => dots switch { <= 0 => 0, 1 => 0x80, 2 => 0xA0, 3 => 0xB0, _ => 0xB8 };
 
-    private static void DrawBlocks(Screen screen, Rect plot, Theme theme, uint color, ReadOnlySpan<double> values, double scale, bool isStale)
+    private static void DrawBlocks(
+        Screen screen, Rect plot, Theme theme, uint color, ReadOnlySpan<double> values, double scale, bool isStale)
     {
         var columns = Math.Min(values.Length / 2, plot.Width);
         for (var i = 0; i < columns; i++)

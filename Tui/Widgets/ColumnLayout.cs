@@ -6,7 +6,8 @@ namespace ClusterMonitor.Tui.Widgets;
 /// <param name="Priority">
 /// Columns with higher values are hidden first when space is limited. A column with priority 0 is never hidden.
 /// </param>
-internal readonly record struct Column(string Title, int MinWidth, int PreferredWidth, int MaxWidth, int Priority, bool RightAligned = false);
+internal readonly record struct Column(
+    string Title, int MinWidth, int PreferredWidth, int MaxWidth, int Priority, bool RightAligned = false);
 
 /// <summary>The position of a table column. A width of zero means that the column is hidden.</summary>
 internal readonly record struct ColumnPosition(int X, int Width)

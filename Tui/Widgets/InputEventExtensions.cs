@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Drivers;
 using Terminal.Gui.Input;
 
@@ -24,7 +23,8 @@ internal static class InputEventExtensions
         public bool IsLeftPress => mouse.Action == MouseFlags.LeftButtonPressed;
 
         /// <summary>The number of rows to scroll. Positive values scroll down and negative values scroll up.</summary>
-        public int WheelDelta => mouse.Action switch { MouseFlags.WheeledDown => RowsPerWheelNotch, MouseFlags.WheeledUp => -RowsPerWheelNotch, _ => 0 };
+        public int WheelDelta =>
+            mouse.Action switch { MouseFlags.WheeledDown => RowsPerWheelNotch, MouseFlags.WheeledUp => -RowsPerWheelNotch, _ => 0 };
 
         private MouseFlags Action => mouse.Flags & ~(MouseFlags.Shift | MouseFlags.Alt | MouseFlags.Ctrl);
     }

@@ -8,7 +8,13 @@ internal readonly record struct ChartLine(uint Color, char Letter, ReadOnlyMemor
 internal static class LineChart
 {
     public static void Draw(
-        Screen screen, Rect area, Theme theme, ChartStyle style, IReadOnlyList<ChartLine> lines, TimeSpan range, ReadOnlySpan<char> endLabel)
+        Screen screen,
+        Rect area,
+        Theme theme,
+        ChartStyle style,
+        IReadOnlyList<ChartLine> lines,
+        TimeSpan range,
+        ReadOnlySpan<char> endLabel)
     {
         var inner = Panel.Draw(screen, area, theme, style.Title);
         var peak = lines.Select(l => AreaChart.GetMax(l.Values.Span)).DefaultIfEmpty().Max();

@@ -2,7 +2,8 @@ namespace ClusterMonitor.Tui.Widgets;
 
 internal static class Panel
 {
-    public static Rect Draw(Screen screen, Rect area, Theme theme, string title, ReadOnlySpan<char> note = default, bool highlighted = false)
+    public static Rect Draw(
+        Screen screen, Rect area, Theme theme, string title, ReadOnlySpan<char> note = default, bool highlighted = false)
     {
         if (area.Width < 2 || area.Height < 2)
         {
@@ -36,7 +37,8 @@ internal static class Panel
     public static void DrawMessage(Screen screen, Rect inner, string text, Theme theme)
     {
         var width = Math.Min(inner.Width - 2, DisplayWidth.GetTextWidth(text));
-        screen.DrawField(inner.X + Math.Max(1, (inner.Width - width) / 2), inner.Y + (inner.Height / 2), text, width, new Style(theme.Muted));
+        screen.DrawField(
+            inner.X + Math.Max(1, (inner.Width - width) / 2), inner.Y + (inner.Height / 2), text, width, new Style(theme.Muted));
     }
 
     /// <summary>Draws text on the bottom border of a panel.</summary>

@@ -21,7 +21,8 @@ internal static class Sparkline
             }
 
             var level = Math.Clamp((int)(value * theme.SparklineGlyphs.Length), 0, theme.SparklineGlyphs.Length - 1);
-            tableCell.Screen.Put(tableCell.Position.X + i, tableCell.Y, theme.SparklineGlyphs[level], tableCell.GetStyle(isStale ? theme.Faint : theme.GetHeatColor(value)));
+            tableCell.Screen.Put(tableCell.Position.X
+                + i, tableCell.Y, theme.SparklineGlyphs[level], tableCell.GetStyle(isStale ? theme.Faint : theme.GetHeatColor(value)));
         }
     }
 }

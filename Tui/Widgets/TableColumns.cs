@@ -80,14 +80,16 @@ internal sealed class TableColumns(params Column[] columns)
 /// <summary>A table cell. Drawing has no effect if the cell's column is hidden.</summary>
 /// <param name="DefaultStyle">The default text style, which includes the selection background if the row is selected.</param>
 /// <param name="NameStyle">The style for the row's name, which is bold if the row is selected.</param>
-internal readonly record struct TableCell(Screen Screen, ColumnPosition Position, int Y, Style DefaultStyle, Style NameStyle, Theme Theme, char[] Buffer)
+internal readonly record struct TableCell(
+    Screen Screen, ColumnPosition Position, int Y, Style DefaultStyle, Style NameStyle, Theme Theme, char[] Buffer)
 {
     public Style MutedStyle => GetStyle(Theme.Muted);
 
     public Style GetStyle(uint color) => DefaultStyle with { Foreground = color };
 
     /// <summary>Formats a timestamp, including the date if it is needed and the column is wide enough.</summary>
-    public ReadOnlySpan<char> FormatTime(long timeMs, Clock clock) => Position.Width >= 15 ? clock.FormatLongTime(timeMs, Buffer) : clock.FormatTimeOfDay(timeMs, Buffer);
+    public ReadOnlySpan<char> FormatTime(long timeMs, Clock clock) =>
+        Position.Width >= 15 ? clock.FormatLongTime(timeMs, Buffer) : clock.FormatTimeOfDay(timeMs, Buffer);
 
     /// <summary>Draws left-aligned text, truncating it with an ellipsis if necessary.</summary>
     public void DrawText(ReadOnlySpan<char> text, Style style) => Screen.DrawField(Position.X, Y, text, Position.Width, style);

@@ -37,7 +37,8 @@ internal static class HoconConcatenation
         return HoconObject.EnsureWithinLimits(new HoconArray([.. lists.SelectMany(l => l.Items)], origin));
     }
 
-    private static HoconScalar JoinText(IReadOnlyList<(HoconNode Part, HoconValue? Value)> parts, HoconOrigin origin, Action<long> chargeWork)
+    private static HoconScalar JoinText(
+        IReadOnlyList<(HoconNode Part, HoconValue? Value)> parts, HoconOrigin origin, Action<long> chargeWork)
     {
         var text = new StringBuilder();
         foreach (var (part, value) in parts)

@@ -37,7 +37,8 @@ internal sealed class HoconParser
         _scanner.SkipTrivia();
         if (_scanner.Peek() == '[')
         {
-            throw new HoconException(_scanner.Origin, "the root of a configuration must be an object with `key = value` fields, not a list");
+            throw new HoconException(
+                _scanner.Origin, "the root of a configuration must be an object with `key = value` fields, not a list");
         }
 
         var hasBraces = _scanner.Peek() == '{' && !_scanner.IsAtEnd;
@@ -100,7 +101,8 @@ internal sealed class HoconParser
         {
             throw new HoconException(
                 _scanner.Origin,
-                $"unexpected {HoconScanner.FormatChar(_scanner.Peek())}; quote strings that contain special characters, and put each {elementName} "
+                $"unexpected {HoconScanner.FormatChar(_scanner.Peek())}; quote strings that contain special characters, "
+                    + $"and put each {elementName} "
                     + "on its own line");
         }
     }
@@ -190,7 +192,8 @@ internal sealed class HoconParser
             ? new ValueNode(new HoconScalar(word, quoted: false, origin))
             : throw new HoconException(
                 origin,
-                $"{HoconScanner.FormatChar(_scanner.Peek())} is not allowed in an unquoted value; quote the value or insert a line break before the character");
+                $"{HoconScanner.FormatChar(_scanner.Peek())} is not allowed in an unquoted value; "
+                    + $"quote the value or insert a line break before the character");
     }
 
     private ArrayNode ParseArray(int depth)

@@ -183,7 +183,8 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         {
             ValueNode value => value.Value,
             ObjectNode o => ResolveObject(o),
-            ArrayNode array => HoconObject.EnsureWithinLimits(new HoconArray([.. array.Items.Select(ResolveNode).OfType<HoconValue>()], array.Origin)),
+            ArrayNode array =>
+                HoconObject.EnsureWithinLimits(new HoconArray([.. array.Items.Select(ResolveNode).OfType<HoconValue>()], array.Origin)),
             SubstitutionNode substitution => Substitute(substitution),
             ConcatenationNode parts => Concatenate(parts),
             _ => throw new HoconException(node.Origin, "+= requires a key"),
@@ -205,7 +206,8 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         {
             null or HoconScalar { IsNull: true } => [],
             HoconArray list => list.Items.ToList(),
-            _ => throw new HoconException(appends[0].Origin, $"+= requires a list, but the key was set to {previousValue.Kind} at {previousValue.Origin}"),
+            _ => throw new HoconException(
+                appends[0].Origin, $"+= requires a list, but the key was set to {previousValue.Kind} at {previousValue.Origin}"),
         };
         ChargeWork(items.Count, appends[0].Origin);
         foreach (var append in appends)
@@ -231,14 +233,16 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
         var name = string.Join('.', node.Path);
         if (environment(name) is { } text)
         {
-            return HoconObject.EnsureWithinLimits(new HoconScalar(text, quoted: true, new HoconOrigin($"environment variable {name}", 0, 0)));
+            return HoconObject.EnsureWithinLimits(
+                new HoconScalar(text, quoted: true, new HoconOrigin($"environment variable {name}", 0, 0)));
         }
 
         return node.IsOptional
             ? null
             : throw new HoconException(
                 node.Origin,
-                $"cannot resolve ${{{HoconPath.Render(node.Path)}}}: it is undefined in the configuration and the environment, or refers only to itself; use "
+                $"cannot resolve ${{{HoconPath.Render(node.Path)}}}: it is undefined in the configuration and the environment, "
+                    + $"or refers only to itself; use "
                     + $"${{?{HoconPath.Render(node.Path)}}} to make it optional");
     }
 

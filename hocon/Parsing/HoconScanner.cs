@@ -30,7 +30,8 @@ internal sealed partial class HoconScanner
         if (text.Length > HoconLimits.MaxTextLength)
         {
             throw new HoconException(
-                new HoconOrigin(source, 0, 0), $"input exceeds the limit of {HoconLimits.MaxTextLength} characters; check that this is a configuration file");
+                new HoconOrigin(source, 0, 0),
+                $"input exceeds the limit of {HoconLimits.MaxTextLength} characters; check that this is a configuration file");
         }
 
         _position = text.StartsWith('\ufeff') ? 1 : 0;
@@ -50,8 +51,8 @@ internal sealed partial class HoconScanner
     public static bool IsInlineWhitespace(char c) => c != '\n' && (char.IsWhiteSpace(c) || c is >= '\u001c' and <= '\u001f' or '\ufeff');
 
     /// <summary>
-    /// Returns the character at the given offset, or <see cref="EndOfInput"/> past the end of the input. Use <see cref="IsAtEnd"/> to distinguish
-    /// the end from a NUL character.
+    /// Returns the character at the given offset, or <see cref="EndOfInput"/> past the end of the input. Use <see cref="IsAtEnd"/> to
+    /// distinguish the end from a NUL character.
     /// </summary>
     public char Peek(int offset = 0) => _position + offset < _text.Length ? _text[_position + offset] : EndOfInput;
 
@@ -134,7 +135,8 @@ internal sealed partial class HoconScanner
             var c = Peek();
             var isExponentSign = c == '+' && _position > start && _text[_position - 1] is 'e' or 'E' && IsNumberStart(_text[start])
                 && char.IsAsciiDigit(Peek(1));
-            if (c == '\n' || IsInlineWhitespace(c) || (stopAtDot && c == '.') || (ReservedCharacters.Contains(c, StringComparison.Ordinal) && !isExponentSign))
+            if (c == '\n' || IsInlineWhitespace(c) || (stopAtDot && c == '.')
+                || (ReservedCharacters.Contains(c, StringComparison.Ordinal) && !isExponentSign))
             {
                 break;
             }
@@ -240,7 +242,8 @@ internal sealed partial class HoconScanner
         if (c == 'u')
         {
             if (_position + 6 > _text.Length
-                || !ushort.TryParse(_text.AsSpan(_position + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var codeUnit))
+                || !ushort.TryParse(
+                    _text.AsSpan(_position + 2, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var codeUnit))
             {
                 throw new HoconException(origin, "\\u must be followed by exactly four hexadecimal digits, such as \\u00e9");
             }

@@ -24,7 +24,8 @@ internal sealed class IncludeScope(HoconIncludeResolver? resolver)
 
         if (_includeStack.Count > HoconLimits.MaxIncludeDepth || ++_includeCount > HoconLimits.MaxIncludes)
         {
-            throw new HoconException(origin, $"too many includes (maximum depth {HoconLimits.MaxIncludeDepth}, maximum total {HoconLimits.MaxIncludes})");
+            throw new HoconException(
+                origin, $"too many includes (maximum depth {HoconLimits.MaxIncludeDepth}, maximum total {HoconLimits.MaxIncludes})");
         }
 
         var source = resolver(origin.Source, requested);

@@ -99,7 +99,8 @@ public sealed class CodeStyleTests
     public void Tests_outside_the_allow_list_do_not_sleep()
     {
         var violations = Repository.Sources
-            .Where(f => f.StartsWith("tests/", StringComparison.Ordinal) && !f.StartsWith("tests/Architecture.Tests/", StringComparison.Ordinal))
+            .Where(f =>
+                f.StartsWith("tests/", StringComparison.Ordinal) && !f.StartsWith("tests/Architecture.Tests/", StringComparison.Ordinal))
             .Where(f => !SleepAllowList.ContainsKey(f))
             .Where(f => SleepPattern.IsMatch(Repository.Read(f)));
         Violations.AssertNone(violations);

@@ -34,7 +34,9 @@ internal static class Repository
         {
             if (entry is DirectoryInfo subdirectory)
             {
-                foreach (var file in ExcludedDirectories.Contains(subdirectory.Name) || subdirectory.LinkTarget is not null ? [] : EnumerateFiles(subdirectory))
+                foreach (var file in ExcludedDirectories.Contains(subdirectory.Name) || subdirectory.LinkTarget is not null
+                    ? []
+                    : EnumerateFiles(subdirectory))
                 {
                     yield return file;
                 }

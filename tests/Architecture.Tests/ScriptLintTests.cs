@@ -11,7 +11,8 @@ public sealed class ScriptLintTests : IDisposable
 
     [Fact]
     public void Every_exempt_script_exists() =>
-        Violations.AssertNone(Repository.ReadLines(".ci/linters/exempt.txt").Where(line => !line.StartsWith('#') && !Repository.Exists(line)));
+        Violations.AssertNone(
+            Repository.ReadLines(".ci/linters/exempt.txt").Where(line => !line.StartsWith('#') && !Repository.Exists(line)));
 
     [FactRequires("MONITOR_TEST_LINTERS git")]
     public async Task New_scripts_are_linted_and_exempt_scripts_are_skipped()

@@ -38,7 +38,9 @@ internal static class AlertBenchmarks
             for (var n = 0; n < NodeCount; n++)
             {
                 evaluator.EvaluateSample(
-                    new NodeSampled(GetNodeName(n), 1, schema, new Sample(second * 1000L, values, []), vitals) { ReceivedAtMs = now.WallMs }, now);
+                    new NodeSampled(
+                        GetNodeName(n), 1, schema, new Sample(second * 1000L, values, []), vitals)
+                    { ReceivedAtMs = now.WallMs }, now);
             }
 
             evaluator.Tick(now);
@@ -61,7 +63,8 @@ internal static class AlertBenchmarks
         {
             descriptors.Add(MetricDescriptor.Of(
                 "system.filesystem.utilization", "1", MetricKind.Gauge, -4, ("mountpoint", $"/m{i}"), ("type", "ext4")));
-            descriptors.Add(MetricDescriptor.Of("system.disk.io", "By", MetricKind.Counter, 0, ("device", $"sd{i}"), ("direction", "read")));
+            descriptors.Add(
+                MetricDescriptor.Of("system.disk.io", "By", MetricKind.Counter, 0, ("device", $"sd{i}"), ("direction", "read")));
         }
 
         for (var i = 0; i < 5; i++)

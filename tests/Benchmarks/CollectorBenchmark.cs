@@ -26,7 +26,8 @@ internal sealed class CollectorBenchmark(string root)
                 var microsecondsPerTick = (Environment.CpuUsage.TotalTime - cpuBefore).TotalMicroseconds / SecondsPerHour;
                 totalMicroseconds += microsecondsPerTick;
                 var seriesCount = collector.Descriptors.Length;
-                Console.WriteLine(FormattableString.Invariant($"{collector.Name,-16} {seriesCount,5} columns {microsecondsPerTick,8:0.0} us"));
+                Console.WriteLine(
+                    FormattableString.Invariant($"{collector.Name,-16} {seriesCount,5} columns {microsecondsPerTick,8:0.0} us"));
             }
         }
 

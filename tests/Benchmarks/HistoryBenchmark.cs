@@ -55,7 +55,9 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
             if ((second + BatchSeconds) % 3600 == 0 || second + BatchSeconds >= seconds)
             {
                 _uncompactedBytes = _uncompactedBytes == 0 ? GetDatabaseSize() - emptySize : _uncompactedBytes;
-                _uncompactedSamples = _uncompactedSamples == 0 ? (double)nodes * Math.Min(seconds, second + BatchSeconds) * source.ValuesPerSecond : _uncompactedSamples;
+                _uncompactedSamples = _uncompactedSamples == 0
+                    ? (double)nodes * Math.Min(seconds, second + BatchSeconds) * source.ValuesPerSecond
+                    : _uncompactedSamples;
                 if (second + BatchSeconds >= seconds)
                 {
                     await MeasureQuery(seed, "the last hour at 1 s, of which nothing is archived yet", HourMs, 1000, useLatestRange: true);
@@ -73,8 +75,10 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
                 + FormatCost(_ingestCpu + _compactionCpu - _cpuBeforeLastHour, (double)nodes * _lastHourSeconds * source.ValuesPerSecond));
         Log($"fresh: {_uncompactedBytes / _uncompactedSamples:0.000} B a sample, all of the database and its log");
         Log(
-            $"at rest, as the seed leaves it: {GetDatabaseSize() / TotalSamples:0.000} B a sample, all of the database and its log ({GetTierBytesPerSample(0):0.000} and "
-                + $"{GetTierBytesPerSample(1):0.000} samples, {GetTierBytesPerSample(2):0.000} minutes, {GetTierBytesPerSample(3):0.000} hours, {GetFreeBytesPerSample():0.000} free)");
+            $"at rest, as the seed leaves it: {GetDatabaseSize() / TotalSamples:0.000} B a sample, "
+                + $"all of the database and its log ({GetTierBytesPerSample(0):0.000} and "
+                + $"{GetTierBytesPerSample(1):0.000} samples, {GetTierBytesPerSample(2):0.000} minutes, "
+                + $"{GetTierBytesPerSample(3):0.000} hours, {GetFreeBytesPerSample():0.000} free)");
         await MeasureQueries(seed);
         await seed.Stop();
     }
@@ -83,7 +87,8 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
     {
         var batches = Enumerable
             .Range(0, count / SamplesPerBlock)
-            .Select(round => Enumerable.Range(0, nodes).AsParallel().AsOrdered().Select(n => CreateBatch(n, from + (round * SamplesPerBlock))).ToArray())
+            .Select(round =>
+                Enumerable.Range(0, nodes).AsParallel().AsOrdered().Select(n => CreateBatch(n, from + (round * SamplesPerBlock))).ToArray())
             .ToArray();
         GC.Collect();
         var cpu = Environment.CpuUsage.TotalTime;
@@ -216,7 +221,8 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
 
         latenciesMs.Sort();
         Log(
-            $"{description}: median {latenciesMs[latenciesMs.Count / 2]:0.0} ms, p95 {latenciesMs[latenciesMs.Count * 95 / 100]:0.0} ms, most {latenciesMs[^1]:0.0} ms; "
+            $"{description}: median {latenciesMs[latenciesMs.Count / 2]:0.0} ms, p95 {latenciesMs[latenciesMs.Count * 95 / 100]:0.0} ms, "
+                + $"most {latenciesMs[^1]:0.0} ms; "
                 + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds / iterations:0.0} ms of processor each");
     }
 
@@ -230,7 +236,8 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
 
     private double GetDatabaseSize() => Directory.GetFiles(folder).Sum(f => new FileInfo(f).Length);
 
-    private double GetTierBytesPerSample(int tier) => ExecuteScalar($"SELECT COALESCE(SUM(LENGTH(data)), 0) FROM history_row WHERE tier = {tier}") / TotalSamples;
+    private double GetTierBytesPerSample(int tier) =>
+        ExecuteScalar($"SELECT COALESCE(SUM(LENGTH(data)), 0) FROM history_row WHERE tier = {tier}") / TotalSamples;
 
     private double GetFreeBytesPerSample() => ExecuteScalar("PRAGMA freelist_count") * ExecuteScalar("PRAGMA page_size") / TotalSamples;
 

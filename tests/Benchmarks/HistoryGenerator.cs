@@ -42,7 +42,8 @@ internal sealed class HistoryGenerator(string database)
             // Compact as of the end of the simulated hour. Retention eventually leaves only rollups for older days.
             var hourEndMs = hour + ArchiveTimes.HourMs;
             var change = new NodeCompaction(
-                session, new CompactionJob(TemplateNodeId, long.MaxValue / 2, session.SchemasByHash), Retention, Console.WriteLine).CreateChange(hourEndMs, hourEndMs)!;
+                session, new CompactionJob(TemplateNodeId, long.MaxValue / 2, session.SchemasByHash), Retention, Console.WriteLine)
+                .CreateChange(hourEndMs, hourEndMs)!;
             session.Apply(change);
             writer.Write(change with { CompactedTo = 0 });
         }
@@ -110,7 +111,8 @@ internal sealed class HistoryGenerator(string database)
             transition => lastUpMs[transition.NodeId] = Math.Max(
                 lastUpMs.GetValueOrDefault(transition.NodeId), transition.To == AvailabilityState.AvailabilityUp ? transition.TimeMs : 0));
         UpdateTransitions(transition => transition.TimeMs -= transition.TimeMs <= lastUpMs[transition.NodeId] ? offsetMs : 0);
-        UpdateMessages("snapshot", "snapshot", MembershipSnapshot.Parser, snapshot => snapshot.Nodes.ToList().ForEach(node => node.FirstSeenMs -= offsetMs));
+        UpdateMessages("snapshot", "snapshot", MembershipSnapshot.Parser, snapshot =>
+            snapshot.Nodes.ToList().ForEach(node => node.FirstSeenMs -= offsetMs));
     }
 
     private void UpdateTransitions(Action<StateChanged> update)

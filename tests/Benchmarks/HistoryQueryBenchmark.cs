@@ -52,7 +52,8 @@ internal sealed class HistoryQueryBenchmark(string database)
 
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{nodes.Average(n => n.JournalRuns.Sum(h => h.Range.To - h.Range.From + 1)):0} blocks in the journal, {points / Iterations} points, "
+            $"{nodes.Average(n => n.JournalRuns.Sum(h => h.Range.To - h.Range.From + 1)):0} blocks in the journal, "
+                + $"{points / Iterations} points, "
                 + $"{bytes / Iterations / 1024} KB sent: {Stopwatch.GetElapsedTime(startTimestamp).TotalMicroseconds / Iterations:0} us, "
                 + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMicroseconds / Iterations:0} us of processor, "
                 + $"{(GC.GetTotalAllocatedBytes(true) - allocatedBytes) / Iterations / 1024} KB allocated, "
@@ -74,12 +75,13 @@ internal sealed class HistoryQueryBenchmark(string database)
             }
 
             var schemas = session.GetSchemas(id);
-            contexts.Add(new HistoryContext(id, id, schemas.ToDictionary(s => s.Hash), schemas[0], index.Find(0, long.MaxValue, lastSequenceNr), [])
-            {
-                OldestMs = index.FirstMs,
-                NewestMs = index.LastMs,
-                NowMs = index.LastMs,
-            });
+            contexts.Add(
+                new HistoryContext(id, id, schemas.ToDictionary(s => s.Hash), schemas[0], index.Find(0, long.MaxValue, lastSequenceNr), [])
+                {
+                    OldestMs = index.FirstMs,
+                    NewestMs = index.LastMs,
+                    NowMs = index.LastMs,
+                });
         }
 
         return contexts;

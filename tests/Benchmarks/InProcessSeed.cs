@@ -38,7 +38,8 @@ internal sealed class InProcessSeed
         };
         var settings = new NodesSettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
         var nodes = system.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);
-        var archiveSettings = new ArchiveSettings(new ArchiveRetention(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
+        var archiveSettings = new ArchiveSettings(
+            new ArchiveRetention(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
         {
             PollInterval = TimeSpan.FromSeconds(1),
             MaxCpuFraction = 1,
@@ -84,7 +85,8 @@ internal sealed class InProcessSeed
     }
 
     /// <summary>Sends one batch from each agent. The task completes when all blocks are acknowledged.</summary>
-    public Task Send(IReadOnlyList<AgentBatch> batches) => Task.WhenAll(_agents.Zip(batches, (agent, batch) => agent.Ask<string>(batch, Timeout)));
+    public Task Send(IReadOnlyList<AgentBatch> batches) =>
+        Task.WhenAll(_agents.Zip(batches, (agent, batch) => agent.Ask<string>(batch, Timeout)));
 
     public Task Stop() => _system.Terminate();
 

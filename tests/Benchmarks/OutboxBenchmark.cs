@@ -34,7 +34,8 @@ internal sealed class OutboxBenchmark(int metrics)
                     schema = new MetricSchema([.. collected.Schema.Descriptors, traffic]);
                 }
 
-                var sample = new Sample(((hour * SecondsPerHour) + second) * 1000L, [.. collected.Values, second * 1000L], collected.Processes);
+                var sample = new Sample(
+                    ((hour * SecondsPerHour) + second) * 1000L, [.. collected.Values, second * 1000L], collected.Processes);
                 var start = Stopwatch.GetTimestamp();
                 outbox.Add(schema, sample);
                 var elapsed = Stopwatch.GetElapsedTime(start);
@@ -44,7 +45,8 @@ internal sealed class OutboxBenchmark(int metrics)
 
             var (counters, oldestMs) = (outbox.Counters, outbox.CreateSnapshot().Blocks[0].FirstMs);
             Console.WriteLine(FormattableString.Invariant(
-                $"after {hour + 1} h: {((hour + 1) * SecondsPerHour * 1000L - oldestMs) / 3.6e6:0.0} h kept in {counters.Bytes / 1048576.0:0.0} MiB, ")
+                $"after {hour + 1} h: "
+                    + $"{((hour + 1) * SecondsPerHour * 1000L - oldestMs) / 3.6e6:0.0} h kept in {counters.Bytes / 1048576.0:0.0} MiB, ")
                 + FormattableString.Invariant(
                     $"{counters.DroppedSamples} samples lost; {totalElapsed.TotalMilliseconds / SecondsPerHour:0.0} ms a sample, ")
                 + FormattableString.Invariant($"most {maxElapsed.TotalMilliseconds:0} ms"));

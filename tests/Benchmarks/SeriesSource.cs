@@ -85,7 +85,8 @@ internal sealed class SeriesSource
             _columnIndexes.ContainsKey("top0_pid")
                 ? [.. Enumerable.Range(0, TopProcessCount).Select(rank => columns[_columnIndexes[$"top{rank}_{suffix}"]])]
                 : [];
-        return new NodeSeries([.. _metricColumns.Select(c => columns[c])], GetProcessColumns("pid"), GetProcessColumns("cpu_ticks"), GetProcessColumns("rss"), GetProcessColumns("threads"));
+        return new NodeSeries([.. _metricColumns.Select(c => columns[c])], GetProcessColumns("pid"), GetProcessColumns(
+            "cpu_ticks"), GetProcessColumns("rss"), GetProcessColumns("threads"));
     }
 
     private void Fill(long[] values, int c, double scale, int offset)

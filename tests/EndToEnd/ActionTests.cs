@@ -18,7 +18,8 @@ public sealed class ActionTests : ChromiumTestBase
         await StartAsync($"port = {seed}, address = \"https://localhost:{port}/monitor/\"");
         await using var machine = await SystemdContainer.JoinAsync(Fleet, Node, "restart = [db, web], log = [web]", Fleet.Port);
         await machine.StartServiceAsync("web", $"ExecStart=busybox httpd -f -p 127.0.0.1:{_webPort} -h /given");
-        await WriteConfigAsync("checks.conf", $$"""web { http = "http://127.0.0.1:{{_webPort}}/agent.conf", every = 1s, runs-on = {{Node}} }""");
+        await WriteConfigAsync(
+            "checks.conf", $$"""web { http = "http://127.0.0.1:{{_webPort}}/agent.conf", every = 1s, runs-on = {{Node}} }""");
         await WriteConfigAsync("rules.conf", "rules { service-down.for = 0s }");
 
         await using var terminal = await TmuxTerminal.StartAsync(Fleet.Folder, 120, 30, $"XDG_STATE_HOME={Fleet.Folder}");
@@ -48,7 +49,8 @@ public sealed class ActionTests : ChromiumTestBase
         await AssertAccessibleAsync();
         await WaitForExpressionAsync($"/ann restarted web.service on {Node}/.test(document.querySelector('#over').textContent)");
         await NavigateAsync("events");
-        await WaitForExpressionAsync("[...document.querySelectorAll('tbody tr')].filter(event => /restart/.test(event.textContent)).length === 2");
+        await WaitForExpressionAsync(
+            "[...document.querySelectorAll('tbody tr')].filter(event => /restart/.test(event.textContent)).length === 2");
         Assert.Empty(BrowserErrors);
 
         // With a longer wait, the manual restart above would count as the remediation attempt.
@@ -75,7 +77,8 @@ public sealed class ActionTests : ChromiumTestBase
             run.count { command = "echo begun; echo x >>/tmp/count; while [ ! -e /tmp/go ]; do sleep 0.1; done; exit 3", user = nobody }
             """, proxy.Port);
 
-        await AssertActionFailsAsync(1, "the owner of this machine doesn't allow the restart of dbus: monitor.agent.deeds.restart", "restart", "dbus");
+        await AssertActionFailsAsync(
+            1, "the owner of this machine doesn't allow the restart of dbus: monitor.agent.deeds.restart", "restart", "dbus");
         await AssertActionFailsAsync(5, "Unit gone.service not found", "restart", "gone");
         await AssertActionFailsAsync(1, "this machine has no app@root.service", "restart", "app@root");
         await AssertActionFailsAsync(1, "doesn't allow the end of process 1", "end", "1");
@@ -94,11 +97,14 @@ public sealed class ActionTests : ChromiumTestBase
         // A read-only dashboard cannot run actions.
         var token = await Fleet.CreateTokenAsync("dashboard");
         var data = Path.Combine(Fleet.Folder, "viewer");
-        (await RunningProgram.RunAsync(Programs.Tui, Fleet.Folder, "join", Fleet.Address, "--token", token, "--data", data)).GetOutputOrThrow();
+        (await RunningProgram.RunAsync(
+            Programs.Tui, Fleet.Folder, "join", Fleet.Address, "--token", token, "--data", data)).GetOutputOrThrow();
         var viewer = await RunningProgram.RunAsync(Programs.Tui, Fleet.Folder, "do", Node, "run", "count", "--yes", "--data", data);
         Assert.Equal((1, true), (viewer.ExitCode, viewer.Error.Contains("this needs an operator's certificate")));
         await Wait.ForAsync(
-            "it is an event", () => Fleet.GetEventsAsync(), all => all.Count(e => GetString(e, "reason").EndsWith("may not act on machines")) == 1);
+            "it is an event",
+            () => Fleet.GetEventsAsync(),
+            all => all.Count(e => GetString(e, "reason").EndsWith("may not act on machines")) == 1);
 
         // Actions are not queued while the agent is offline (https://github.com/rundeck/rundeck/issues/1548).
         await machine.RunAsync("systemctl stop clustermonitor-agent");

@@ -29,7 +29,8 @@ public sealed class AlertTests
         await using var sleeper = RunningProgram.Start("sleep", fleet.Folder, worker);
         await Wait.ForAsync("its end is told", () => web.AcceptedRequests.Count, count => count == 2);
         Assert.Equal(
-            ["firing", "firing", "resolved"], web.Requests.Select(r => JsonDocument.Parse(r.Body).RootElement.GetProperty("kind").GetString()));
+            ["firing", "firing", "resolved"],
+            web.Requests.Select(r => JsonDocument.Parse(r.Body).RootElement.GetProperty("kind").GetString()));
         Assert.Equal(web.Requests[0].Headers["Idempotency-Key"], web.Requests[1].Headers["Idempotency-Key"]);
     }
 }

@@ -76,7 +76,8 @@ public sealed class AvailabilityTests
         await fleet.WaitForStateAsync("a", "up");
 
         // The failure detector and the 2.7 s threshold trigger within 100 ms of each other, in no guaranteed order.
-        Assert.Equal(["unreachable", "up"], (await fleet.GetStateHistoryAsync("a")).Skip(before).Where(s => s is not ("joining" or "suspect")));
+        Assert.Equal(
+            ["unreachable", "up"], (await fleet.GetStateHistoryAsync("a")).Skip(before).Where(s => s is not ("joining" or "suspect")));
     }
 
     [Fact]
@@ -102,7 +103,9 @@ public sealed class AvailabilityTests
         }
 
         await Wait.ForAsync(
-            "history from before and after", () => GetHistoryTimestampsAsync(fleet), p => p.Any(t => t < before - 3) && p.Any(t => t > before + 3));
+            "history from before and after",
+            () => GetHistoryTimestampsAsync(fleet),
+            p => p.Any(t => t < before - 3) && p.Any(t => t > before + 3));
     }
 
     [Fact]
@@ -139,7 +142,8 @@ public sealed class AvailabilityTests
         var missingEvery = await RunningProgram.RunAsync(
             Programs.Seed, fleet.Folder, "maintenance", "a", "--at", "23:00", "--for", "1h", "--data", fleet.Data);
         Assert.Equal((2, true), (missingEvery.ExitCode, missingEvery.Error.Contains("--at requires --every")));
-        var missingUnit = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "maintenance", "a", "--for", "2", "--data", fleet.Data);
+        var missingUnit = await RunningProgram.RunAsync(
+            Programs.Seed, fleet.Folder, "maintenance", "a", "--for", "2", "--data", fleet.Data);
         Assert.Equal((2, true), (missingUnit.ExitCode, missingUnit.Error.Contains("needs a unit")));
         await fleet.RunSeedCommandAsync("maintenance", "a", "--for", "2h", "--why", "new disk", "--port", $"{fleet.Port}");
 
@@ -174,5 +178,6 @@ public sealed class AvailabilityTests
     private static DateTimeOffset GetTime(JsonElement e) => e.GetProperty("time").GetDateTimeOffset();
 
     private static async Task<IEnumerable<long>> GetHistoryTimestampsAsync(MonitoredFleet fleet) =>
-        (await fleet.RunTuiAsync("history", "a", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
+        (await fleet.RunTuiAsync(
+            "history", "a", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
 }

@@ -44,7 +44,8 @@ public sealed class BackupTests
         await AssertSucceedsAsync(fleet, fleet.Data, "token", "create");
         await AssertSucceedsAsync(fleet, fleet.Data, ["web", "invite", "ann", .. settings]);
         await AssertSucceedsAsync(fleet, fleet.Data, ["web", "token", "script", .. settings]);
-        await AssertSucceedsAsync(fleet, fleet.Data, ["web", "incident", "open", "Orders are slow", "--text", "We look into it.", .. settings]);
+        await AssertSucceedsAsync(
+            fleet, fleet.Data, ["web", "incident", "open", "Orders are slow", "--text", "We look into it.", .. settings]);
 
         var file = Path.Combine(fleet.Folder, "backup");
         await AssertSucceedsAsync(fleet, fleet.Data, "backup", file);
@@ -62,13 +63,24 @@ public sealed class BackupTests
         foreach (var relativePath in configFiles.Append("ca/ca.key").Append("agents/seed/node-id"))
         {
             Assert.Equal(
-                await File.ReadAllBytesAsync(Path.Combine(fleet.Data, relativePath)), await File.ReadAllBytesAsync(Path.Combine(restoredData, relativePath)));
+                await File.ReadAllBytesAsync(Path.Combine(fleet.Data, relativePath)),
+                await File.ReadAllBytesAsync(Path.Combine(restoredData, relativePath)));
         }
 
         await AssertSucceedsAsync(fleet, restoredData, "check");
         var restoredSeed = fleet.Start(
             Programs.Seed,
-            ["--headless", "--port", $"{fleet.Port}", "--data", restoredData, "--name", "seed", "--config", Path.Combine(restoredData, "seed.conf")]);
+            [
+                "--headless",
+                "--port",
+                $"{fleet.Port}",
+                "--data",
+                restoredData,
+                "--name",
+                "seed",
+                "--config",
+                Path.Combine(restoredData, "seed.conf"),
+            ]);
         await fleet.WaitForAsync("both machines are back", s => s.GetState("seed") == "up" && s.GetState("web-1") == "up");
         await Wait.ForAsync(
             "the service is watched", () => fleet.RunTuiAsync("checks", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);

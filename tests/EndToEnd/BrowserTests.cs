@@ -32,7 +32,8 @@ public sealed class BrowserTests : ChromiumTestBase
         var seedPort = MonitoredFleet.GetFreePort();
         using var proxy = new FaultInjectingProxy(seedPort);
         var (certificate, key) = await CreateCertificateAsync(Fleet.Folder);
-        await StartAsync($"port = {seedPort}, certificate = \"{certificate}\", key = \"{key}\", address = \"https://localhost:{proxy.Port}/\"");
+        await StartAsync(
+            $"port = {seedPort}, certificate = \"{certificate}\", key = \"{key}\", address = \"https://localhost:{proxy.Port}/\"");
         await SignInAsync("viewer", initScript: "{ const now = Date.now; Date.now = () => now() - 365 * 86_400_000; }");
         await WaitForExpressionAsync("document.querySelector('td.state .up')");
 
@@ -47,7 +48,8 @@ public sealed class BrowserTests : ChromiumTestBase
         var agent = Fleet.StartAgent("b", "--label", "rack=a5");
         await Fleet.WaitForStateAsync("b", "up");
         await SignInAsync("operator");
-        await WaitForExpressionAsync("document.querySelectorAll('td.state .up').length >= 2 && document.querySelector('td.rack').textContent === 'a5'");
+        await WaitForExpressionAsync(
+            "document.querySelectorAll('td.state .up').length >= 2 && document.querySelector('td.rack').textContent === 'a5'");
         await WaitForLiveUpdateAsync();
 
         await VerifyPageAsync();
@@ -85,7 +87,8 @@ public sealed class BrowserTests : ChromiumTestBase
 
         await agent.KillAsync();
         await NavigateAsync("alerts");
-        await WaitForExpressionAsync("[...document.querySelectorAll('.cause')].some(cause => cause.textContent.includes('node-unreachable'))");
+        await WaitForExpressionAsync(
+            "[...document.querySelectorAll('.cause')].some(cause => cause.textContent.includes('node-unreachable'))");
         await VerifyPageAsync();
         await Page.EvaluateExpressionAsync("""
             [...document.querySelectorAll('.cause')].find(cause => cause.textContent.includes('node-unreachable'))
@@ -125,7 +128,8 @@ public sealed class BrowserTests : ChromiumTestBase
             """);
         await VerifyPageAsync();
         await Page.ClickAsync("#chosen button");
-        await WaitForExpressionAsync("document.querySelectorAll('.compared h3').length === 4 && location.search.split('node=').length === 2");
+        await WaitForExpressionAsync(
+            "document.querySelectorAll('.compared h3').length === 4 && location.search.split('node=').length === 2");
 
         await WaitForExpressionAsync("fetch('status').then(answer => answer.text()).then(text => text.includes('Website is down'))");
         await NavigateAsync("status");

@@ -36,7 +36,8 @@ public sealed class CheckTests
 
         await File.WriteAllTextAsync(checks, CheckConfig);
         await network.BlockRouteAsync(2, targetHost: ShopHost);
-        var partialFailure = await WaitForAsync("one place does not reach it", s => s.LocationResults.GetValueOrDefault("machine2") == "bad");
+        var partialFailure = await WaitForAsync(
+            "one place does not reach it", s => s.LocationResults.GetValueOrDefault("machine2") == "bad");
         Assert.Equal("up", partialFailure.State);
         Assert.Matches("^not reachable from machine2: .+; fine from 2 others$", partialFailure.Reason);
 
@@ -70,7 +71,8 @@ public sealed class CheckTests
                 .DistinctBy(m => m.GetProperty("key").GetString())
                 .Select(m => m.GetProperty("kind").GetString()));
 
-        string[] ReadNotifications() => File.Exists(notificationsPath) ? [.. File.ReadAllLines(notificationsPath).Where(l => l.Length > 0)] : [];
+        string[] ReadNotifications() =>
+            File.Exists(notificationsPath) ? [.. File.ReadAllLines(notificationsPath).Where(l => l.Length > 0)] : [];
 
         Task<CheckStatus> WaitForAsync(string description, Func<CheckStatus, bool> predicate, string checkName = "shop") =>
             Wait.ForAsync(
@@ -100,7 +102,8 @@ public sealed class CheckTests
             partitioned.Take(2),
             p => Assert.True(p.GetProperty("before_ms").GetDouble() > 0 && p.GetProperty("reason").GetString() is { Length: > 0 }));
 
-        static double? GetLatencyMs(JsonElement pair) => pair.GetProperty("ms") is { ValueKind: JsonValueKind.Number } ms ? ms.GetDouble() : null;
+        static double? GetLatencyMs(JsonElement pair) =>
+            pair.GetProperty("ms") is { ValueKind: JsonValueKind.Number } ms ? ms.GetDouble() : null;
 
         static double? FindLatencyMs(List<JsonElement> pairs, string from, string to) =>
             pairs.Find(p => p.GetProperty("from").GetString() == from

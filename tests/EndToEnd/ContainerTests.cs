@@ -63,10 +63,12 @@ public sealed class ContainerTests : IAsyncLifetime
     private static async Task<double?> GetMeanCpuAsync(MonitoredFleet fleet, string name, string since = "1m")
     {
         var result = await fleet.RunTuiAsync("top", "container.cpu.time", "--since", since, "--count", "1000", "--json");
-        return result.ExitCode != 0 ? null : JsonDocument.Parse(result.GetOutputOrThrow()).RootElement.GetProperty("entries").EnumerateArray()
-            .Where(e => GetString(e.GetProperty("attributes"), "container") == name)
-            .Select(e => (double?)e.GetProperty("mean").GetDouble())
-            .FirstOrDefault();
+        return result.ExitCode != 0
+            ? null
+            : JsonDocument.Parse(result.GetOutputOrThrow()).RootElement.GetProperty("entries").EnumerateArray()
+                .Where(e => GetString(e.GetProperty("attributes"), "container") == name)
+                .Select(e => (double?)e.GetProperty("mean").GetDouble())
+                .FirstOrDefault();
     }
 
     private static async Task<string[]> GetAlertRulesAsync(MonitoredFleet fleet, string name) =>

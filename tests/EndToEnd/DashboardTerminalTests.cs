@@ -5,7 +5,8 @@ public sealed class DashboardTerminalTests : IAsyncLifetime
 {
     private readonly MonitoredFleet _fleet = new();
 
-    private string DashboardCommand => string.Join(' ', Programs.GetCommand(Programs.Tui).Append("--data").Append(_fleet.Data).Select(a => $"'{a}'"));
+    private string DashboardCommand =>
+        string.Join(' ', Programs.GetCommand(Programs.Tui).Append("--data").Append(_fleet.Data).Select(a => $"'{a}'"));
 
     public async Task InitializeAsync()
     {

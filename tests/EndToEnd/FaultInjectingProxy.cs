@@ -63,7 +63,9 @@ internal sealed class FaultInjectingProxy : IDisposable
             var buffer = new byte[Math.Min(16 << 10, bytesPerSecond / 20)];
             for (int count; (count = await source.ReadAsync(buffer, _shutdown.Token)) > 0 || generation != _generation;)
             {
-                var delay = generation == _generation ? TimeSpan.FromMilliseconds(count * 1000L / bytesPerSecond) : Timeout.InfiniteTimeSpan;
+                var delay = generation == _generation
+                    ? TimeSpan.FromMilliseconds(count * 1000L / bytesPerSecond)
+                    : Timeout.InfiniteTimeSpan;
                 await Task.Delay(delay, _shutdown.Token);
                 await destination.WriteAsync(buffer.AsMemory(0, count), _shutdown.Token);
             }

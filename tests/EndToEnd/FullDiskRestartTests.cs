@@ -36,7 +36,14 @@ public sealed class FullDiskRestartTests
             receivers.ops { type = command, command = ["/usr/bin/tee", "{{fleet.Folder}}/notifications"] }
             rules.seed-disk.for = 0s
             """);
-        string[] seed = [.. Programs.GetCommand(Programs.Seed), "--data", Path.Combine(fleet.Folder, "disk/data"), "--port", $"{fleet.Port}"];
+        string[] seed =
+        [
+            .. Programs.GetCommand(Programs.Seed),
+            "--data",
+            Path.Combine(fleet.Folder, "disk/data"),
+            "--port",
+            $"{fleet.Port}",
+        ];
 
         var result = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
 

@@ -39,7 +39,8 @@ public sealed class IdleTests
 
     /// <summary>Retries the measurement because JIT compilation and connection setup cause extra wakeups after startup.</summary>
     private static Task<double> WaitUntilIdleAsync(string description, int processId, int maxWakeupsPerSecond) =>
-        Wait.ForAsync($"{description} wakes less than {maxWakeupsPerSecond} times a second", () => MeasureWakeupRateAsync(processId), wakeups => wakeups < maxWakeupsPerSecond);
+        Wait.ForAsync($"{description} wakes less than {maxWakeupsPerSecond} times a second", () =>
+            MeasureWakeupRateAsync(processId), wakeups => wakeups < maxWakeupsPerSecond);
 
     private static async Task<double> MeasureWakeupRateAsync(int processId)
     {

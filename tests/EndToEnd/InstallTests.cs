@@ -127,7 +127,8 @@ public sealed class InstallTests : IDisposable
     [FactRequires("own-mounts")]
     public async Task Uninstall_after_repeated_installs_leaves_only_configuration_and_state()
     {
-        var install = await RunningProgram.RunAsync("unshare", _folder, "-m", "bash", "-c", InstallScript, "install-test", _folder, RepositoryPaths.Root);
+        var install = await RunningProgram.RunAsync(
+            "unshare", _folder, "-m", "bash", "-c", InstallScript, "install-test", _folder, RepositoryPaths.Root);
         var output = install.GetOutputOrThrow();
         Assert.Contains("first: Seed runs, NodeAgent runs, Tui runs", output, StringComparison.Ordinal);
         Assert.Contains("again: Seed runs, NodeAgent runs, Tui runs", output, StringComparison.Ordinal);
@@ -158,7 +159,8 @@ public sealed class InstallTests : IDisposable
             purged at last, user: none
 
             """,
-            string.Concat(result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)).Select(l => l[2..] + "\n")));
+            string.Concat(
+                result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)).Select(l => l[2..] + "\n")));
         Assert.Contains("The user clustermonitor stays.", result.Error, StringComparison.Ordinal);
     }
 

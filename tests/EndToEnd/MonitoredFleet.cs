@@ -95,7 +95,8 @@ internal sealed class MonitoredFleet : IAsyncDisposable
         Wait.ForSuccessAsync(() => RunningProgram.RunAsync(Programs.Seed, Folder, [.. args, "--data", Data]));
 
     public async Task<string> CreateTokenAsync(string role) =>
-        (await RunSeedCommandAsync("token", "create", "--role", role)).Split().First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
+        (await RunSeedCommandAsync("token", "create", "--role", role)).Split()
+            .First(word => word.StartsWith("cm1.", StringComparison.Ordinal));
 
     public Task<ProgramResult> RunTuiAsync(params string[] args) =>
         RunningProgram.RunAsync(Programs.Tui, Folder, [.. args, "--seed", Address, "--data", Data]);
@@ -106,7 +107,8 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     /// <summary>Waits until the fleet status satisfies the predicate.</summary>
     public Task<FleetStatus> WaitForAsync(string description, Func<FleetStatus, bool> predicate)
     {
-        _statusFeed ??= new StatusFeed(RunningProgram.Start(Programs.Tui, Folder, [.. StatusFeed.Arguments, "--seed", Address, "--data", Data]));
+        _statusFeed ??= new StatusFeed(
+            RunningProgram.Start(Programs.Tui, Folder, [.. StatusFeed.Arguments, "--seed", Address, "--data", Data]));
         return _statusFeed.WaitForAsync(description, predicate, () => string.Join("\n", _programs.Select(p => p.Transcript)));
     }
 

@@ -33,7 +33,18 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
             var (seedInterface, hostInterface) = ($"{network._prefix}s{host}", $"{network._prefix}m{host}");
             await network.RunIpAsync("netns", "add", network.GetNamespaceName(host));
             await network.RunIpAsync(
-                "link", "add", seedInterface, "netns", network.GetNamespaceName(0), "type", "veth", "peer", "name", hostInterface, "netns", network.GetNamespaceName(host));
+                "link",
+                "add",
+                seedInterface,
+                "netns",
+                network.GetNamespaceName(0),
+                "type",
+                "veth",
+                "peer",
+                "name",
+                hostInterface,
+                "netns",
+                network.GetNamespaceName(host));
             await network.RunIpAsync("-n", network.GetNamespaceName(0), "addr", "add", $"10.77.{host}.1/30", "dev", seedInterface);
             await network.RunIpAsync("-n", network.GetNamespaceName(host), "addr", "add", $"10.77.{host}.2/30", "dev", hostInterface);
             await network.RunIpAsync("-n", network.GetNamespaceName(0), "link", "set", seedInterface, "up");
@@ -59,10 +70,12 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
     }
 
     /// <summary>Makes one target host unreachable from the specified host without affecting other routes.</summary>
-    public Task BlockRouteAsync(int host, int targetHost) => RunIpAsync("-n", GetNamespaceName(host), "route", "replace", "unreachable", $"10.77.{targetHost}.0/30");
+    public Task BlockRouteAsync(int host, int targetHost) =>
+        RunIpAsync("-n", GetNamespaceName(host), "route", "replace", "unreachable", $"10.77.{targetHost}.0/30");
 
     /// <summary>Brings the link between the host and the seed host up or down.</summary>
-    public Task SetLinkStateAsync(int host, bool isUp) => RunIpAsync("-n", GetNamespaceName(0), "link", "set", $"{_prefix}s{host}", isUp ? "up" : "down");
+    public Task SetLinkStateAsync(int host, bool isUp) =>
+        RunIpAsync("-n", GetNamespaceName(0), "link", "set", $"{_prefix}s{host}", isUp ? "up" : "down");
 
     /// <summary>
     /// Joins an agent using the command printed by <c>Seed token create</c>. The address is replaced because the seed has a different
@@ -91,7 +104,8 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
     /// <summary>Starts a program on the specified host. Host 0 is the seed host.</summary>
     public RunningProgram Start(int host, string program, params string[] args)
     {
-        var started = RunningProgram.Start("ip", Folder, ["netns", "exec", GetNamespaceName(host), .. Programs.GetCommand(program), .. args]);
+        var started = RunningProgram.Start(
+            "ip", Folder, ["netns", "exec", GetNamespaceName(host), .. Programs.GetCommand(program), .. args]);
         _programs.Add(started);
         return started;
     }

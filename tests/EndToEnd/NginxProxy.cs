@@ -12,7 +12,8 @@ internal static class NginxProxy
     /// <param name="seedPort">The port of the seed's web UI.</param>
     public static async Task<RunningProgram> StartAsync(string folder, int port, int seedPort, (string Certificate, string Key) tlsFiles)
     {
-        var locationBlock = LocationBlockPattern.Match(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "WEB.md"))).Value;
+        var locationBlock = LocationBlockPattern.Match(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "WEB.md")))
+            .Value;
         Assert.Contains("127.0.0.1:4080;", locationBlock, StringComparison.Ordinal);
         var configPath = Path.Combine(folder, "nginx.conf");
         await File.WriteAllTextAsync(

@@ -58,7 +58,8 @@ public sealed class RejoinTests
 
         // A busy host may miss samples, so read the expected count and time range from the agent's log.
         var groups = Regex.Match(a.Transcript, @"leaves to the next start what no seed has: (\d+) samples from (\S+) to (\S+)").Groups;
-        var (count, from, to) = (int.Parse(groups[1].Value, CultureInfo.InvariantCulture), ParseUnixSeconds(groups[2]), ParseUnixSeconds(groups[3]));
+        var (count, from, to) = (int.Parse(groups[1].Value, CultureInfo.InvariantCulture), ParseUnixSeconds(groups[2]),
+            ParseUnixSeconds(groups[3]));
         Assert.InRange(count, 3, to - from + 1);
 
         fleet.StartAgent("a");
@@ -89,7 +90,8 @@ public sealed class RejoinTests
         var status = await fleet.WaitForStateAsync("new", "up");
         Assert.Null(status.Find("old"));
         Assert.Equal(id, status.Find("new")!.Value.GetProperty("id").GetString());
-        Assert.Contains(await GetHistoryTimestampsAsync(fleet, "new"), t => t > before.ToUnixTimeSeconds() && t < before.ToUnixTimeSeconds() + 3);
+        Assert.Contains(
+            await GetHistoryTimestampsAsync(fleet, "new"), t => t > before.ToUnixTimeSeconds() && t < before.ToUnixTimeSeconds() + 3);
         var states = (await fleet.GetEventsAsync())
             .Where(e => e.GetProperty("node").GetString() is "old" or "new")
             .Select(e => e.GetProperty("to").GetString())
@@ -119,7 +121,8 @@ public sealed class RejoinTests
         Assert.Contains("suspect", frame.Out, StringComparison.Ordinal);
     }
 
-    private static long ParseUnixSeconds(Capture time) => DateTimeOffset.Parse(time.Value, CultureInfo.InvariantCulture).ToUnixTimeSeconds();
+    private static long ParseUnixSeconds(Capture time) =>
+        DateTimeOffset.Parse(time.Value, CultureInfo.InvariantCulture).ToUnixTimeSeconds();
 
     /// <summary>Waits for real time to pass so that the agent collects samples.</summary>
     private static async Task DelayAsync(TimeSpan duration)
@@ -129,5 +132,6 @@ public sealed class RejoinTests
     }
 
     private static async Task<IEnumerable<long>> GetHistoryTimestampsAsync(MonitoredFleet fleet, string node) =>
-        (await fleet.RunTuiAsync("history", node, "system.cpu.load_average.1m", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
+        (await fleet.RunTuiAsync(
+            "history", node, "system.cpu.load_average.1m", "--since", "10m", "--step", "1s", "--json")).MeansByTimestamp.Keys;
 }

@@ -19,7 +19,8 @@ public sealed class RenewalTests
         await File.WriteAllTextAsync(Path.Combine(dashboardDirectory, "joined"), fleet.Address + "\n");
 
         // The dashboard waits at most two seconds for renewal, so a busy seed may require several queries.
-        using var renewed = await Wait.ForAsync("a new certificate", () => QueryAndLoadCertificateAsync(fleet, dashboardDirectory), c => c.NotAfter > DateTime.Now.AddDays(360));
+        using var renewed = await Wait.ForAsync("a new certificate", () => QueryAndLoadCertificateAsync(fleet, dashboardDirectory), c =>
+            c.NotAfter > DateTime.Now.AddDays(360));
         Assert.Equal(expiring.Subject, renewed.Subject);
         var before = await fleet.RunSeedCommandAsync("cert", "list");
 

@@ -14,8 +14,9 @@ internal sealed record ProgramResult(int ExitCode, string Out, string Error)
     /// <summary>
     /// The mean values in the output of <c>Tui history --json</c>, keyed by Unix time in seconds. Empty if the command failed.
     /// </summary>
-    public IReadOnlyDictionary<long, double> MeansByTimestamp => ExitCode != 0 ? new Dictionary<long, double>() : JsonDocument.Parse(Out).RootElement
-        .GetProperty("points").EnumerateArray().ToDictionary(p => p[0].GetInt64() / 1000, p => p[2].GetDouble());
+    public IReadOnlyDictionary<long, double> MeansByTimestamp =>
+        ExitCode != 0 ? new Dictionary<long, double>() : JsonDocument.Parse(Out).RootElement
+            .GetProperty("points").EnumerateArray().ToDictionary(p => p[0].GetInt64() / 1000, p => p[2].GetDouble());
 
     /// <summary>The lines of standard error, excluding log lines, which start with a timestamp.</summary>
     public IReadOnlyList<string> ErrorLines =>
@@ -55,7 +56,9 @@ internal sealed partial class RunningProgram : IAsyncDisposable
 
     public bool HasExited => _process.HasExited;
 
-    public static string DotnetHostPath { get; } = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") is { Length: > 0 } host ? host : "dotnet";
+    public static string DotnetHostPath { get; } = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") is { Length: > 0 } host
+        ? host
+        : "dotnet";
 
     /// <summary>Starts one of the <see cref="Programs"/> or an arbitrary executable.</summary>
     public static RunningProgram Start(string program, string workingDirectory, params string[] args)

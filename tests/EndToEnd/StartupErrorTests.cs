@@ -42,7 +42,8 @@ public sealed class StartupErrorTests : IDisposable
     public async Task Rejects_an_invalid_seed_address(string address)
     {
         AssertSingleLineError(await RunningProgram.RunAsync(Programs.NodeAgent, _folder, "--seed", address, "--data", Data), 2, address);
-        AssertSingleLineError(await RunningProgram.RunAsync(Programs.Tui, _folder, "status", "--seed", address, "--data", Data), 2, address);
+        AssertSingleLineError(
+            await RunningProgram.RunAsync(Programs.Tui, _folder, "status", "--seed", address, "--data", Data), 2, address);
     }
 
     [Fact]

@@ -12,7 +12,10 @@ internal sealed class StatusFeed(RunningProgram program) : IAsyncDisposable
     {
         var startTime = DateTimeOffset.UtcNow;
         var status = await Wait.ForAsync(
-            description, () => program.LastLine is { } line ? new FleetStatus(line) : null, s => s?.Time >= startTime && predicate(s), transcript);
+            description,
+            () => program.LastLine is { } line ? new FleetStatus(line) : null,
+            s => s?.Time >= startTime && predicate(s),
+            transcript);
         return status!;
     }
 

@@ -27,7 +27,8 @@ internal sealed class SystemdContainer : IAsyncDisposable
         try
         {
             await container.WriteActionPolicyAsync(actionsConfig);
-            await Wait.ForAsync("it has booted", () => container._bootProcess.Output, o => o.EndsWith('\n') || container._bootProcess.HasExited);
+            await Wait.ForAsync(
+                "it has booted", () => container._bootProcess.Output, o => o.EndsWith('\n') || container._bootProcess.HasExited);
             Assert.False(container._bootProcess.HasExited, container._bootProcess.Transcript);
             var token = await fleet.CreateTokenAsync("agent");
             await container.RunAsync($"""
@@ -61,7 +62,8 @@ internal sealed class SystemdContainer : IAsyncDisposable
 
     /// <summary>Runs a shell script as root in the container and returns its standard output.</summary>
     public async Task<string> RunAsync(string script) =>
-        (await RunningProgram.RunAsync("nsenter", _folder, "--target", _bootProcess.Output.Trim(), "--all", "sh", "-ec", script)).GetOutputOrThrow().Trim();
+        (await RunningProgram.RunAsync(
+            "nsenter", _folder, "--target", _bootProcess.Output.Trim(), "--all", "sh", "-ec", script)).GetOutputOrThrow().Trim();
 
     public async ValueTask DisposeAsync()
     {

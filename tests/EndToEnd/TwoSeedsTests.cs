@@ -19,7 +19,8 @@ public sealed class TwoSeedsTests
         var b = fleet.Start(Programs.Seed, [.. join, "--host", "127.0.0.1", "--port", addressOfB.Split(':')[1], "--headless"]);
         await b.WaitForOutputAsync("Listens on");
         string[] seedBArgs = ["--seed", addressOfB, "--data", GetDataDirectory("b")];
-        await using var seedBFeed = new StatusFeed(RunningProgram.Start(Programs.Tui, fleet.Folder, [.. StatusFeed.Arguments, .. seedBArgs]));
+        await using var seedBFeed = new StatusFeed(
+            RunningProgram.Start(Programs.Tui, fleet.Folder, [.. StatusFeed.Arguments, .. seedBArgs]));
         await seedBFeed.WaitForAsync(
             "b shows all three machines",
             s => s.GetCpu("web") is not null && s.GetCpu("seed") is not null && s.GetCpu("b") is not null,
@@ -34,7 +35,8 @@ public sealed class TwoSeedsTests
         await Wait.ForAsync("b has it", ListChecksOnSeedBAsync, output => output.StartsWith("SERVICE") && !output.Contains("another"));
 
         // Joining agents are redirected to the first seed.
-        var redirected = await RunningProgram.RunAsync(Programs.NodeAgent, fleet.Folder, await CreateJoinArgsAsync(addressOfB, "agent", "late"));
+        var redirected = await RunningProgram.RunAsync(
+            Programs.NodeAgent, fleet.Folder, await CreateJoinArgsAsync(addressOfB, "agent", "late"));
         Assert.Contains($"this seed gives no certificates, seed does: join by {fleet.Address}", Assert.Single(redirected.ErrorLines));
 
         // While the first seed is down, only the second seed receives samples and commands.
@@ -62,7 +64,8 @@ public sealed class TwoSeedsTests
 
         string GetDataDirectory(string name) => Path.Combine(fleet.Folder, name);
 
-        async Task<string> ListChecksOnSeedBAsync() => (await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, ["checks", .. seedBArgs])).Out;
+        async Task<string> ListChecksOnSeedBAsync() =>
+            (await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, ["checks", .. seedBArgs])).Out;
 
         // A seed bound to loopback prints an external address that it does not listen on, so replace the address.
         async Task<string[]> CreateJoinArgsAsync(string address, string role, string name)

@@ -4,7 +4,9 @@ namespace ClusterMonitor.EndToEnd;
 public sealed class WebUiTests : ChromiumTestBase
 {
     public override Task InitializeAsync() =>
-        FactRequiresAttribute.FindExecutable("chromium") is null ? Task.CompletedTask : StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        FactRequiresAttribute.FindExecutable("chromium") is null
+            ? Task.CompletedTask
+            : StartAsync($"port = {MonitoredFleet.GetFreePort()}");
 
     [FactRequires("chromium")]
     public async Task Operator_can_undo_an_acknowledgement_and_a_silence_from_the_alerts_page()
@@ -127,7 +129,8 @@ public sealed class WebUiTests : ChromiumTestBase
     /// <summary>Expands the form with the specified name and submits it with its default values.</summary>
     private async Task SubmitFormAsync(string containerSelector, string name)
     {
-        var form = $"[...document.querySelectorAll('{containerSelector} .ask')].find(form => form.querySelector('summary').textContent === '{name}')";
+        var form = $"[...document.querySelectorAll('{containerSelector} .ask')].find(form => form.querySelector('summary').textContent === "
+            + $"'{name}')";
         await WaitForExpressionAsync(form);
         await Page.EvaluateExpressionAsync($"{form}.querySelector('summary').click()");
         await Page.EvaluateExpressionAsync($"{form}.querySelector('form button').click()");

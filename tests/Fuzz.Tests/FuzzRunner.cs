@@ -20,7 +20,8 @@ internal static class FuzzRunner
             try
             {
                 fuzzer.Run(LoadCorpus(directory), count);
-                Console.WriteLine($"{target.Name}: {fuzzer.ExecutionCount} inputs, {fuzzer.Outcomes.Count} different outcomes, all read or refused");
+                Console.WriteLine(
+                    $"{target.Name}: {fuzzer.ExecutionCount} inputs, {fuzzer.Outcomes.Count} different outcomes, all read or refused");
             }
             catch (FuzzFailureException e)
             {

@@ -6,6 +6,7 @@ internal static class FuzzTargets
 {
     public static IReadOnlyList<IFuzzTarget> All { get; } =
     [
-        new JournalRowFuzzTarget(), new StateRecoveryFuzzTarget(), new SampleBlockFuzzTarget(), ConfigFuzzTarget.HoconConfig, ConfigFuzzTarget.ChecksConfig,
+        new JournalRowFuzzTarget(), new StateRecoveryFuzzTarget(), new SampleBlockFuzzTarget(), ConfigFuzzTarget.HoconConfig,
+        ConfigFuzzTarget.ChecksConfig,
     ];
 }

@@ -15,5 +15,6 @@ public sealed class HiddenLoginTests
     [InlineData(
         "to is \"ops@example.org\"; at 20:15 from https://example.org:8065/a",
         "to is \"ops@example.org\"; at 20:15 from https://example.org:8065/a")]
-    public void Redacts_credentials_and_leaves_other_text_unchanged(string text, string expected) => Assert.Equal(expected, HiddenLogin.In(text));
+    public void Redacts_credentials_and_leaves_other_text_unchanged(string text, string expected) =>
+        Assert.Equal(expected, HiddenLogin.In(text));
 }

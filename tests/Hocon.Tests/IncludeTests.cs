@@ -31,7 +31,8 @@ public sealed class IncludeTests
     [Fact]
     public void Include_cycle_error_lists_the_files_in_the_cycle()
     {
-        var error = Assert.Throws<HoconException>(() => TestHocon.ParseWithIncludes("include \"b\"", ("b", "include \"c\""), ("c", "include \"b\"")));
+        var error = Assert.Throws<HoconException>(
+            () => TestHocon.ParseWithIncludes("include \"b\"", ("b", "include \"c\""), ("c", "include \"b\"")));
         Assert.Equal("c:1:1: include goes in a circle: main.conf -> b -> c -> b", error.Message);
     }
 

@@ -42,7 +42,8 @@ public sealed class SubstitutionTests
     [Fact]
     public void Undefined_path_falls_back_to_an_environment_variable()
     {
-        var tree = TestHocon.Parse("home = ${HOME}\nport = ${?PORT}\nhost = local\nhost = ${?HOST}", name => name == "HOME" ? "/root" : null);
+        var tree = TestHocon.Parse(
+            "home = ${HOME}\nport = ${?PORT}\nhost = local\nhost = ${?HOST}", name => name == "HOME" ? "/root" : null);
         Assert.Equal("{home:/root,host:local}", tree.ToCompactString());
     }
 

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Hocon;
 using Hocon.Tests;
 
 namespace ClusterMonitor.Hosting.Tests;

@@ -56,7 +56,9 @@ public sealed class ArgumentParsingTests
     public void Converts_internationalized_host_names_to_ASCII(string text, string? ascii)
     {
         Assert.Equal(ascii, HostNames.ToAscii(text));
-        Assert.Equal(ascii is null ? null : $"{ascii}:25", HostPort.TryParse($"{text}:25", null, out var address, out _) ? address.ToString() : null);
+        Assert.Equal(ascii is null ? null : $"{ascii}:25", HostPort.TryParse($"{text}:25", null, out var address, out _)
+            ? address.ToString()
+            : null);
         Assert.Equal(ascii?.ToLowerInvariant(), HostNames.TryParseUrl($"https://{text}/ü?ü", out var url) ? url.IdnHost : null);
     }
 
@@ -87,7 +89,8 @@ public sealed class ArgumentParsingTests
     [InlineData("a\u0007", false)]
     [InlineData("-a", false)]
     [InlineData("ünder", false)]
-    public void Accepts_only_node_names_that_are_safe_directory_names(string text, bool isValid) => Assert.Equal(isValid, NodeName.IsValid(text));
+    public void Accepts_only_node_names_that_are_safe_directory_names(string text, bool isValid) =>
+        Assert.Equal(isValid, NodeName.IsValid(text));
 
     [Theory]
     [InlineData("web-1", "web-1")]
@@ -161,7 +164,8 @@ public sealed class ArgumentParsingTests
     [InlineData("2018-11-04", "America/Sao_Paulo", "2018-11-04T03:00:00Z")] // Clocks jump from 00:00 to 01:00.
     [InlineData("2026-11-01", "America/Havana", "2026-11-01T04:00:00Z")] // 00:00 occurs twice.
     public void Start_of_day_is_the_first_instant_of_the_local_date(string day, string zone, string expected) =>
-        Assert.Equal(DateTimeOffset.Parse(expected), TimeParser.GetStartOfDay(DateOnly.Parse(day), TimeZoneInfo.FindSystemTimeZoneById(zone)));
+        Assert.Equal(
+            DateTimeOffset.Parse(expected), TimeParser.GetStartOfDay(DateOnly.Parse(day), TimeZoneInfo.FindSystemTimeZoneById(zone)));
 
     [Theory]
     [InlineData("")]

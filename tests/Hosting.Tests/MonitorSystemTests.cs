@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ClusterMonitor.Messages;
-using Hocon;
 
 namespace ClusterMonitor.Hosting.Tests;
 

@@ -125,7 +125,8 @@ public sealed class ProgramRunnerTests
     public async Task Bash_completion_suggests_commands_and_options_by_position(string expectedCompletion, params string[] typedWords)
     {
         Assert.Equal(0, await Run("completion", "bash"));
-        const string CompletionScript = "eval \"$1\"; shift; COMP_WORDS=(Seed \"$@\"); COMP_CWORD=$#; _clustermonitor_seed; echo \"${COMPREPLY[*]}\"";
+        const string CompletionScript =
+            "eval \"$1\"; shift; COMP_WORDS=(Seed \"$@\"); COMP_CWORD=$#; _clustermonitor_seed; echo \"${COMPREPLY[*]}\"";
         using var bash = Process.Start(new ProcessStartInfo("bash", ["-c", CompletionScript, "bash", _out.ToString(), .. typedWords])
         {
             RedirectStandardOutput = true,

@@ -1,4 +1,3 @@
-using Hocon;
 using Hocon.Tests;
 
 namespace ClusterMonitor.Hosting.Tests;
@@ -67,7 +66,8 @@ public sealed class ReferenceConfigTests
     };
 
     public static TheoryData<string> Files() =>
-        [.. Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "hocon"), "*.conf").Select(f => Path.GetFileName(f)).Where(f => f != "rules.conf")];
+        [.. Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "hocon"), "*.conf").Select(f => Path.GetFileName(f))
+            .Where(f => f != "rules.conf")];
 
     [Fact]
     public void Every_setting_has_the_expected_default()
@@ -79,7 +79,8 @@ public sealed class ReferenceConfigTests
 
     [Fact]
     public void Every_setting_has_a_unique_environment_variable() =>
-        Assert.Equal(SettingsLoader.GetKeys().Count(), SettingsLoader.GetKeys().Select(SettingsLoader.GetEnvironmentVariableName).Distinct().Count());
+        Assert.Equal(SettingsLoader.GetKeys().Count(), SettingsLoader.GetKeys().Select(SettingsLoader.GetEnvironmentVariableName).Distinct()
+            .Count());
 
     [Theory]
     [MemberData(nameof(Files))]

@@ -59,7 +59,8 @@ public sealed class SeedRosterTests
     [Fact]
     public void Keeps_the_configured_and_most_recent_addresses_of_a_seed_that_moved()
     {
-        var moved = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("a", B)], []).Merge([("a", A2)], []).Merge([("a", C)], []);
+        var moved = SeedRoster.Create([A], SeedRoster.Empty).WithName($"{A}", "a").Merge([("a", B)], []).Merge([("a", A2)], [])
+            .Merge([("a", C)], []);
         var seed = Assert.Single(moved.Seeds);
         Assert.Equal([A, A2, C], seed.Addresses.AsEnumerable());
     }

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using Hocon;
 
 namespace ClusterMonitor.Hosting.Tests;
 

@@ -1,4 +1,3 @@
-using Hocon;
 using Hocon.Tests;
 
 namespace ClusterMonitor.Hosting.Tests;

@@ -61,7 +61,8 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         using var startupSemaphore = new SemaphoreSlim(MaxConcurrentStarts);
         using var samples = loadOptions.SampleFile is { } path ? new SampleLog(path) : null;
         var startTimestamp = time.GetTimestamp();
-        var agentTasks = Enumerable.Range(1, loadOptions.Nodes).Select(n => RunAgentAsync(n, samples, startupSemaphore, runCts.Token)).ToList();
+        var agentTasks = Enumerable.Range(1, loadOptions.Nodes).Select(n => RunAgentAsync(n, samples, startupSemaphore, runCts.Token))
+            .ToList();
         if (loadOptions.Duration is { } duration)
         {
             runCts.CancelAfter(duration);
@@ -106,7 +107,8 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         await startupSemaphore.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
-            await new AgentHost(options, state, new AgentEnvironment(time, incarnationRandom, null, OnUplinkReport, loadOptions.FloodRate > 0 && number == 1 ? StartFlood : null))
+            await new AgentHost(options, state, new AgentEnvironment(
+                time, incarnationRandom, null, OnUplinkReport, loadOptions.FloodRate > 0 && number == 1 ? StartFlood : null))
                 .RunAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException)

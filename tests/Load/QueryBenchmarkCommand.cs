@@ -25,7 +25,8 @@ internal static class QueryBenchmarkCommand
         var subcommand = runner.Root.AddCommand("ask", "How long answers about the past take");
         var seed = new Option<string>("--seed") { HelpName = "HOST:PORT", Required = true };
         subcommand.Command.Add(seed);
-        var kindFilter = subcommand.Command.Add("--only", "KIND", "One kind of questions: last_hour_1s, day_1min, month_1h or fleet_at", "");
+        var kindFilter = subcommand.Command.Add(
+            "--only", "KIND", "One kind of questions: last_hour_1s, day_1min, month_1h or fleet_at", "");
         var count = subcommand.Command.Add("--count", "N", "Questions of each kind", 100);
         var maxAge = subcommand.Command.Add("--within", "S", "Instants are within the last S seconds", 60);
         var minAge = subcommand.Command.Add("--ago", "S", "Instants are at least S seconds old", 1);
@@ -59,7 +60,8 @@ internal static class QueryBenchmarkCommand
                 ("last_hour_1s", () => CreateHistoryQuery(names, HourMs, 1000)),
                 ("day_1min", () => CreateHistoryQuery(names, 24 * HourMs, MinuteMs)),
                 ("month_1h", () => CreateHistoryQuery(names, 30 * 24 * HourMs, HourMs)),
-                ("fleet_at", () => new FleetAtQuery { TimeMs = GetNowMs() - random.NextInt64(ageSeconds.Min * 1000L, ageSeconds.Max * 1000L) }),
+                ("fleet_at",
+                    () => new FleetAtQuery { TimeMs = GetNowMs() - random.NextInt64(ageSeconds.Min * 1000L, ageSeconds.Max * 1000L) }),
             };
             var report = new Dictionary<string, object> { ["nodes"] = fleet.Nodes.Count, ["asked_nodes"] = names.Length };
             foreach (var (name, createRequest) in queryKinds.Where(k => kindFilter.Length == 0 || k.Name == kindFilter))
@@ -108,7 +110,13 @@ internal static class QueryBenchmarkCommand
 
         private HistoryQuery CreateHistoryQuery(string[] names, long spanMs, long stepMs)
         {
-            var query = new HistoryQuery { Node = names[random.Next(names.Length)], FromMs = GetNowMs() - spanMs, ToMs = GetNowMs(), StepMs = stepMs };
+            var query = new HistoryQuery
+            {
+                Node = names[random.Next(names.Length)],
+                FromMs = GetNowMs() - spanMs,
+                ToMs = GetNowMs(),
+                StepMs = stepMs,
+            };
             query.Selectors.Add(new MetricSelector { Metric = "system.cpu.utilization" });
             return query;
         }

@@ -1,7 +1,5 @@
 using System.Globalization;
-using ClusterMonitor.Messages.Metrics;
 using ClusterMonitor.NodeAgent.Collectors;
-using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Sampling;
 
 namespace ClusterMonitor.Load;

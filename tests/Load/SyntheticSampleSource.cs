@@ -44,7 +44,8 @@ internal sealed class SyntheticSampleSource : ISampleSource
     {
         _random = new Random(seed);
         _cores = Math.Max(1, (metrics - FixedSeriesCount - CpuStateCount) / CpuStateCount);
-        _schema = new MetricSchema(CreateDescriptors(_cores, Math.Max(0, metrics - FixedSeriesCount - CpuStateCount - (_cores * CpuStateCount))));
+        _schema = new MetricSchema(
+            CreateDescriptors(_cores, Math.Max(0, metrics - FixedSeriesCount - CpuStateCount - (_cores * CpuStateCount))));
         _totalMemoryBytes = Gib << _random.Next(1, 7);
         _trafficScale = Math.Pow(2, (_random.NextDouble() * 4) - 2);
         _baselineUtilization = 0.1 + (0.4 * _random.NextDouble());
@@ -60,7 +61,8 @@ internal sealed class SyntheticSampleSource : ISampleSource
         _processes = [.. Enumerable.Range(0, 6)
             .Select(
                 i => (_random.Next(
-                    300, 60_000), ProcessNames[_random.Next(ProcessNames.Length)], PageSize * _random.Next(500, 200_000), _random.Next(1, 60)))];
+                    300, 60_000), ProcessNames[_random.Next(ProcessNames.Length)], PageSize * _random.Next(500, 200_000), _random.Next(
+                        1, 60)))];
     }
 
     public IReadOnlyList<string> Failures => [];
@@ -222,7 +224,8 @@ internal sealed class SyntheticSampleSource : ISampleSource
         }
 
         _cpuUtilization = Math.Clamp(_cpuUtilization + (0.1 * (_baselineUtilization - _cpuUtilization)) + (0.03 * NextNoise()), 0, 1);
-        _memoryUtilization = Math.Clamp(_memoryUtilization + (0.002 * NextNoise()) + (0.001 * (_cpuUtilization - _memoryUtilization)), 0.05, 0.98);
+        _memoryUtilization = Math.Clamp(
+            _memoryUtilization + (0.002 * NextNoise()) + (0.001 * (_cpuUtilization - _memoryUtilization)), 0.05, 0.98);
         _diskUtilization = Math.Clamp(_diskUtilization + (0.000002 * (1 + NextNoise())), 0, 0.99);
         _uptimeCentiseconds += 100;
         double[] windowSeconds = [60, 300, 900];
@@ -272,9 +275,11 @@ internal sealed class SyntheticSampleSource : ISampleSource
         var swapped = AlignToPage(swap * Math.Max(0, _memoryUtilization - 0.6));
         ReadOnlySpan<long> row =
         [
-            (long)(_loadAverages[0] * 100), (long)(_loadAverages[1] * 100), (long)(_loadAverages[2] * 100), 300 + (long)(20 * _cpuUtilization), 110 + (long)(5 * _cpuUtilization),
+            (long)(_loadAverages[0] * 100), (long)(_loadAverages[1] * 100), (long)(_loadAverages[2] * 100),
+            300 + (long)(20 * _cpuUtilization), 110 + (long)(5 * _cpuUtilization),
             _uptimeCentiseconds,
-            _totalMemoryBytes, used, free, buffers, _totalMemoryBytes - used - free - buffers, used * 10_000 / _totalMemoryBytes, _totalMemoryBytes - used,
+            _totalMemoryBytes, used, free, buffers, _totalMemoryBytes - used - free - buffers, used * 10_000 / _totalMemoryBytes,
+            _totalMemoryBytes - used,
             AlignToPage(1 << 22) + (PageSize * _random.Next(200)),
             swapped, swap - swapped, swapped * 10_000 / swap,
         ];
@@ -304,7 +309,8 @@ internal sealed class SyntheticSampleSource : ISampleSource
         var packetsOut = NextTraffic(300);
         ReadOnlySpan<long> increments =
         [
-            NextTraffic(8_000), NextTraffic(30), NextTraffic(20_000), reads / 20, reads * 16 * 512, writes * 24 * 512, reads, writes, reads / 3, writes,
+            NextTraffic(8_000), NextTraffic(30), NextTraffic(20_000), reads / 20, reads * 16 * 512, writes * 24 * 512, reads, writes,
+            reads / 3, writes,
             (reads + writes) / 2,
             (packetsIn * 700) + NextTraffic(5_000), (packetsOut * 300) + NextTraffic(3_000), packetsIn, packetsOut, 0, 0, 0, 0,
             NextTraffic(90_000), 0, writes * 300, writes * 200, 0, 0,
@@ -321,7 +327,11 @@ internal sealed class SyntheticSampleSource : ISampleSource
     private ImmutableArray<ProcessSample> GetTopProcesses() =>
     [
         .. _processes.Select((p, i) => new ProcessSample(
-            p.Pid, p.Name, 100 * (int)(_cpuUtilization * 100 * _random.NextDouble() / (i + 1)), p.Resident + (PageSize * _random.Next(20)), p.Threads))
+            p.Pid,
+            p.Name,
+            100 * (int)(_cpuUtilization * 100 * _random.NextDouble() / (i + 1)),
+            p.Resident + (PageSize * _random.Next(20)),
+            p.Threads))
             .OrderByDescending(p => p.CpuPermyriad)
             .Take(5),
     ];

@@ -73,5 +73,6 @@ public sealed class DenseBlockTests(ITestOutputHelper output)
     private static SampleBlockReader OpenFixture(string file) =>
         SampleBlock.Open(File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Fixtures", "wire", file)));
 
-    private static byte[] EncodeDense(long[] times, params long[][] columns) => DenseBlock.Encode(1, new SampleColumns(times, columns, [], []));
+    private static byte[] EncodeDense(long[] times, params long[][] columns) =>
+        DenseBlock.Encode(1, new SampleColumns(times, columns, [], []));
 }

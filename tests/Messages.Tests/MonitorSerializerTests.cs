@@ -99,7 +99,8 @@ public sealed class MonitorSerializerTests
             var offset = random.Next(bytes.Length + 1);
             byte[] malformed =
             [
-                .. bytes[..offset], 0xFF, 0xFF, 0xFF, 0xFF, (byte)random.Next(1, 8), .. bytes[Math.Min(bytes.Length, offset + random.Next(2))..],
+                .. bytes[..offset], 0xFF, 0xFF, 0xFF, 0xFF, (byte)random.Next(1, 8),
+                .. bytes[Math.Min(bytes.Length, offset + random.Next(2))..],
             ];
             var before = GC.GetAllocatedBytesForCurrentThread();
             try

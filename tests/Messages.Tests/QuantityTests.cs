@@ -17,7 +17,8 @@ public sealed class QuantityTests
     [InlineData(12, "{operation}/s", "12/s")]
     [InlineData(0.42, "", "0.42")]
     [InlineData(double.NaN, "1", "?")]
-    public void Formats_a_value_with_its_unit(double value, string unit, string expected) => Assert.Equal(expected, Quantity.Say(value, unit));
+    public void Formats_a_value_with_its_unit(double value, string unit, string expected) =>
+        Assert.Equal(expected, Quantity.Say(value, unit));
 
     [Theory]
     [InlineData(0.912, "1", "91%")]
@@ -37,7 +38,8 @@ public sealed class QuantityTests
     [InlineData(125_000, "2m 05s")]
     [InlineData(11_520_000, "3h 12m")]
     [InlineData(1_483_200_000, "17d 4h")]
-    public void Formats_a_duration_using_at_most_its_two_largest_units(long ms, string expected) => Assert.Equal(expected, Durations.Say(ms));
+    public void Formats_a_duration_using_at_most_its_two_largest_units(long ms, string expected) =>
+        Assert.Equal(expected, Durations.Say(ms));
 
     [Theory]
     [InlineData(0, "0%", "0 B", "0 B", "0.00")]

@@ -57,7 +57,8 @@ public sealed class RawHourTests
         {
             var random = new Random(seed);
             var hourStartMs = random.Next(-2, 500_000) * 3_600_000L;
-            var minutes = Enumerable.Range(0, 60).Where(m => m == 30 || random.Next(4) > 0).Select(m => hourStartMs + (m * 60_000L)).ToList();
+            var minutes = Enumerable.Range(0, 60).Where(m => m == 30 || random.Next(4) > 0).Select(m => hourStartMs + (m * 60_000L))
+                .ToList();
             var chunks = minutes.ConvertAll(
                 m => new RawChunk { FirstMs = m + random.Next(60_000), Block = ByteString.CopyFrom(new byte[random.Next(300)]) });
             var run = new RawRun { Incarnation = 7, FirstMs = chunks[0].FirstMs, Columns = { 1, 66, 200 }, Chunks = { chunks } };
@@ -83,7 +84,12 @@ public sealed class RawHourTests
         var hour = new RawHour();
         for (var r = random.Next(4); r > 0; r--)
         {
-            var run = new RawRun { Incarnation = (ulong)random.NextInt64(), FirstMs = random.Next(100), SealedBySeed = random.Next(2) == 0 };
+            var run = new RawRun
+            {
+                Incarnation = (ulong)random.NextInt64(),
+                FirstMs = random.Next(100),
+                SealedBySeed = random.Next(2) == 0,
+            };
             run.Columns.Add(Enumerable.Range(0, random.Next(5)));
             run.LastValues.Add(Enumerable.Range(0, random.Next(5)).Select(_ => random.NextInt64()));
             for (var timeMs = run.FirstMs; timeMs < 120 && random.Next(12) > 0; timeMs += random.Next(1, 30))

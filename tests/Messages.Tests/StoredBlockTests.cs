@@ -12,7 +12,8 @@ public sealed class StoredBlockTests
         {
             var stored = CreateRandomEvent(new Random(seed));
             var (expected, actual) = (StoredBlock.Of(stored), StoredBlock.Parse(stored.ToByteArray()));
-            return expected.Block.Span.SequenceEqual(actual.Block.Span) && expected with { Block = default } == actual with { Block = default };
+            return expected.Block.Span.SequenceEqual(actual.Block.Span)
+                && expected with { Block = default } == actual with { Block = default };
         }).Check(FsCheck.Config.QuickThrowOnFailure.WithMaxTest(500));
 
     [Fact]

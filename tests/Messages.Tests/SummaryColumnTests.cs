@@ -45,6 +45,8 @@ public sealed class SummaryColumnTests
     [InlineData("net rx", "system.network.io", "direction", "transmit", false)]
     [InlineData("cpu", "system.cpu.utilization", "state", "user", true)]
     [InlineData("cpu", "system.cpu.utilization", "state", "iowait", false)]
-    public void Column_includes_only_metrics_with_matching_attributes(string column, string metric, string key, string value, bool expected) =>
-        Assert.Equal(expected, SummaryColumn.Find(column)!.Counts(MetricDescriptor.Of(metric, "1", MetricKind.Gauge, -4, (key, value))));
+    public void Column_includes_only_metrics_with_matching_attributes(
+        string column, string metric, string key, string value, bool expected) =>
+            Assert.Equal(
+                expected, SummaryColumn.Find(column)!.Counts(MetricDescriptor.Of(metric, "1", MetricKind.Gauge, -4, (key, value))));
 }

@@ -107,7 +107,8 @@ public sealed class AgentCommandTests : IDisposable
     private AgentState CreateState(TimeProvider clock, SavedOutbox? savedOutbox)
     {
         var settings = SettingsLoader.Load(
-            new Dictionary<string, string> { ["MONITOR_DATA"] = _directory.FullName, ["MONITOR_AGENT_SEEDS"] = "s" }, Hocon.HoconObject.Empty);
+            new Dictionary<string, string> { ["MONITOR_DATA"] = _directory.FullName, ["MONITOR_AGENT_SEEDS"] = "s" },
+            Hocon.HoconObject.Empty);
         var options = AgentOptions.FromSettings(settings, "n1");
         using var identity = AgentIdentity.Open(options.Data, "n1", new Random(1));
         return AgentCommand.CreateState(options, identity, clock, _ => { }, savedOutbox);

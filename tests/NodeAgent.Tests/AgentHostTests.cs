@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ClusterMonitor.NodeAgent.Host;
-using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Sampling;
 using ClusterMonitor.NodeAgent.Uplink;
 

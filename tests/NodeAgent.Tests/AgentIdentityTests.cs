@@ -78,7 +78,8 @@ public sealed class AgentIdentityTests : IDisposable
     public void MachineInfoReader_reads_the_OS_cores_memory_and_boot_time()
     {
         Assert.Equal(
-            "Debian GNU/Linux 12 (bookworm)", MachineInfoReader.ParseOsRelease(["NAME=x", "PRETTY_NAME=\"Debian GNU/Linux 12 (bookworm)\""]));
+            "Debian GNU/Linux 12 (bookworm)",
+            MachineInfoReader.ParseOsRelease(["NAME=x", "PRETTY_NAME=\"Debian GNU/Linux 12 (bookworm)\""]));
         Assert.Null(MachineInfoReader.ParseOsRelease(["NAME=x"]));
         var machine = MachineInfoReader.Read(TimeProvider.System);
         Assert.True(machine.Cores > 0 && machine.MemoryBytes > 0 && machine.BootedMs > 0 && machine.Os.Length > 0);

@@ -26,7 +26,8 @@ public sealed class InterpreterTests
     [InlineData("/usr/lib/R/bin/exec/R|--no-echo|--no-restore|--file=/srv/report.R|--args|SECRET", "report.R")]
     [InlineData("lua5.4|-l|socket|-e|x=1|job.lua|SECRET", "job.lua")]
     [InlineData("busybox|httpd|-f", "httpd")]
-    public void Extracts_the_script_name_without_its_arguments(string commandLine, string expected) => Assert.Equal(expected, GetScript(commandLine));
+    public void Extracts_the_script_name_without_its_arguments(string commandLine, string expected) =>
+        Assert.Equal(expected, GetScript(commandLine));
 
     [Theory]
     [InlineData("python3|-|SECRET")]
@@ -78,5 +79,6 @@ public sealed class InterpreterTests
     [InlineData("")]
     public void Script_is_empty_when_it_cannot_be_identified_with_certainty(string commandLine) => Assert.Equal("", GetScript(commandLine));
 
-    private static string GetScript(string commandLine) => ProcessCommandLine.Parse(Encoding.UTF8.GetBytes(commandLine.Replace('|', '\0') + "\0")).Script;
+    private static string GetScript(string commandLine) =>
+        ProcessCommandLine.Parse(Encoding.UTF8.GetBytes(commandLine.Replace('|', '\0') + "\0")).Script;
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace ClusterMonitor.NodeAgent.Tests;
 
 public sealed class LiveProcessTableTests : IDisposable
@@ -52,7 +50,8 @@ public sealed class LiveProcessTableTests : IDisposable
     {
         var directory = Directory.CreateDirectory(Path.Combine(_procRoot, $"{pid}")).FullName;
         File.WriteAllText(
-            Path.Combine(directory, "stat"), $"{pid} ({name}) S {parent} 0 0 0 -1 0 0 0 0 0 {ticks} 0 0 0 20 0 3 0 {start} 1000000 250 0\n");
+            Path.Combine(directory, "stat"),
+            $"{pid} ({name}) S {parent} 0 0 0 -1 0 0 0 0 0 {ticks} 0 0 0 20 0 3 0 {start} 1000000 250 0\n");
         File.WriteAllText(Path.Combine(directory, "status"), $"Name:\t{name}\nUid:\t{user}\t{user}\t{user}\t{user}\n");
         File.WriteAllText(Path.Combine(directory, "io"), $"rchar: 9\nwchar: 9\nread_bytes: {readBytes}\nwrite_bytes: 0\n");
         File.WriteAllText(Path.Combine(directory, "cmdline"), command);

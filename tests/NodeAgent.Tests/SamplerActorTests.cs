@@ -1,4 +1,3 @@
-using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Sampling;
 
 namespace ClusterMonitor.NodeAgent.Tests;

@@ -14,7 +14,10 @@ internal static class Samples
         new(second * 1000, values.Length == 0 ? [second, second * 10] : values, []);
 
     public static AgentState CreateAgentState(
-        ISampleSource? source = null, OutboxLimits? limits = null, Func<MachineInfo>? getMachineInfo = null, AgentCheckRunner? checks = null) => new(
+        ISampleSource? source = null,
+        OutboxLimits? limits = null,
+        Func<MachineInfo>? getMachineInfo = null,
+        AgentCheckRunner? checks = null) => new(
         new AgentProfile(
             "0123456789abcdef0123456789abcdef",
             "n1",

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
-using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Sampling;
 using ClusterMonitor.NodeAgent.Uplink;
 
@@ -221,7 +220,8 @@ public sealed class UplinkActorTests : TestKit
     [InlineData(true, 5_001, true)]
     [InlineData(true, 2_000, false)]
     [InlineData(false, 5_001, false)]
-    public void Fails_over_when_a_seed_stops_responding_before_accepting_and_others_exist(bool hasOtherSeeds, long silentMs, bool expectFailover)
+    public void Fails_over_when_a_seed_stops_responding_before_accepting_and_others_exist(
+        bool hasOtherSeeds, long silentMs, bool expectFailover)
     {
         StartUplink(Samples.CreateAgentState(), s => s with { HasPeerSeeds = hasOtherSeeds, PingSeed = () => silentMs });
         _registry.ExpectMsg<NodeHello>();
@@ -244,7 +244,8 @@ public sealed class UplinkActorTests : TestKit
     [InlineData(true, 100L, UplinkReport.Unanswered)]
     [InlineData(true, null, UplinkReport.SeedUnresponsive)]
     [InlineData(false, null, UplinkReport.Unanswered)]
-    internal void Unanswered_hello_triggers_failover_only_without_a_link_and_with_other_seeds(bool hasOtherSeeds, long? silentMs, UplinkReport report)
+    internal void Unanswered_hello_triggers_failover_only_without_a_link_and_with_other_seeds(
+        bool hasOtherSeeds, long? silentMs, UplinkReport report)
     {
         StartUplink(Samples.CreateAgentState(), s => s with { HasPeerSeeds = hasOtherSeeds, PingSeed = () => silentMs });
         for (var hello = 0; hello < 3; hello++)
@@ -404,5 +405,6 @@ public sealed class UplinkActorTests : TestKit
         return live;
     }
 
-    private List<long> ExpectBlocks(int count) => [.. Enumerable.Range(0, count).Select(_ => _aggregate.ExpectMsg<BlockOffered>().Sequence)];
+    private List<long> ExpectBlocks(int count) =>
+        [.. Enumerable.Range(0, count).Select(_ => _aggregate.ExpectMsg<BlockOffered>().Sequence)];
 }

@@ -39,7 +39,8 @@ public sealed class WatchedProcessCollectorTests : IDisposable
     [InlineData("python3|/usr/bin/supervisorctl|tail|nginx")]
     [InlineData("/opt/browser/browser --type=renderer --open=/usr/sbin/nginx")]
     [InlineData("vsftpd: 10.0.0.9/ann: STOR /files/nginx")]
-    public void Does_not_match_a_program_name_that_appears_only_as_an_argument(string commandLine) => Assert.False(ParseCommandLine(commandLine).Matches("nginx"));
+    public void Does_not_match_a_program_name_that_appears_only_as_an_argument(string commandLine) =>
+        Assert.False(ParseCommandLine(commandLine).Matches("nginx"));
 
     [Fact]
     public void Matches_a_main_class_after_a_very_long_class_path()

@@ -9,7 +9,8 @@ namespace ClusterMonitor.Seed.Tests;
 /// </summary>
 public sealed class EnumFormattingTests
 {
-    private const BindingFlags DeclaredMembers = BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public
+    private const BindingFlags DeclaredMembers = BindingFlags.DeclaredOnly | BindingFlags.Instance | BindingFlags.Static
+        | BindingFlags.Public
         | BindingFlags.NonPublic;
 
     private static readonly Dictionary<short, OpCode> OpCodesByValue =
@@ -74,7 +75,8 @@ public sealed class EnumFormattingTests
             offset += code.Size;
             if (code == OpCodes.Call || code == OpCodes.Constrained)
             {
-                yield return (code, BitConverter.ToInt32(il, offset), code == OpCodes.Constrained ? BitConverter.ToInt32(il, offset + 5) : 0);
+                yield return (code, BitConverter.ToInt32(il, offset),
+                    code == OpCodes.Constrained ? BitConverter.ToInt32(il, offset + 5) : 0);
             }
 
             offset += code.OperandType switch

@@ -8,9 +8,12 @@ internal static class JsonCompatibility
         (recorded.ValueKind, actual.ValueKind) switch
         {
             (JsonValueKind.Object, JsonValueKind.Object) => recorded.EnumerateObject().SelectMany(f =>
-                actual.TryGetProperty(f.Name, out var value) ? FindBreakingChanges(f.Value, value, $"{path}.{f.Name}") : [$"{path}.{f.Name} is missing"]),
+                actual.TryGetProperty(f.Name, out var value)
+                    ? FindBreakingChanges(f.Value, value, $"{path}.{f.Name}")
+                    : [$"{path}.{f.Name} is missing"]),
             (JsonValueKind.Array, JsonValueKind.Array) when recorded.GetArrayLength() == actual.GetArrayLength() =>
-                recorded.EnumerateArray().Zip(actual.EnumerateArray()).SelectMany((pair, i) => FindBreakingChanges(pair.First, pair.Second, $"{path}[{i}]")),
+                recorded.EnumerateArray().Zip(actual.EnumerateArray())
+                    .SelectMany((pair, i) => FindBreakingChanges(pair.First, pair.Second, $"{path}[{i}]")),
             _ => recorded.GetRawText() == actual.GetRawText() ? [] : [$"{path} was {recorded.GetRawText()}, is {actual.GetRawText()}"],
         };
 }

@@ -14,6 +14,7 @@ internal static class NodeSampledFactory
         new(nodeId, incarnation, EmptySchema, new Sample(atMs, [], []), new NodeVitals()) { ReceivedAtMs = atMs, SkewMs = skewMs };
 
     /// <summary>Creates a message with the fields that the alerts actor reads.</summary>
-    public static NodeSampled Create(string nodeId, MetricSchema schema, Sample sample, IReadOnlyList<string> failedCollectors, long atMs) =>
-        new(nodeId, 1, schema, sample, new NodeVitals()) { ReceivedAtMs = atMs, FailedCollectors = failedCollectors };
+    public static NodeSampled Create(
+        string nodeId, MetricSchema schema, Sample sample, IReadOnlyList<string> failedCollectors, long atMs) =>
+            new(nodeId, 1, schema, sample, new NodeVitals()) { ReceivedAtMs = atMs, FailedCollectors = failedCollectors };
 }

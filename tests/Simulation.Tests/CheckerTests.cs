@@ -18,7 +18,8 @@ public sealed class CheckerTests
     [InlineData(Sabotage.NeverHeals, 1, nameof(ReportingNodeIsUpChecker))]
     internal void Detects_an_injected_defect_within_the_given_number_of_runs(Sabotage sabotage, int runCount, string checker)
     {
-        var violations = Enumerable.Range(1, runCount).SelectMany(randomSeed => new SimulationRun(new SimulationOptions(randomSeed, Sabotage: sabotage)).Execute());
+        var violations = Enumerable.Range(1, runCount)
+            .SelectMany(randomSeed => new SimulationRun(new SimulationOptions(randomSeed, Sabotage: sabotage)).Execute());
         Assert.Contains(violations, violation => violation.StartsWith(checker, StringComparison.Ordinal));
     }
 
@@ -107,7 +108,8 @@ public sealed class CheckerTests
         Assert.Empty(CheckNotifications(down, firing with { IsAcknowledged = false }, firing, recovered, resolved));
     }
 
-    private static IEnumerable<string> CheckNotifications(params TraceEntry[] entries) => new NotificationDeliveryChecker().Check(new RunRecord(entries));
+    private static IEnumerable<string> CheckNotifications(params TraceEntry[] entries) =>
+        new NotificationDeliveryChecker().Check(new RunRecord(entries));
 
     private static TraceEntry[] CreateSamples(params int[] seconds) =>
         [.. seconds.Select(s => new SampleObserved(TimeSpan.FromSeconds(s), "a1", 1, s * 1000))];

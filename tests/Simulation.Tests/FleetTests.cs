@@ -15,7 +15,8 @@ public sealed class FleetTests
     [Theory]
     [InlineData(1001)]
     [InlineData(1016)]
-    public void Invariants_hold_with_more_agents_and_more_faults(int firstSeed) => AssertInvariantsHold(firstSeed, 15, agents: 6, faults: 25);
+    public void Invariants_hold_with_more_agents_and_more_faults(int firstSeed) =>
+        AssertInvariantsHold(firstSeed, 15, agents: 6, faults: 25);
 
     private static void AssertInvariantsHold(int firstSeed, int count, int agents, int faults)
     {

@@ -2,7 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using ClusterMonitor.Simulation;
 
-// Usage: dotnet run --project tests/Simulation -- --seed N [--count C] [--agents M] [--faults K] [--sabotage KIND] [--trace] [--messages AGENT]
+// Usage: dotnet run --project tests/Simulation -- --seed N [--count C] [--agents M] [--faults K] [--sabotage KIND] [--trace] [--messages
+// AGENT]
 var firstSeed = GetIntOption("--seed", 1);
 var count = GetIntOption("--count", 1);
 var sabotage = Enum.Parse<Sabotage>(GetOption("--sabotage") ?? nameof(Sabotage.None));
@@ -32,8 +33,10 @@ for (var randomSeed = firstSeed; randomSeed < firstSeed + count; randomSeed++)
     {
         var time = run.Fleet.Time;
         Console.WriteLine(
-            $"seed {randomSeed}: {(violations.Count == 0 ? "all is well" : "FAILED")}; {time.Elapsed.TotalSeconds:0} simulated s, {time.EventCount} "
-                + $"events in {Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds:0} ms, fingerprint {run.Fleet.Trace.ComputeFingerprint():x8}");
+            $"seed {randomSeed}: {(violations.Count == 0 ? "all is well" : "FAILED")}; {time.Elapsed.TotalSeconds:0} simulated s, "
+                + $"{time.EventCount} "
+                + $"events in {Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds:0} ms, "
+                + $"fingerprint {run.Fleet.Trace.ComputeFingerprint():x8}");
     }
 
     if (violations.Count > 0)
@@ -46,6 +49,7 @@ for (var randomSeed = firstSeed; randomSeed < firstSeed + count; randomSeed++)
 Console.WriteLine($"{count - failed} passed, {failed} failed");
 return failed == 0 ? 0 : 1;
 
-int GetIntOption(string name, int defaultValue) => GetOption(name) is { } value ? int.Parse(value, CultureInfo.InvariantCulture) : defaultValue;
+int GetIntOption(string name, int defaultValue) =>
+    GetOption(name) is { } value ? int.Parse(value, CultureInfo.InvariantCulture) : defaultValue;
 
 string? GetOption(string name) => Array.IndexOf(args, name) is >= 0 and var index && index + 1 < args.Length ? args[index + 1] : null;

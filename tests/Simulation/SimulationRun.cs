@@ -43,7 +43,11 @@ internal sealed class SimulationRun(SimulationOptions options)
     private RunRecord CreateRecord() => new(Fleet.Trace.Entries)
     {
         Agents = [.. Fleet.Agents.Select(a => new AgentRecord(
-            a.Host, a.State.Profile.Incarnation, !a.Process.IsDead, a.SampleCount, a.State.Outbox.GetOrCreateCursor(Fleet.SeedHost).AckedSequence,
+            a.Host,
+            a.State.Profile.Incarnation,
+            !a.Process.IsDead,
+            a.SampleCount,
+            a.State.Outbox.GetOrCreateCursor(Fleet.SeedHost).AckedSequence,
             a.State.Outbox.Counters.LastSequence))],
         Blocks = [.. Fleet.AgentHosts.SelectMany(GetStoredBlocks)],
         NodeTransitions = [.. Fleet.Disk.GetAllEvents(SeedPaths.Membership).Select(row => row.Deserialize()).OfType<StateChanged>()],

@@ -22,10 +22,12 @@ public sealed class ActionSessionTests
         var later = new MachineAction(started) { Id = 8, Word = new() { Who = "bob", TimeMs = 9 }, EndedMs = 10, Outcome = "done" };
         Assert.Equal(2, log.Append(CreateResponse(started, later)).Count);
         Assert.Equal(5, log.CreateActionsQuery(0, 100).FromMs);
-        Assert.Single(log.Append(CreateResponse(new MachineAction(started) { EndedMs = 20, ExitCode = 2, Outcome = "exit code 2" }, later)));
+        Assert.Single(
+            log.Append(CreateResponse(new MachineAction(started) { EndedMs = 20, ExitCode = 2, Outcome = "exit code 2" }, later)));
         Assert.Equal(["bob ran backup on a: done", "ann could not run backup on a: exit code 2"], log.Lines.Select(l => l.Reason));
         Assert.Equal(9, log.CreateActionsQuery(0, 100).FromMs);
 
-        static AlertsAnswer CreateResponse(params MachineAction[] actions) => new() { Deeds = { actions.Select(a => new AlertDeed { Action = a }) } };
+        static AlertsAnswer CreateResponse(params MachineAction[] actions) =>
+            new() { Deeds = { actions.Select(a => new AlertDeed { Action = a }) } };
     }
 }

@@ -9,7 +9,11 @@ public sealed class ClockTests
     [InlineData("SUDO_USER", -210, "14:34:02 UTC-03:30")]
     public void Shows_the_time_zone_in_SSH_and_sudo_sessions(string variable, int minutes, string expected)
     {
-        var clock = new Clock(new FixedOffsetTimeProvider(TimeSpan.FromMinutes(minutes))) { ShowTimeZone = CurrentUser.MayBeRemote(n => n == variable ? "x" : null) };
+        var clock = new Clock(new FixedOffsetTimeProvider(TimeSpan.FromMinutes(minutes)))
+        {
+            ShowTimeZone = CurrentUser.MayBeRemote(
+            n => n == variable ? "x" : null)
+        };
         Assert.Equal(expected, clock.FormatTimeWithZone(clock.SeedNowMs, new char[Quantity.BufferSize]).ToString());
     }
 

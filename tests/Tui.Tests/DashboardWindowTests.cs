@@ -22,7 +22,8 @@ public sealed class DashboardWindowTests : WindowTestBase
         Type("\r");
         Assert.Contains("availability", ScreenText);
         Assert.Contains(
-            _sentToSeed.OfType<ActiveRequests>().Last().Requests, q => q.Request is NodeQuery query && query.Node == _state.Nodes.Selected!.Id);
+            _sentToSeed.OfType<ActiveRequests>().Last().Requests,
+            q => q.Request is NodeQuery query && query.Node == _state.Nodes.Selected!.Id);
         Type("\u007f");
         Assert.Contains("LOAD", ScreenText);
     }
@@ -73,7 +74,8 @@ public sealed class DashboardWindowTests : WindowTestBase
     [InlineData("\u000c", 'l')]
     [InlineData("\u0015", 'u')]
     [InlineData("\u001a", 'z')]
-    public void Parses_control_characters_as_Ctrl_key_combinations(string text, char character) => Assert.Equal(new Key(character).WithCtrl, ParseKey(text));
+    public void Parses_control_characters_as_Ctrl_key_combinations(string text, char character) =>
+        Assert.Equal(new Key(character).WithCtrl, ParseKey(text));
 
     [Fact]
     public void Parses_mouse_clicks_and_wheel_events()

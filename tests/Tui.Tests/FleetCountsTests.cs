@@ -43,5 +43,6 @@ public sealed class FleetCountsTests
         Assert.Same(before, fleet.Counts);
     }
 
-    private static string Format(FleetCounts t) => $"{t.GetCount(AvailabilityUp)} {t.Unavailable} {t.VersionMismatches} {t.UnavailableNodeName} {t.CommonLabel} {t.SinceMs}";
+    private static string Format(FleetCounts t) =>
+        $"{t.GetCount(AvailabilityUp)} {t.Unavailable} {t.VersionMismatches} {t.UnavailableNodeName} {t.CommonLabel} {t.SinceMs}";
 }

@@ -1,6 +1,5 @@
 using System.Text;
 using ClusterMonitor.Tui.Terminal;
-using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.Tests;
 

@@ -59,7 +59,12 @@ public sealed class GoldenTests
         ("node-alerts", [ApplySampleAlerts, s => SampleFleet.OpenNode(s, 2)]),
         ("alerts", [ApplySampleAlerts, Show<AlertsView>]),
         ("alerts-history",
-            [ApplySampleAlerts, s => s.Alerts.ApplyHistory(SampleAlerts.CreateHistory()), Show<AlertsView>, s => Input.OnKey(s, Key.CursorLeft)]),
+            [
+                ApplySampleAlerts,
+                s => s.Alerts.ApplyHistory(SampleAlerts.CreateHistory()),
+                Show<AlertsView>,
+                s => Input.OnKey(s, Key.CursorLeft),
+            ]),
         ("alerts-none", [s => s.Alerts.Apply(new AlertsFrame { SeedIncarnation = 77, Version = 1, Full = true }), Show<AlertsView>]),
         ("checks", [Show<ChecksView>, SamplePages.LoadChecks]),
         ("mesh", [Show<MeshView>, SamplePages.LoadMesh]),
@@ -200,9 +205,11 @@ public sealed class GoldenTests
         foreach (var depth in new[] { ColorDepth.TrueColor, ColorDepth.Xterm256, ColorDepth.Ansi16 })
         {
             var screen = Draw(scene, width, height, new Theme(depth, GlyphTier.Full));
-            File.WriteAllText(Path.Combine(folder, $"{scene}.{width}x{height}.{depth}.ansi".ToLowerInvariant()), SgrText.Render(screen, depth));
+            File.WriteAllText(
+                Path.Combine(folder, $"{scene}.{width}x{height}.{depth}.ansi".ToLowerInvariant()), SgrText.Render(screen, depth));
         }
     }
 
-    private static string GetGoldenDirectory([CallerFilePath] string sourcePath = "") => Path.Combine(Path.GetDirectoryName(sourcePath)!, "Golden");
+    private static string GetGoldenDirectory([CallerFilePath] string sourcePath = "") =>
+        Path.Combine(Path.GetDirectoryName(sourcePath)!, "Golden");
 }

@@ -44,7 +44,8 @@ public sealed class InputTests : ViewTestBase
         Assert.Empty(
             from view in ViewCatalog.Create()
             let text = GetSections("Every screen", "The past", "Forms", view is MeshView ? "checks" : view.Name)
-            from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' ')).Distinct()
+            from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' '))
+                .Distinct()
             where !text.Contains($"`{name}`", StringComparison.Ordinal)
             select $"{view.Name}: {name}");
     }
@@ -243,5 +244,6 @@ public sealed class InputTests : ViewTestBase
         Assert.Equal([AvailabilityUp, AvailabilityJoining], _state.Events.Lines.Select(l => l.To));
     }
 
-    private static string GetRepositoryRoot([CallerFilePath] string sourcePath = "") => Path.Combine(Path.GetDirectoryName(sourcePath)!, "..", "..");
+    private static string GetRepositoryRoot([CallerFilePath] string sourcePath = "") =>
+        Path.Combine(Path.GetDirectoryName(sourcePath)!, "..", "..");
 }

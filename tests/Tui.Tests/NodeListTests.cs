@@ -1,6 +1,4 @@
-using ClusterMonitor.Tests;
 using ClusterMonitor.Tui.Fleet;
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests;

@@ -58,7 +58,19 @@ public sealed class NodesPageTests : ViewTestBase
     public void The_process_tree_tolerates_cyclic_parent_IDs()
     {
         var rows = new ProcessRows();
-        rows.Update(new ProcessList { Processes = { CreateProcess(1, 0), CreateProcess(2, 1), CreateProcess(3, 2), CreateProcess(8, 9), CreateProcess(9, 8), CreateProcess(7, 7) } });
+        rows.Update(
+            new ProcessList
+            {
+                Processes =
+            {
+                CreateProcess(1, 0),
+                CreateProcess(2, 1),
+                CreateProcess(3, 2),
+                CreateProcess(8, 9),
+                CreateProcess(9, 8),
+                CreateProcess(7, 7),
+            }
+            });
         rows.ToggleTree();
         Assert.Equal([1, 2, 3, 7, 8, 9], rows.Rows.Select(r => r.Process.Pid).Order());
         Assert.Equal([0, 1, 2], rows.Rows.Where(r => r.Process.Pid < 4).Select(r => r.Depth));

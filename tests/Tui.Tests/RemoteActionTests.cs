@@ -19,7 +19,8 @@ public sealed class RemoteActionTests : WindowTestBase
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
         var command = GetActiveRequest<DoAction>();
-        Assert.Equal((_node.Id, "restart", "nginx.service", "a70", 7UL), (command.Node, command.Verb, command.Target, command.Alert, command.Ticket));
+        Assert.Equal((_node.Id, "restart", "nginx.service", "a70", 7UL), (command.Node, command.Verb, command.Target, command.Alert,
+            command.Ticket));
         Respond(command, new ActionOutput { Id = 7, Next = 1, Lines = { "Reloading" } });
         Assert.Contains("Reloading", ScreenText);
         Respond(GetActiveRequest<ActionNext>(), new ActionOutput { Id = 7, Next = 1, End = new ActionEnd { Text = "active (running)" } });
@@ -43,7 +44,8 @@ public sealed class RemoteActionTests : WindowTestBase
         Assert.Contains("nginx.service on", ScreenText);
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        Assert.Equal(("restart", "nginx.service", "a70"), (GetActiveRequest<DoAction>().Verb, GetActiveRequest<DoAction>().Target, GetActiveRequest<DoAction>().Alert));
+        Assert.Equal(("restart", "nginx.service", "a70"), (GetActiveRequest<DoAction>().Verb, GetActiveRequest<DoAction>().Target,
+            GetActiveRequest<DoAction>().Alert));
     }
 
     [Theory]

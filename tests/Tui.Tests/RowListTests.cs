@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Input;
 
 namespace ClusterMonitor.Tui.Tests;

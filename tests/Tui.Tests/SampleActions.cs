@@ -39,5 +39,6 @@ internal static class SampleActions
     /// <summary>Delivers a response to the single pending request of the active view.</summary>
     public static void Respond(AppState state, object response) => state.View.GetRequests(state).Single().OnResponse(response);
 
-    private static AllowedAction CreateAction(string verb, string target, string state) => new() { Verb = verb, Target = target, State = state };
+    private static AllowedAction CreateAction(string verb, string target, string state) =>
+        new() { Verb = verb, Target = target, State = state };
 }

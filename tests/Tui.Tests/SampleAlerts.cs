@@ -23,10 +23,12 @@ internal static class SampleAlerts
             140_000,
             "system.filesystem.utilization",
             "mountpoint=/var"));
-        frame.Alerts.Add(CreateAlert("a18", "node-unreachable", 12, Severity.Critical, "no heartbeat for 3.1 s (phi 8.4)", 131_000, "", ""));
+        frame.Alerts.Add(
+            CreateAlert("a18", "node-unreachable", 12, Severity.Critical, "no heartbeat for 3.1 s (phi 8.4)", 131_000, "", ""));
         frame.Alerts.Add(CreateAlert(
             "a12", "cpu-busy", 6, Severity.Warning, "the CPU is 97 % busy for 15 min", 2_400_000, "system.cpu.utilization", ""));
-        frame.Alerts.Add(CreateAlert("", "swap-storm", 9, Severity.Warning, "evil\u001b[31m text\u202E", 20_000, "system.paging.operations", ""));
+        frame.Alerts.Add(
+            CreateAlert("", "swap-storm", 9, Severity.Warning, "evil\u001b[31m text\u202E", 20_000, "system.paging.operations", ""));
         frame.Alerts.Add(CreateAlert(
             "a3", "interface-errors", 5, Severity.Warning, "eth0 loses 12 frames/s", 8_000_000, "system.network.errors", "device=eth0"));
         frame.Alerts.Add(CreateAlert(
@@ -39,7 +41,8 @@ internal static class SampleAlerts
             "system.linux.psi",
             ""));
         frame.Alerts.Add(CreateAlert("a15", "clock-skew", 3, Severity.Info, "the clock is 1.7 s ahead", 500_000, "", ""));
-        frame.Alerts.Add(CreateAlert("a16", "cpu-busy", 18, Severity.Warning, "the CPU is 99 % busy", 700_000, "system.cpu.utilization", ""));
+        frame.Alerts.Add(
+            CreateAlert("a16", "cpu-busy", 18, Severity.Warning, "the CPU is 99 % busy", 700_000, "system.cpu.utilization", ""));
         frame.Alerts[3].State = AlertState.Pending;
         frame.Alerts[3].FiredMs = 0;
         frame.Alerts[4].State = AlertState.Unknown;

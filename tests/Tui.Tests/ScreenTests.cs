@@ -105,7 +105,8 @@ public sealed class ScreenTests
     [InlineData("screen", "", "C.UTF-8", "", nameof(ColorDepth.Ansi16), nameof(GlyphTier.Full))]
     [InlineData("tmux-256color", "", "C.UTF-8", "", nameof(ColorDepth.Xterm256), nameof(GlyphTier.Full))]
     [InlineData("xterm-kitty", "", "C.UTF-8", "", nameof(ColorDepth.Xterm256), nameof(GlyphTier.Full))]
-    public void Detects_color_depth_and_glyph_tier_from_the_environment(string term, string colorterm, string lang, string noColor, string depth, string tier)
+    public void Detects_color_depth_and_glyph_tier_from_the_environment(
+        string term, string colorterm, string lang, string noColor, string depth, string tier)
     {
         var theme = Theme.Detect(name => name switch
         {

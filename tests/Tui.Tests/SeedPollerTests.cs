@@ -126,7 +126,8 @@ public sealed class SeedPollerTests : TestKit
         _router.ExpectMsg<FleetAtQuery>(Timeout);
     }
 
-    private SeedRequest CreateFleetRequest() => new("fleet", new FleetPull(), CreateResponseHandler("fleet")) { IsRequired = true, Interval = PollInterval };
+    private SeedRequest CreateFleetRequest() =>
+        new("fleet", new FleetPull(), CreateResponseHandler("fleet")) { IsRequired = true, Interval = PollInterval };
 
     private SeedRequest CreateSingleRequest(string key, long timeMs) => CreateRequest(key, timeMs);
 

@@ -51,7 +51,8 @@ public sealed class StatusSummaryTests
     public void Shows_who_acknowledged_the_alert()
     {
         ApplyFleet(unavailableCount: 2);
-        ApplyAlerts(new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing, Acknowledged = new AlertWord { Who = "ann@desk" } });
+        ApplyAlerts(
+            new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing, Acknowledged = new AlertWord { Who = "ann@desk" } });
         Assert.EndsWith("; ann@desk is on it", GetSummary());
     }
 
@@ -93,7 +94,9 @@ public sealed class StatusSummaryTests
 
     private string GetSummary() => new StatusSummaryLine().GetText(_state);
 
-    /// <summary>Applies a fleet of four nodes, two per rack, in which the first <paramref name="unavailableCount"/> nodes are unavailable.</summary>
+    /// <summary>
+    /// Applies a fleet of four nodes, two per rack, in which the first <paramref name="unavailableCount"/> nodes are unavailable.
+    /// </summary>
     private void ApplyFleet(int unavailableCount, string agentVersion = "", AvailabilityState unavailableState = AvailabilityDown)
     {
         var frame = new FleetFrame

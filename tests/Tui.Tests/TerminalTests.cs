@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
 using ClusterMonitor.Tui.Terminal;
-using ClusterMonitor.Tui.Views;
 using Terminal.Gui.Drivers;
 
 namespace ClusterMonitor.Tui.Tests;

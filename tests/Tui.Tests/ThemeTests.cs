@@ -33,7 +33,13 @@ public sealed class ThemeTests
     [Fact]
     public void State_colors_are_distinguishable_with_deuteranopia_and_protanopia()
     {
-        uint[] states = [ThemeColors.ColorBlind.Good, ThemeColors.ColorBlind.Warn, ThemeColors.ColorBlind.Serious, ThemeColors.ColorBlind.Bad];
+        uint[] states =
+        [
+            ThemeColors.ColorBlind.Good,
+            ThemeColors.ColorBlind.Warn,
+            ThemeColors.ColorBlind.Serious,
+            ThemeColors.ColorBlind.Bad,
+        ];
         foreach (var matrix in ColorVisionMatrices)
         {
             foreach (var (i, a) in states.Index())
@@ -46,7 +52,8 @@ public sealed class ThemeTests
     [Fact]
     public void A_custom_theme_overrides_only_the_specified_colors_of_its_base()
     {
-        var themes = ThemeCatalog.Read(LoadSettings("mine { like = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
+        var themes = ThemeCatalog.Read(
+            LoadSettings("mine { like = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
         var custom = themes.Find("mine")!;
         Assert.Equal((Rgb.FromHex(0x010203), ThemeColors.Light.Bad, 2), (custom.Good, custom.Bad, custom.HeatSteps.Count));
         Assert.Contains("mine", themes.Names);
@@ -91,7 +98,8 @@ public sealed class ThemeTests
     private static double GetLuminance(uint color) =>
         (0.2126 * ToLinear(Rgb.Red(color))) + (0.7152 * ToLinear(Rgb.Green(color))) + (0.0722 * ToLinear(Rgb.Blue(color)));
 
-    private static double ToLinear(int channel) => channel / 255.0 is var c && c <= 0.04045 ? c / 12.92 : Math.Pow((c + 0.055) / 1.055, 2.4);
+    private static double ToLinear(int channel) =>
+        channel / 255.0 is var c && c <= 0.04045 ? c / 12.92 : Math.Pow((c + 0.055) / 1.055, 2.4);
 
     /// <summary>Returns the CIE 1976 color difference. A value of 2.3 is a just-noticeable difference.</summary>
     private static double GetDeltaE(uint a, uint b, double[,] matrix)
@@ -103,7 +111,8 @@ public sealed class ThemeTests
     private static (double L, double A, double B) ToLab(uint color, double[,] matrix)
     {
         double[] linear = [ToLinear(Rgb.Red(color)), ToLinear(Rgb.Green(color)), ToLinear(Rgb.Blue(color))];
-        var simulated = Enumerable.Range(0, 3).Select(i => Math.Clamp(Enumerable.Range(0, 3).Sum(j => matrix[i, j] * linear[j]), 0, 1)).ToArray();
+        var simulated = Enumerable.Range(0, 3).Select(i => Math.Clamp(Enumerable.Range(0, 3).Sum(j => matrix[i, j] * linear[j]), 0, 1))
+            .ToArray();
         var x = LabTransfer(((0.4124 * simulated[0]) + (0.3576 * simulated[1]) + (0.1805 * simulated[2])) / 0.9505);
         var y = LabTransfer((0.2126 * simulated[0]) + (0.7152 * simulated[1]) + (0.0722 * simulated[2]));
         var z = LabTransfer(((0.0193 * simulated[0]) + (0.1192 * simulated[1]) + (0.9505 * simulated[2])) / 1.089);

@@ -23,7 +23,8 @@ public abstract class WindowTestBase : IDisposable
     {
         _app.Init(DriverRegistry.Names.ANSI);
         _app.Driver!.SetScreenSize(width, height);
-        var callbacks = new WindowCallbacks(_sentToSeed.Add, () => _invokedCallbacks.Add("quit"), () => _invokedCallbacks.Add("redraw"), () => _invokedCallbacks.Add("suspend"));
+        var callbacks = new WindowCallbacks(_sentToSeed.Add, () => _invokedCallbacks.Add("quit"), () =>
+            _invokedCallbacks.Add("redraw"), () => _invokedCallbacks.Add("suspend"));
         _window = new DashboardWindow(_state, callbacks);
         _session = _app.Begin(_window)!;
     }
@@ -59,7 +60,8 @@ public abstract class WindowTestBase : IDisposable
     }
 
     /// <summary>Returns the single active request of the specified type.</summary>
-    private protected T GetActiveRequest<T>() => _sentToSeed.OfType<ActiveRequests>().Last().Requests.Select(q => q.Request).OfType<T>().Single();
+    private protected T GetActiveRequest<T>() =>
+        _sentToSeed.OfType<ActiveRequests>().Last().Requests.Select(q => q.Request).OfType<T>().Single();
 
     /// <summary>Delivers a response to the most recent matching request.</summary>
     private protected void Respond(object request, object response)

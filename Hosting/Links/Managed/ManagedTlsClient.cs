@@ -16,12 +16,17 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
     private static readonly BcTlsCrypto s_crypto = new(new SecureRandom());
 
     public override async Task<Stream> ConnectAsync(
-        Stream socket, string host, X509ChainPolicy? policy, RemoteCertificateValidationCallback validateCertificate, CancellationToken cancellationToken)
+        Stream socket,
+        string host,
+        X509ChainPolicy? policy,
+        RemoteCertificateValidationCallback validateCertificate,
+        CancellationToken cancellationToken)
     {
         var stream = new ManagedTlsStream(socket);
         try
         {
-            await stream.HandshakeAsync(new Client(host, identity, der => IsTrusted(der, policy, validateCertificate)), cancellationToken).ConfigureAwait(false);
+            await stream.HandshakeAsync(new Client(host, identity, der => IsTrusted(der, policy, validateCertificate)), cancellationToken)
+                .ConfigureAwait(false);
             return stream;
         }
         catch (TlsException e)
@@ -38,8 +43,10 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
     {
         using var certificate = X509CertificateLoader.LoadCertificate(der);
         var isValid = policy is not null && IsWithinValidityPeriod(certificate)
-            && policy.CustomTrustStore.Any(caCertificate => IsWithinValidityPeriod(caCertificate) && ManagedSecurity.IsSignedBy(certificate, caCertificate));
-        return validateCertificate(certificate, certificate, null, isValid ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors);
+            && policy.CustomTrustStore.Any(
+                caCertificate => IsWithinValidityPeriod(caCertificate) && ManagedSecurity.IsSignedBy(certificate, caCertificate));
+        return validateCertificate(
+            certificate, certificate, null, isValid ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors);
 
         bool IsWithinValidityPeriod(X509Certificate2 candidate) =>
             candidate.NotBefore.ToUniversalTime() <= policy.VerificationTime

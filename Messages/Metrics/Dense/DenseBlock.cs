@@ -77,7 +77,15 @@ public static class DenseBlock
         writer.WriteStandalone(output, [.. table.Names.Select(n => (long)n.Length)]);
         writer.WriteStandalone(output, [.. table.Names.SelectMany(n => n).Select(b => (long)b)]);
         VarInt.WriteUnsigned(output, (ulong)table.Pids.Length);
-        foreach (var values in new[] { table.Pids, table.NameIndexes, table.ProcessIndexes, table.Cpu, table.ResidentBytes, table.ThreadCounts })
+        foreach (var values in new[]
+        {
+            table.Pids,
+            table.NameIndexes,
+            table.ProcessIndexes,
+            table.Cpu,
+            table.ResidentBytes,
+            table.ThreadCounts,
+        })
         {
             writer.WriteStandalone(output, values);
         }

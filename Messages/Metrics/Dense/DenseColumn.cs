@@ -1,5 +1,3 @@
-using System.Numerics;
-
 namespace ClusterMonitor.Messages.Metrics.Dense;
 
 /// <summary>Defines the lossless encoding of a column of <see cref="long"/> values in a dense block.</summary>
@@ -72,7 +70,9 @@ internal sealed class DenseColumnWriter
     /// <summary>Writes the next column of the current group.</summary>
     public void Write(ByteBuffer output, long[] values)
     {
-        var (column, encoding) = TryWriteSimple(output, values) ? default : WriteCoded(output, values, _encodingSelector.SelectEncoding(values));
+        var (column, encoding) = TryWriteSimple(output, values)
+            ? default
+            : WriteCoded(output, values, _encodingSelector.SelectEncoding(values));
         _previousColumns.Add(column);
         _encodingSelector.Add(column, encoding);
     }

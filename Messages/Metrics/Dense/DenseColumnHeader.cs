@@ -31,12 +31,15 @@ internal readonly struct DenseColumnHeader
                 Divisor = VarInt.ReadUnsigned(source, ref offset);
                 BaseBits = VarInt.ReadUnsigned(source, ref offset, DenseColumn.MaxBaseBits, "base bit count");
                 CompanionDistance = (Flags & DenseColumn.HasCompanion) != 0 ? ValidateDistance(VarInt.ReadUnsigned(source, ref offset)) : 0;
-                TermCount = (Flags & DenseColumn.HasTerms) != 0 ? VarInt.ReadUnsigned(source, ref offset, DenseEncoding.MaxTerms, "term count") : 0;
+                TermCount = (Flags & DenseColumn.HasTerms) != 0
+                    ? VarInt.ReadUnsigned(source, ref offset, DenseEncoding.MaxTerms, "term count")
+                    : 0;
                 var terms = default(DenseTerms);
                 for (var t = 0; t < TermCount; t++)
                 {
                     var signedDistance = VarInt.ReadSigned(source, ref offset);
-                    terms[t] = new DenseTerm(ValidateDistance(signedDistance == long.MinValue ? 0 : (ulong)Math.Abs(signedDistance)), Math.Sign(signedDistance));
+                    terms[t] = new DenseTerm(
+                        ValidateDistance(signedDistance == long.MinValue ? 0 : (ulong)Math.Abs(signedDistance)), Math.Sign(signedDistance));
                 }
 
                 Terms = terms;
@@ -133,7 +136,8 @@ internal readonly struct DenseColumnHeader
     {
         // Reject further nesting so that the input cannot control the recursion depth.
         var start = offset;
-        return offset < source.Length && source[offset] < DenseColumn.SomeMissing && !new DenseColumnHeader(source, ref offset).HasReferences
+        return offset < source.Length && source[offset] < DenseColumn.SomeMissing
+            && !new DenseColumnHeader(source, ref offset).HasReferences
             ? start
             : throw new InvalidDataException("nested dense block column must not have a presence mask or reference other columns");
     }

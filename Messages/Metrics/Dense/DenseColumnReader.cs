@@ -66,12 +66,15 @@ internal sealed class DenseColumnReader
             var recentIndex = recent is null ? RecentValues.Capacity : model.CodeRecentIndex(ref decoder, 0);
             if (recentIndex == RecentValues.Capacity)
             {
-                destination[i] = unchecked(model.Code(ref decoder, 0, companionTrace is null ? -1 : companionTrace[i], out rowTrace) * (long)_header.Divisor);
+                destination[i] = unchecked(model.Code(
+                    ref decoder, 0, companionTrace is null ? -1 : companionTrace[i], out rowTrace) * (long)_header.Divisor);
             }
 
             if (recent is not null)
             {
-                destination[i] = recentIndex < RecentValues.Capacity ? recent.GetValue(recentIndex) : unchecked(destination[i - 1] + destination[i]);
+                destination[i] = recentIndex < RecentValues.Capacity
+                    ? recent.GetValue(recentIndex)
+                    : unchecked(destination[i - 1] + destination[i]);
                 recent.MoveToFront(destination[i], recentIndex);
             }
 
@@ -109,5 +112,6 @@ internal sealed class DenseColumnReader
         }
     }
 
-    private void ReadNestedColumn(int offset, Span<long> destination) => new DenseColumnReader(_bytes, ref offset).Read(destination, null, [], []);
+    private void ReadNestedColumn(int offset, Span<long> destination) =>
+        new DenseColumnReader(_bytes, ref offset).Read(destination, null, [], []);
 }

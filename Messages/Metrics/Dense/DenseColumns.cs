@@ -53,8 +53,14 @@ internal sealed class DenseColumns(ReadOnlyMemory<byte> body)
     {
         var encoding = reader.Encoding;
         var rowCount = destination.Length;
-        var companionTrace = encoding.CompanionDistance > 0 ? GetReferencedColumn(column - encoding.CompanionDistance, rowCount, depth + 1).Trace : null;
-        reader.Read(destination, companionTrace, [.. encoding.Terms.Select(t => GetReferencedColumn(column - t.Distance, rowCount, depth + 1).Values)], trace);
+        var companionTrace = encoding.CompanionDistance > 0
+            ? GetReferencedColumn(column - encoding.CompanionDistance, rowCount, depth + 1).Trace
+            : null;
+        reader.Read(
+            destination,
+            companionTrace,
+            [.. encoding.Terms.Select(t => GetReferencedColumn(column - t.Distance, rowCount, depth + 1).Values)],
+            trace);
     }
 
     private DenseReferenceColumn GetReferencedColumn(int column, int rowCount, int depth)
@@ -66,7 +72,8 @@ internal sealed class DenseColumns(ReadOnlyMemory<byte> body)
 
         if (column < 0 || depth > MaxReferenceDepth || CreateReader(column) is not { IsCoded: true } reader)
         {
-            throw new InvalidDataException("invalid column reference in dense block: the target is missing, not range-coded, or nested too deeply");
+            throw new InvalidDataException(
+                "invalid column reference in dense block: the target is missing, not range-coded, or nested too deeply");
         }
 
         referenced = new DenseReferenceColumn(new long[rowCount], new byte[rowCount]);

@@ -10,7 +10,9 @@ internal readonly record struct DenseTerm(int Distance, int Slope);
 /// <see cref="long"/>.
 /// </summary>
 /// <param name="Model">The prediction model, which is one of the constants of this type.</param>
-/// <param name="CompanionDistance">The distance to the preceding column whose residuals provide coding context, or 0 if there is none.</param>
+/// <param name="CompanionDistance">
+/// The distance to the preceding column whose residuals provide coding context, or 0 if there is none.
+/// </param>
 /// <param name="Terms">Additional predictors, used only with <see cref="Delta"/>.</param>
 internal sealed record DenseEncoding(int Model, int CompanionDistance, DenseTerm[] Terms)
 {

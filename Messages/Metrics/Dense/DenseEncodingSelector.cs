@@ -53,7 +53,8 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
         var minBits = EstimateBits(deltas);
         var residuals = deltas;
         EvaluateModel(DenseEncoding.Level, [.. _sampledRows.Select(r => unchecked(values[r] - values[0]))]);
-        EvaluateModel(DenseEncoding.DeltaOfDelta, [.. _sampledRows.Select((r, i) => unchecked(deltas[i] - (values[r - 1] - values[r - 2])))]);
+        EvaluateModel(
+            DenseEncoding.DeltaOfDelta, [.. _sampledRows.Select((r, i) => unchecked(deltas[i] - (values[r - 1] - values[r - 2])))]);
         var terms = SelectTerms(deltas, ref minBits, ref residuals);
         if (terms.Count > 0)
         {
@@ -150,7 +151,8 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
         var trailingZeros = combinedBits == 0 ? 0 : BitOperations.TrailingZeroCount(combinedBits);
         var baseBits = Math.Max(0, ResidualModel.GetBitLength(combinedBits) - trailingZeros - ResidualModel.EscapeClass);
         byte[] classes =
-            [.. residuals.Select(r => (byte)Math.Max(r == 0 ? 0 : 1, ResidualModel.GetBitLength(ResidualModel.GetMagnitude(r)) - trailingZeros - baseBits))];
+            [.. residuals.Select(
+                r => (byte)Math.Max(r == 0 ? 0 : 1, ResidualModel.GetBitLength(ResidualModel.GetMagnitude(r)) - trailingZeros - baseBits))];
         var best = 0;
         var minBits = MaxCompanionCostRatio * EstimateBits(classes, null);
         foreach (var (distance, candidate) in GetCandidates(terms))
@@ -281,7 +283,8 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
         }
 
         const int WindowCount = MaxSampledRows / WindowSize;
-        return [.. Enumerable.Range(0, MaxSampledRows).Select(i => 2 + ((availableRows - WindowSize) * (i / WindowSize) / (WindowCount - 1)) + (i % WindowSize))];
+        return [.. Enumerable.Range(0, MaxSampledRows)
+            .Select(i => 2 + ((availableRows - WindowSize) * (i / WindowSize) / (WindowCount - 1)) + (i % WindowSize))];
     }
 
     /// <summary>A preceding column, restricted to the sampled rows.</summary>

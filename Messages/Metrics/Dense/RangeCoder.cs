@@ -162,7 +162,8 @@ internal ref struct RangeDecoder : ISymbolCoder
         var unit = _range >> RangeCode.PrecisionBits;
         var target = (short)Math.Min(_code / unit, RangeCode.TotalFrequency - 1);
         var decoded = BitOperations.PopCount(Vector256.LessThanOrEqual(cdf, Vector256.Create(target)).ExtractMostSignificantBits()) - 1;
-        NarrowRange(unit, cdf.GetElement(decoded), decoded + 1 < Vector256<short>.Count ? cdf.GetElement(decoded + 1) : RangeCode.TotalFrequency);
+        NarrowRange(
+            unit, cdf.GetElement(decoded), decoded + 1 < Vector256<short>.Count ? cdf.GetElement(decoded + 1) : RangeCode.TotalFrequency);
         return decoded;
     }
 

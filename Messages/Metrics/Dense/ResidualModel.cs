@@ -107,7 +107,9 @@ internal sealed class ResidualModel
         };
         var isNegative = _isSigned
             && _signModel.Code(
-                ref coder, lastNegative + ((_lastTrace & EscapeClass) != 0 ? 2 : 0) + (4 * Math.Min(7, magnitudeClass)) + (32 * companionState), residual < 0 ? 1 : 0) != 0;
+                ref coder,
+                lastNegative + ((_lastTrace & EscapeClass) != 0 ? 2 : 0) + (4 * Math.Min(7, magnitudeClass)) + (32 * companionState),
+                residual < 0 ? 1 : 0) != 0;
         magnitude = CodeMagnitude(ref coder, magnitudeClass, magnitude);
         trace = _lastTrace = (byte)(magnitudeClass + (isNegative ? NegativeFlag : 0));
         return unchecked(isNegative ? -(long)magnitude : (long)magnitude);
@@ -143,7 +145,9 @@ internal sealed class ResidualModel
             return coder.CodeRawBits(magnitude, _baseBits + 1);
         }
 
-        var rawBitCount = magnitudeClass == EscapeClass ? (int)coder.CodeRawBits((ulong)GetBitLength(magnitude) - 1, 6) : _baseBits + magnitudeClass - 1;
+        var rawBitCount = magnitudeClass == EscapeClass
+            ? (int)coder.CodeRawBits((ulong)GetBitLength(magnitude) - 1, 6)
+            : _baseBits + magnitudeClass - 1;
         var highBits = 1UL;
         if (magnitudeClass != EscapeClass && rawBitCount > 0)
         {

@@ -32,7 +32,9 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
 
     public void Read(in CollectorTick tick)
     {
-        var updatedSources = _socket is null && socketPath is not null && tick.Number % ListenRetryIntervalTicks == 0 ? Listen(socketPath) : _socket?.GetSourcesIfChanged();
+        var updatedSources = _socket is null && socketPath is not null && tick.Number % ListenRetryIntervalTicks == 0
+            ? Listen(socketPath)
+            : _socket?.GetSourcesIfChanged();
         _socketSources = updatedSources ?? _socketSources;
         if (folders.Poll(tick.Number) || updatedSources is not null || (_isInUse && tick.Number % RefreshIntervalTicks == 0))
         {

@@ -64,7 +64,8 @@ internal sealed class CustomSeriesSet
 
         if (waitingSources.Count > 0 && !IsChangeAllowed(tick, waitingSources))
         {
-            errors.AddRange(incompleteSources.Select(s => s.FormatError("metric names or labels change too often; new series are delayed by up to 10 minutes")));
+            errors.AddRange(incompleteSources.Select(
+                s => s.FormatError("metric names or labels change too often; new series are delayed by up to 10 minutes")));
         }
         else if (waitingSources.Count > 0 ? tick - _lastChangeTick >= BatchIntervalTicks : IsCleanupDue(tick))
         {
@@ -100,7 +101,9 @@ internal sealed class CustomSeriesSet
             }
         }
 
-        return new SeriesState(value.Metric, ValueScale.ChooseScale(value.Value)) { Value = value.Value, ReadAt = value.ReadAt, LastSeenTick = tick };
+        return new SeriesState(
+            value.Metric, ValueScale.ChooseScale(value.Value))
+        { Value = value.Value, ReadAt = value.ReadAt, LastSeenTick = tick };
     }
 
     /// <summary>Returns true if the existing series can hold the value. Rounding while a scale change is pending is not an error.</summary>
@@ -109,9 +112,11 @@ internal sealed class CustomSeriesSet
         && (double.IsNaN(pending.Value) || ValueScale.ToStored(pending.Value, current.Scale) != MetricValue.Missing);
 
     private bool IsChangeAllowed(long tick, List<CustomMetricSource> waitingSources) =>
-        GlobalLimit.HasToken(_refilledAt, tick) && waitingSources.Exists(s => PerSourceLimit.HasToken(_sourceRefilledAt.GetValueOrDefault(s.Name), tick));
+        GlobalLimit.HasToken(_refilledAt, tick)
+            && waitingSources.Exists(s => PerSourceLimit.HasToken(_sourceRefilledAt.GetValueOrDefault(s.Name), tick));
 
-    private bool IsCleanupDue(long tick) => tick - _lastChangeTick >= CleanupIntervalTicks && _orderedSeries.Exists(c => tick - c.LastSeenTick > RetentionTicks);
+    private bool IsCleanupDue(long tick) =>
+        tick - _lastChangeTick >= CleanupIntervalTicks && _orderedSeries.Exists(c => tick - c.LastSeenTick > RetentionTicks);
 
     /// <summary>
     /// Consumes a token from every waiting source, so that frequently changing sources share one update instead of alternating.

@@ -14,7 +14,8 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
     // Files up to this size are exempt from the limit so that large files cannot displace them.
     private const int SmallFileBytes = 32 * 1024;
 
-    private const string BudgetExceededMessage = "skipped: files larger than 32 KiB in this directory exceed the combined limit of 8 MiB; remove files or reduce their size";
+    private const string BudgetExceededMessage =
+        "skipped: files larger than 32 KiB in this directory exceed the combined limit of 8 MiB; remove files or reduce their size";
 
     private (DateTime Written, long Length, bool IsMatch)? _lastStamp;
 

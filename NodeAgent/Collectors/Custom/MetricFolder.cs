@@ -31,7 +31,8 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
     private bool _isStalled;
 
     public IReadOnlyList<CustomMetricSource> Sources => _isStalled
-        ? [new CustomMetricSource(path, [], "directory scan timed out after 30s; the file system or a symbolic link target is not responding")]
+        ? [new CustomMetricSource(
+            path, [], "directory scan timed out after 30s; the file system or a symbolic link target is not responding")]
         : store.GetSources(path);
 
     /// <summary>Starts a scan if one is due. Returns true if the directory became unresponsive or recovered.</summary>
@@ -130,11 +131,14 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
         }
         catch (Exception e)
         {
-            return e is UnauthorizedAccessException ? "cannot list the directory: permission denied for the agent user" : SafeName.Sanitize(e.Message);
+            return e is UnauthorizedAccessException
+                ? "cannot list the directory: permission denied for the agent user"
+                : SafeName.Sanitize(e.Message);
         }
 
         return skippedCount == 0 ? null : string.Create(
-            CultureInfo.InvariantCulture, $"skipped {skippedCount} file(s) after {SafeName.Sanitize(names.Max!, 60)}: the limit is {MaxSources} files");
+            CultureInfo.InvariantCulture,
+            $"skipped {skippedCount} file(s) after {SafeName.Sanitize(names.Max!, 60)}: the limit is {MaxSources} files");
     }
 
     private void UpdateSource(string name, long tick, ref long remainingBytes, CancellationToken cancellationToken)

@@ -26,7 +26,8 @@ internal sealed class MetricFolders
         foreach (var path in ResolvePaths(FoldersKey, folders).Union(textfiles))
         {
             var allowPrograms = !textfiles.Contains(path)
-                && !nodeExporterPaths.Exists(exporterPath => path == exporterPath || path.StartsWith(exporterPath + Path.DirectorySeparatorChar, StringComparison.Ordinal));
+                && !nodeExporterPaths.Exists(exporterPath =>
+                    path == exporterPath || path.StartsWith(exporterPath + Path.DirectorySeparatorChar, StringComparison.Ordinal));
             _folders.Add(new MetricFolder(path, allowPrograms, _store, programs, time));
         }
 
@@ -37,7 +38,8 @@ internal sealed class MetricFolders
             // The URL is omitted from the error because it can contain a password.
             _configErrors.AddRange(entries.Index().Where(e => IsUrl(e.Item)).Select(e => new CustomMetricSource(key, [], string.Create(
                 CultureInfo.InvariantCulture,
-                $"entry {e.Index + 1} must be a directory, not a URL; to scrape an exporter, add a metrics program that runs curl -fsS URL"))));
+                $"entry {e.Index + 1} must be a directory, not a URL; to scrape an exporter, "
+                    + $"add a metrics program that runs curl -fsS URL"))));
             return [.. entries.Where(e => e.Length > 0 && !IsUrl(e)).Select(NormalizePath)];
         }
     }

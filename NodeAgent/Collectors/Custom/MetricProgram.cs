@@ -8,7 +8,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 /// if it times out.
 /// </summary>
 /// <param name="publish">The callback that receives the result of each run. It can be invoked on any thread.</param>
-internal sealed class MetricProgram(string path, Action<CustomMetricSource> publish, ILocalPrograms programs, TimeProvider time) : IDisposable
+internal sealed class MetricProgram(string path, Action<CustomMetricSource> publish, ILocalPrograms programs, TimeProvider time)
+    : IDisposable
 {
     private const int MaxErrorBytes = 1024;
     private const int SmallOutputBytes = 32 * 1024;
@@ -139,7 +140,8 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         var hasSlot = false;
         try
         {
-            while (await program.StandardOutput.ReadAsync(output.AsMemory(length), cancellationToken).ConfigureAwait(false) is > 0 and var bytesRead)
+            while (await program.StandardOutput.ReadAsync(output.AsMemory(length), cancellationToken)
+                .ConfigureAwait(false) is > 0 and var bytesRead)
             {
                 length += bytesRead;
                 if (length > OpenMetricsParser.MaxBytes)

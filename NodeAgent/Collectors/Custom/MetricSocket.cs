@@ -70,7 +70,8 @@ internal sealed class MetricSocket : IDisposable
         var now = _time.GetTimestamp();
         var readAt = new ReadingTime((long)_time.GetElapsedTime(0, now).TotalMilliseconds, IsPushed: true);
         var parsed = message.Length > MaxMessageBytes
-            ? new CustomMetricSource(SourceName, [], string.Create(CultureInfo.InvariantCulture, $"message exceeds the maximum size of {MaxMessageBytes} bytes"))
+            ? new CustomMetricSource(
+                SourceName, [], string.Create(CultureInfo.InvariantCulture, $"message exceeds the maximum size of {MaxMessageBytes} bytes"))
             : OpenMetricsParser.Parse(SourceName, message.Span, readAt);
         lock (_series)
         {
@@ -112,7 +113,8 @@ internal sealed class MetricSocket : IDisposable
     {
         var values = _series.Values.OrderBy(s => s.Sequence).ToLookup(s => s.Sender, s => s.Value);
         var senders = _senders.Values.OrderBy(s => s.Name, StringComparer.Ordinal).ToList();
-        var sources = SeriesBudget.Enforce([.. senders.Select(s => new CustomMetricSource(s.Name, [.. values[s]], s.Error?.Text))], SeriesBudget.Max);
+        var sources = SeriesBudget.Enforce(
+            [.. senders.Select(s => new CustomMetricSource(s.Name, [.. values[s]], s.Error?.Text))], SeriesBudget.Max);
         foreach (var (sender, source) in senders.Zip(sources).Where(pair => pair.Second.DroppedCount > 0))
         {
             sender.RecordDropped(source.DroppedCount, _time.GetTimestamp());

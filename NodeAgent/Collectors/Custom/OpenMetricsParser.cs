@@ -34,7 +34,8 @@ internal static partial class OpenMetricsParser
     /// <param name="source">The display name of the source.</param>
     /// <param name="text">The input, in UTF-8 unless a byte order mark specifies another encoding.</param>
     /// <param name="includeTextInErrors">Whether error messages can include excerpts of the input.</param>
-    public static CustomMetricSource Parse(string source, ReadOnlySpan<byte> text, ReadingTime readAt = default, bool includeTextInErrors = true)
+    public static CustomMetricSource Parse(
+        string source, ReadOnlySpan<byte> text, ReadingTime readAt = default, bool includeTextInErrors = true)
     {
         if (text.Length > MaxBytes)
         {
@@ -68,13 +69,17 @@ internal static partial class OpenMetricsParser
 
             // Invalid UTF-8 corrupts only the label text, so the sample is still accepted.
             var parseError = ReadSample(line, families, out var value);
-            var lineError = parseError is null ? AddValue(value) : includeTextInErrors ? parseError : "invalid sample; expected name{label=\"value\"} 1";
+            var lineError = parseError is null
+                ? AddValue(value)
+                : includeTextInErrors ? parseError : "invalid sample; expected name{label=\"value\"} 1";
             lineError = !Utf8.IsValid(raw) ? "invalid UTF-8; convert the input to UTF-8"
                 : lineError is not null && raw.Contains((byte)0) ? "unexpected null bytes; UTF-16 input requires a byte order mark"
                 : lineError;
             if (lineError is not null)
             {
-                firstError = errorCount++ == 0 ? string.Create(CultureInfo.InvariantCulture, $"line {lineNumber}: {lineError}") : firstError;
+                firstError = errorCount++ == 0
+                    ? string.Create(CultureInfo.InvariantCulture, $"line {lineNumber}: {lineError}")
+                    : firstError;
             }
         }
 
@@ -126,7 +131,8 @@ internal static partial class OpenMetricsParser
     {
         var match = MetadataRegex().Match(line);
         var remaining = line.AsSpan(match.Length);
-        if (!match.Success || ReadName(ref remaining, isMetric: true) is not { } name || GetFirstToken(remaining) is not { Length: > 0 } token)
+        if (!match.Success || ReadName(ref remaining, isMetric: true) is not { } name
+            || GetFirstToken(remaining) is not { Length: > 0 } token)
         {
             return;
         }

@@ -37,12 +37,18 @@ internal static class SeriesBudget
     /// Trims all sources to fit within <see cref="Max"/>. Any local user can write to the socket, so directories take priority beyond the
     /// socket's reserved share.
     /// </summary>
-    public static IReadOnlyList<CustomMetricSource> Enforce(IReadOnlyList<CustomMetricSource> directorySources, IReadOnlyList<CustomMetricSource> socketSources)
+    public static IReadOnlyList<CustomMetricSource> Enforce(
+        IReadOnlyList<CustomMetricSource> directorySources, IReadOnlyList<CustomMetricSource> socketSources)
     {
         var socketSize = SeriesSize.Sum(socketSources.Select(SeriesSize.Measure));
-        var reserved = new SeriesSize(Math.Min(socketSize.SeriesCount, SocketReserve.SeriesCount), Math.Min(socketSize.Bytes, SocketReserve.Bytes));
+        var reserved = new SeriesSize(
+            Math.Min(socketSize.SeriesCount, SocketReserve.SeriesCount), Math.Min(socketSize.Bytes, SocketReserve.Bytes));
         var retainedDirectorySources = Enforce(directorySources, Max - reserved);
-        return [.. retainedDirectorySources, .. Enforce(socketSources, Max - SeriesSize.Sum(retainedDirectorySources.Select(SeriesSize.Measure)))];
+        return
+        [
+            .. retainedDirectorySources,
+            .. Enforce(socketSources, Max - SeriesSize.Sum(retainedDirectorySources.Select(SeriesSize.Measure))),
+        ];
     }
 
     /// <summary>Trims each source to its fair share of the limit.</summary>
@@ -58,7 +64,8 @@ internal static class SeriesBudget
     /// others.
     /// </summary>
     public static SeriesSize ComputeFairShare(IReadOnlyList<SeriesSize> demands, SeriesSize limit) =>
-        new(ComputeFairShare(demands.Select(d => d.SeriesCount), limit.SeriesCount), ComputeFairShare(demands.Select(d => d.Bytes), limit.Bytes));
+        new(ComputeFairShare(demands.Select(d => d.SeriesCount), limit.SeriesCount), ComputeFairShare(
+            demands.Select(d => d.Bytes), limit.Bytes));
 
     /// <summary>Selects series round-robin across metrics, so that the metric with the highest cardinality is trimmed first.</summary>
     public static CustomMetricSource Trim(CustomMetricSource source, SeriesSize share)
@@ -78,10 +85,13 @@ internal static class SeriesBudget
     /// <summary>Formats the error message for a source whose series were dropped.</summary>
     public static string FormatOverflowError(CustomMetricSource source)
     {
-        var largest = source.Values.IsEmpty ? "" : $"; highest cardinality: {source.Values.CountBy(v => v.Metric.Name).MaxBy(n => n.Value).Key}";
+        var largest = source.Values.IsEmpty
+            ? ""
+            : $"; highest cardinality: {source.Values.CountBy(v => v.Metric.Name).MaxBy(n => n.Value).Key}";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{source.DroppedCount} series dropped: custom metrics are limited to {Max.SeriesCount} series and 1 MiB of names and labels{largest}");
+            $"{source.DroppedCount} series dropped: "
+                + $"custom metrics are limited to {Max.SeriesCount} series and 1 MiB of names and labels{largest}");
     }
 
     private static int ComputeFairShare(IEnumerable<int> demands, int limit)

@@ -66,5 +66,6 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) 
         job.DurationRatio is { } ratio ? (long)Math.Min(ratio * 10_000, long.MaxValue / 2.0) : MetricValue.Missing,
     ];
 
-    private static bool IsAlerting(Job job, long nowMs) => job.IsFailed || job.GetOverdueMs(nowMs) > 0 || job.DurationRatio < ShortRunThreshold;
+    private static bool IsAlerting(Job job, long nowMs) =>
+        job.IsFailed || job.GetOverdueMs(nowMs) > 0 || job.DurationRatio < ShortRunThreshold;
 }

@@ -71,7 +71,12 @@ internal static class JobFile
         return fields.Select(w => long.TryParse(w, CultureInfo.InvariantCulture, out var n) ? n : (long?)null).ToList() switch
         {
             [>= 0 and long firstStartMs, >= 0 and long maxIntervalMs, >= 0 and long expectedIntervalMs, null] =>
-                job with { FirstStartMs = Math.Min(firstStartMs, nowMs), MaxIntervalMs = maxIntervalMs, ExpectedIntervalMs = expectedIntervalMs },
+                job with
+                {
+                    FirstStartMs = Math.Min(firstStartMs, nowMs),
+                    MaxIntervalMs = maxIntervalMs,
+                    ExpectedIntervalMs = expectedIntervalMs,
+                },
             [>= 0 and long startedMs, >= 0 and long endedMs, >= int.MinValue and <= int.MaxValue and long exitCode] =>
                 job with { Runs = job.Runs.Add(new JobRun(startedMs, endedMs, (int)exitCode)), LastStartMs = Math.Min(startedMs, nowMs) },
             _ => null,

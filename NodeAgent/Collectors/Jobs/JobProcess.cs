@@ -218,7 +218,8 @@ internal sealed unsafe partial class JobProcess : IDisposable
         }
         catch (Win32Exception e)
         {
-            var warning = Encoding.UTF8.GetBytes($"NodeAgent: cannot forward standard error for the job's background processes: {e.Message}\n");
+            var warning = Encoding.UTF8.GetBytes(
+                $"NodeAgent: cannot forward standard error for the job's background processes: {e.Message}\n");
             fixed (byte* bytes = warning)
             {
                 WriteStandardError(bytes, warning.Length);

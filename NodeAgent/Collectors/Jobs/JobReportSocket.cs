@@ -43,7 +43,8 @@ internal sealed class JobReportSocket(ILocalPrograms programs, string socketPath
         }.ToJsonString()));
 
     /// <summary>Requests the removal of a job. Returns false if no agent is listening.</summary>
-    public bool TrySendRemove(string job) => programs.TrySend(socketPath, Encoding.UTF8.GetBytes(new JsonObject { ["forget"] = job }.ToJsonString()));
+    public bool TrySendRemove(string job) =>
+        programs.TrySend(socketPath, Encoding.UTF8.GetBytes(new JsonObject { ["forget"] = job }.ToJsonString()));
 
     private static void HandleMessage(ReadOnlySpan<byte> message, JobRegistry jobs)
     {

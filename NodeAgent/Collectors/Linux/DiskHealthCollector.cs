@@ -44,7 +44,8 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         {
             var serial = GetSerialAttribute(disk.SerialNumber);
             (string, string)[] attributes = [("device", disk.Name), .. serial];
-            readings.AddHealth(PartType, disk.Name, disk.IsHealthy is { } isHealthy ? isHealthy ? PartState.Good : PartState.Failed : null, serial);
+            readings.AddHealth(
+                PartType, disk.Name, disk.IsHealthy is { } isHealthy ? isHealthy ? PartState.Good : PartState.Failed : null, serial);
             var percentRemaining = disk.RemainingLifePercent ?? MetricValue.Missing;
             readings.AddGauge("hw.physical_disk.endurance_utilization", "1", -2, percentRemaining, [.. attributes, ("state", "remaining")]);
             readings.AddCounter("hw.errors", "{error}", 0, disk.ErrorCount ?? MetricValue.Missing, [("type", PartType), .. attributes]);
@@ -65,7 +66,8 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         _needsRetry |= missing.Count > 0;
     }
 
-    private static bool IsIdentified(DiskHealth disk) => disk.SerialNumber is not null || (disk.IsHealthy is not null && !disk.IsUnresponsive);
+    private static bool IsIdentified(DiskHealth disk) =>
+        disk.SerialNumber is not null || (disk.IsHealthy is not null && !disk.IsUnresponsive);
 
     private static KnownPart ToKnownPart(DiskHealth disk) => new(disk.SerialNumber ?? disk.Name, disk.Name);
 
@@ -114,7 +116,8 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
     private List<DiskHealth> IdentifyDisks(IReadOnlyList<DiskHealth> response)
     {
         var previous = _disks ?? [];
-        List<DiskHealth> disks = [.. response.Select(d => d with { SerialNumber = d.SerialNumber is null ? null : SafeName.Sanitize(d.SerialNumber, 60) })];
+        List<DiskHealth> disks = [.. response.Select(
+            d => d with { SerialNumber = d.SerialNumber is null ? null : SafeName.Sanitize(d.SerialNumber, 60) })];
         var unmatched = previous.Where(IsIdentified).Select(ToKnownPart).Concat(inventory.GetExpected(PartType)).DistinctBy(p => p.Id)
             .Where(part => !disks.Exists(d => IsIdentified(d) && ToKnownPart(d).Id == part.Id))
             .ToList();

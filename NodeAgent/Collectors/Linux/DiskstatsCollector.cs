@@ -2,10 +2,11 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Collects reads, writes and busy time of whole disks from /proc/diskstats. See the kernel's admin-guide/iostats.</summary>
 /// <remarks>
-/// Partitions and virtual devices (see <see cref="PhysicalDiskFilter"/>) are excluded so that the sum over all devices equals the host total. A
-/// disk is omitted until its first read or write since boot.
+/// Partitions and virtual devices (see <see cref="PhysicalDiskFilter"/>) are excluded so that the sum over all devices equals the host
+/// total. A disk is omitted until its first read or write since boot.
 /// </remarks>
-internal sealed class DiskstatsCollector(string procPath, string sysPath) : DeviceCollector("diskstats", $"{procPath}/diskstats", SystemMetrics.DiskSeriesCount)
+internal sealed class DiskstatsCollector(string procPath, string sysPath)
+    : DeviceCollector("diskstats", $"{procPath}/diskstats", SystemMetrics.DiskSeriesCount)
 {
     // /proc/diskstats always uses 512-byte sectors, regardless of the disk's sector size.
     private const int SectorBytes = 512;

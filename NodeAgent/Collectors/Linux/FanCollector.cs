@@ -14,7 +14,8 @@ internal sealed class FanCollector(string sysPath, HardwareInventory inventory) 
             {
                 var fanPrefix = inputPath[..^"_input".Length];
                 var label = KernelFile.ReadTextOrNull($"{fanPrefix}_label") ?? Path.GetFileName(fanPrefix);
-                var name = readings.GetUniqueDeviceName("fan", $"{KernelFile.ReadTextOrNull($"{chip}/name") ?? Path.GetFileName(chip)} {label}");
+                var name = readings.GetUniqueDeviceName(
+                    "fan", $"{KernelFile.ReadTextOrNull($"{chip}/name") ?? Path.GetFileName(chip)} {label}");
                 var speed = Sysfs.ReadNumber(inputPath);
                 var hasAlarm = Sysfs.ReadNumber($"{fanPrefix}_alarm") > 0 || Sysfs.ReadNumber($"{fanPrefix}_fault") > 0;
                 var hasBeenHealthy = inventory.UpdateBestState("fan", name, speed > 0 && !hasAlarm ? 1 : 0) > 0;

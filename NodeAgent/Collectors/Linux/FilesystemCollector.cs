@@ -68,7 +68,8 @@ internal sealed class FilesystemCollector(string root) : ICollector
     public void Dispose() => _file.Dispose();
 
     // Disk usage changes slowly, so a 10-second interval is sufficient.
-    private static BackgroundReader<FileSystemSize?> CreateBackgroundReader(byte[] path) => new("statvfs", () => QuerySize(path), intervalTicks: 10, maxAgeTicks: 30);
+    private static BackgroundReader<FileSystemSize?> CreateBackgroundReader(byte[] path) =>
+        new("statvfs", () => QuerySize(path), intervalTicks: 10, maxAgeTicks: 30);
 
     private static FileSystemSize? QuerySize(byte[] path) => NativeMethods.TryGetFileSystemSize(path, out var size) ? size : null;
 
@@ -107,12 +108,13 @@ internal sealed class FilesystemCollector(string root) : ICollector
         yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "used"));
         yield return CreateGauge("system.filesystem.inodes.usage", "{inode}", 0, ("state", "free"));
 
-        MetricDescriptor CreateGauge(string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
-            MetricDescriptor.Of(
-                name,
-                unit,
-                MetricKind.Gauge,
-                scale,
-                [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type), .. extraAttributes]);
+        MetricDescriptor CreateGauge(
+            string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
+                MetricDescriptor.Of(
+                    name,
+                    unit,
+                    MetricKind.Gauge,
+                    scale,
+                    [("device", mount.Device), ("mountpoint", mount.Mountpoint), ("type", mount.Type), .. extraAttributes]);
     }
 }

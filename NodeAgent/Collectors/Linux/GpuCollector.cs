@@ -15,7 +15,8 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
 
     /// <summary>Returns true if a device is in runtime suspend or is entering it.</summary>
     /// <param name="device">The device's sysfs directory.</param>
-    public static bool IsSuspended(string device) => KernelFile.ReadTextOrNull($"{device}/power/runtime_status") is "suspended" or "suspending";
+    public static bool IsSuspended(string device) =>
+        KernelFile.ReadTextOrNull($"{device}/power/runtime_status") is "suspended" or "suspending";
 
     protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
     {
@@ -35,13 +36,15 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
             }
 
             var name = SafeName.MakeUnique(
-                KernelFile.ReadTextOrNull($"{device}/product_name") ?? (vendor == AmdVendorId ? "AMD GPU" : "Intel GPU"), gpus.ConvertAll(g => g.Name));
+                KernelFile.ReadTextOrNull($"{device}/product_name") ?? (vendor == AmdVendorId ? "AMD GPU" : "Intel GPU"),
+                gpus.ConvertAll(g => g.Name));
             var address = Path.GetFileName(new DirectoryInfo(device).LinkTarget ?? card);
             var isSuspended = IsSuspended(device);
             if (!isSuspended && IsOffBus(device))
             {
                 // A GPU that is being reset also appears to be off the bus, so report a failure only on the second consecutive reading.
-                gpus.Add(new GpuReading(name) { Address = address, State = _offBusAddresses.Add(address) ? PartState.Good : PartState.Failed });
+                gpus.Add(
+                    new GpuReading(name) { Address = address, State = _offBusAddresses.Add(address) ? PartState.Good : PartState.Failed });
                 continue;
             }
 

@@ -13,12 +13,14 @@ internal sealed class GpuPresence(string sysPath, HardwareInventory inventory, s
     {
         // External GPUs and SR-IOV virtual functions can be removed at any time, so they are not tracked.
         var parts = present
-            .Where(g => KernelFile.ReadTextOrNull($"{GetDevicePath(g.Address)}/removable") != "removable" && !Path.Exists($"{GetDevicePath(g.Address)}/physfn"))
+            .Where(g => KernelFile.ReadTextOrNull($"{GetDevicePath(g.Address)}/removable") != "removable"
+                && !Path.Exists($"{GetDevicePath(g.Address)}/physfn"))
             .Select(g => new KnownPart(g.Address, g.Name));
         foreach (var (gpu, state) in inventory.Track(partType, [.. parts], tick, GracePeriodTicks))
         {
             // A GPU bound to one of these drivers is passed through to a virtual machine.
-            if (Path.GetFileName(new DirectoryInfo($"{GetDevicePath(gpu.Id)}/driver").LinkTarget) is not ("vfio-pci" or "pci-stub" or "pciback"))
+            if (Path.GetFileName(
+                new DirectoryInfo($"{GetDevicePath(gpu.Id)}/driver").LinkTarget) is not ("vfio-pci" or "pci-stub" or "pciback"))
             {
                 readings.AddHealth("gpu", gpu.Name, state);
             }

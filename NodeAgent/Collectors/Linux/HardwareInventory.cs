@@ -52,7 +52,8 @@ internal sealed class HardwareInventory(string? path = null)
 
     /// <summary>Records the parts that are present and returns those that are missing.</summary>
     /// <param name="graceTicks">The number of ticks for which a missing part has an unknown state before it is reported as failed.</param>
-    public IReadOnlyList<(KnownPart Part, PartState? State)> Track(string type, IReadOnlyList<KnownPart> present, long tick, int graceTicks = 0)
+    public IReadOnlyList<(KnownPart Part, PartState? State)> Track(
+        string type, IReadOnlyList<KnownPart> present, long tick, int graceTicks = 0)
     {
         if (present.Count == 0 && _lastWriteTime is not null && !_parts.Any(p => p.Key.Type == type))
         {

@@ -11,7 +11,9 @@ internal sealed class KernelRelease
         // Digits in the last segment identify the architecture (amd64, v7l, 64k), unless the segment is a revision (rc3, r1,
         // 200.fc41.x86_64).
         var lastSegment = release[(release.LastIndexOf('-') + 1)..];
-        var suffix = lastSegment.Contains('.', StringComparison.Ordinal) || ExtractLetters(lastSegment) is "" or "r" or "rc" ? "" : lastSegment;
+        var suffix = lastSegment.Contains('.', StringComparison.Ordinal) || ExtractLetters(lastSegment) is "" or "r" or "rc"
+            ? ""
+            : lastSegment;
         var prefix = release[..^suffix.Length];
         _flavor = $"{ExtractLetters(prefix)} {suffix}";
         _version = ExtractNumbers(RemoveDistTag(prefix));

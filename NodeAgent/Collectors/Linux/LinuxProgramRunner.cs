@@ -55,7 +55,8 @@ internal sealed partial class LinuxProgramRunner(string root) : ILocalPrograms
             NewProcessGroup = true,
         });
         RaiseOomScore(child.Id);
-        return new RunningProgram(CreateOutput(child.StandardOutput), CreateOutput(child.StandardError), GetExitCodeAsync(child), () => Kill(child), child);
+        return new RunningProgram(
+            CreateOutput(child.StandardOutput), CreateOutput(child.StandardError), GetExitCodeAsync(child), () => Kill(child), child);
 
         ProgramOutput CreateOutput(PipeStream pipe) => new(pipe, child.Exited, () => IsReadable(pipe));
     }

@@ -50,7 +50,8 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
         if (available == MetricValue.Missing)
         {
             // Kernels before 3.14 do not provide MemAvailable.
-            available = ZeroIfMissing(free) + ZeroIfMissing(buffers) + ZeroIfMissing(ParseBytes(text, "\nCached:"u8)) - ZeroIfMissing(shared);
+            available = ZeroIfMissing(free) + ZeroIfMissing(buffers)
+                + ZeroIfMissing(ParseBytes(text, "\nCached:"u8)) - ZeroIfMissing(shared);
         }
 
         available += Math.Clamp(GetReclaimableArcBytes(), 0, Math.Max(0, total - available));
@@ -112,7 +113,8 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
         try
         {
             var text = _arcstats.Read();
-            return ZeroIfMissing(KernelTextReader.FindNumber(text, "\nsize "u8, skipTokens: 1)) - ZeroIfMissing(KernelTextReader.FindNumber(text, "\nc_min "u8, skipTokens: 1));
+            return ZeroIfMissing(KernelTextReader.FindNumber(text, "\nsize "u8, skipTokens: 1)) - ZeroIfMissing(
+                KernelTextReader.FindNumber(text, "\nc_min "u8, skipTokens: 1));
         }
         catch (IOException)
         {

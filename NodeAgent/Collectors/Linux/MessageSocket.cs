@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <summary>A Unix datagram socket that accepts messages from all local users, one message per datagram.</summary>
 internal sealed partial class MessageSocket : IDisposable
 {
-    private const UnixFileMode WorldReadWrite = FileModes.GroupFile | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
+    private const UnixFileMode WorldReadWrite = FileModes.GroupFile | UnixFileMode.GroupWrite | UnixFileMode.OtherRead
+        | UnixFileMode.OtherWrite;
 
     // Values from <sys/socket.h> for x86 and Arm.
     private const int SolSocket = 1;

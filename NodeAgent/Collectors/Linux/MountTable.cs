@@ -119,7 +119,8 @@ internal static class MountTable
             return true;
         }
 
-        return !ExcludedTypes.Contains(type) && (!deviceNumber.StartsWith("0:", StringComparison.Ordinal) || AnonymousDeviceTypes.Contains(type));
+        return !ExcludedTypes.Contains(type)
+            && (!deviceNumber.StartsWith("0:", StringComparison.Ordinal) || AnonymousDeviceTypes.Contains(type));
     }
 
     private static bool IsRemote(string type) => RemoteTypes.Contains(type) || type.StartsWith("fuse.", StringComparison.Ordinal);

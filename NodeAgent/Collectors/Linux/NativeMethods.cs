@@ -7,7 +7,8 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>The result of statvfs(3). Block counts are in units of <see cref="BlockBytes"/>.</summary>
-internal readonly record struct FileSystemSize(long BlockBytes, long Blocks, long FreeBlocks, long AvailableBlocks, long Inodes, long FreeInodes)
+internal readonly record struct FileSystemSize(
+    long BlockBytes, long Blocks, long FreeBlocks, long AvailableBlocks, long Inodes, long FreeInodes)
 {
     /// <summary>
     /// Reads the first nine fields of a struct statvfs. Values are clamped so that sizes in bytes cannot overflow. ZFS uses blocks of up to

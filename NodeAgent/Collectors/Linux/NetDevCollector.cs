@@ -2,10 +2,11 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>Collects byte, packet, error and drop counters from /proc/net/dev. See proc_net(5).</summary>
 /// <remarks>
-/// Only interfaces that carry external traffic are included (see <see cref="NetworkInterfaceClassifier"/>), so the sum over all devices equals the host
-/// total. Interfaces with no packets are omitted.
+/// Only interfaces that carry external traffic are included (see <see cref="NetworkInterfaceClassifier"/>), so the sum over all devices
+/// equals the host total. Interfaces with no packets are omitted.
 /// </remarks>
-internal sealed class NetDevCollector(string procPath, string sysPath) : DeviceCollector("netdev", $"{procPath}/net/dev", SystemMetrics.NetworkSeriesCount)
+internal sealed class NetDevCollector(string procPath, string sysPath)
+    : DeviceCollector("netdev", $"{procPath}/net/dev", SystemMetrics.NetworkSeriesCount)
 {
     private readonly NetworkInterfaceClassifier _classifier = new(sysPath);
 
@@ -52,7 +53,8 @@ internal sealed class NetDevCollector(string procPath, string sysPath) : DeviceC
     }
 
     /// <summary>Reads the next interface that has sent or received at least one packet.</summary>
-    private static bool TryReadActiveInterface(ref KernelTextReader lines, out ReadOnlySpan<byte> name, out Counters received, out Counters sent)
+    private static bool TryReadActiveInterface(
+        ref KernelTextReader lines, out ReadOnlySpan<byte> name, out Counters received, out Counters sent)
     {
         while (lines.TryReadLine(out var line))
         {

@@ -28,7 +28,8 @@ internal sealed class NetworkInterfaceClassifier
     /// Returns 0 for a physical interface, 1 for a container veth interface, and 2 for other standalone interfaces such as PPP. Only active
     /// interfaces with the lowest rank are counted.
     /// </summary>
-    public int GetRank(ReadOnlySpan<byte> name, bool physicalOnly) => _isPhysicalCache.GetOrLoad(name) ? 0 : physicalOnly ? ExcludedRank : _virtualRankCache.GetOrLoad(name);
+    public int GetRank(ReadOnlySpan<byte> name, bool physicalOnly) =>
+        _isPhysicalCache.GetOrLoad(name) ? 0 : physicalOnly ? ExcludedRank : _virtualRankCache.GetOrLoad(name);
 
     public void ClearCache()
     {

@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// reopened periodically for a single poll.
 /// </summary>
 /// <param name="expectedGpus">The GPUs that were detected before the agent started.</param>
-internal sealed class NvidiaGpuReader(string procPath, string sysPath, Func<Nvml> openLibrary, IEnumerable<KnownPart> expectedGpus) : IDisposable
+internal sealed class NvidiaGpuReader(string procPath, string sysPath, Func<Nvml> openLibrary, IEnumerable<KnownPart> expectedGpus)
+    : IDisposable
 {
     private const int IdlePollThreshold = 5;
     private const int IdleBackoffPolls = 6;
@@ -43,7 +44,9 @@ internal sealed class NvidiaGpuReader(string procPath, string sysPath, Func<Nvml
             }
 
             var canSuspend = addresses.Exists(a => KernelFile.ReadTextOrNull($"{sysPath}/bus/pci/devices/{a}/power/control") == "auto");
-            _idlePollCount = canSuspend && activeAddresses.TrueForAll(a => _lastReadings.GetValueOrDefault(a) is not { Utilization: > 0 }) ? _idlePollCount + 1 : 0;
+            _idlePollCount = canSuspend && activeAddresses.TrueForAll(a => _lastReadings.GetValueOrDefault(a) is not { Utilization: > 0 })
+                ? _idlePollCount + 1
+                : 0;
             if (_idlePollCount >= IdlePollThreshold)
             {
                 _pollsToSkip = IdleBackoffPolls;

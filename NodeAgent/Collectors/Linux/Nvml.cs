@@ -114,7 +114,9 @@ internal sealed unsafe class Nvml : IDisposable
         }
 
         var getMemoryInfoV1 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo"); // total, free, used
-        return getMemoryInfoV1 != null && getMemoryInfoV1(device, fields) == 0 ? ((long)fields[2], (long)fields[0]) : (MetricValue.Missing, MetricValue.Missing);
+        return getMemoryInfoV1 != null && getMemoryInfoV1(device, fields) == 0
+            ? ((long)fields[2], (long)fields[0])
+            : (MetricValue.Missing, MetricValue.Missing);
     }
 
     private long? GetTemperatureCelsius(nint device)

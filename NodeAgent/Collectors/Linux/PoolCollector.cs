@@ -51,7 +51,8 @@ internal sealed class PoolCollector(string procPath, string sysPath, HelperClien
         {
             // Fall back to the name of the first device if the file system has no label, as in btrfs-filesystem(8).
             var disk = Sysfs.GetDirectories($"{fileSystem}/devices", "*").FirstOrDefault();
-            var name = readings.GetUniqueDeviceName("pool", KernelFile.ReadTextOrNull($"{fileSystem}/label") ?? Path.GetFileName(disk ?? fileSystem));
+            var name = readings.GetUniqueDeviceName(
+                "pool", KernelFile.ReadTextOrNull($"{fileSystem}/label") ?? Path.GetFileName(disk ?? fileSystem));
             var disks = Sysfs.GetDirectories($"{fileSystem}/devinfo", "*").ToList();
             readings.AddHealth("pool", name, disks.Exists(d => Sysfs.ReadNumber($"{d}/missing") > 0) ? PartState.Degraded : PartState.Good);
             readings.AddCounter("hw.errors", "{error}", 0, ReadErrorCount(disks), ("type", "pool"), ("device", name));
@@ -86,7 +87,8 @@ internal sealed class PoolCollector(string procPath, string sysPath, HelperClien
         }
 
         _importedPools.UnionWith(pools.Where(p => p.State is PartState.Good or PartState.Degraded).Select(p => p.Name));
-        foreach (var (pool, state) in inventory.Track("pool", [.. _importedPools.Select(name => new KnownPart(name, name))], tick, ImportGracePeriodTicks))
+        foreach (var (pool, state) in inventory.Track(
+            "pool", [.. _importedPools.Select(name => new KnownPart(name, name))], tick, ImportGracePeriodTicks))
         {
             readings.AddHealth("pool", pool.Name, state);
         }

@@ -34,7 +34,9 @@ internal sealed class PowerSupplyCollector(string sysPath) : LowFrequencyCollect
             {
                 var charge = Sysfs.ReadNumber($"{supply}/capacity");
                 readings.AddGauge("hw.battery.charge", "1", -2, charge, ("type", type), ("device", name));
-                readings.AddStatus(type, name, "discharging", KernelFile.ReadTextOrNull($"{supply}/status") is { } status ? status == "Discharging" : null);
+                readings.AddStatus(type, name, "discharging", KernelFile.ReadTextOrNull($"{supply}/status") is { } status
+                    ? status == "Discharging"
+                    : null);
                 readings.AddHealth(type, name, KernelFile.ReadTextOrNull($"{supply}/health") switch
                 {
                     "Dead" or "Unspecified failure" or "Over voltage" => PartState.Failed,

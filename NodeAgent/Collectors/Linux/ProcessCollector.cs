@@ -1,6 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
-/// <summary>Collects the process count and the top processes by CPU usage from /proc/PID/stat, using <see cref="ProcessScanner"/>.</summary>
+/// <summary>
+/// Collects the process count and the top processes by CPU usage from /proc/PID/stat, using <see cref="ProcessScanner"/>.
+/// </summary>
 internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICollector, IProcessSource
 {
     // CPU times in /proc are in units of USER_HZ, which is 100 on all architectures that .NET supports.

@@ -52,7 +52,11 @@ internal readonly record struct ProcessStat(ProcessName Name, long CpuTicks, int
         fields.Skip(1);
         var residentPages = fields.ReadInt64();
         stat = new ProcessStat(
-            ProcessName.FromBytes(text[(nameStart + 1)..nameEnd]), cpuTicks, (int)Math.Min(threads, int.MaxValue), startTicks, Math.Min(residentPages, 1L << 42));
+            ProcessName.FromBytes(text[(nameStart + 1)..nameEnd]),
+            cpuTicks,
+            (int)Math.Min(threads, int.MaxValue),
+            startTicks,
+            Math.Min(residentPages, 1L << 42));
         return threads > 0 || residentPages == 0;
     }
 

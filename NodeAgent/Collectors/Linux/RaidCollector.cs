@@ -11,7 +11,8 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
     /// <param name="maxActiveDisks">The highest number of active disks ever observed.</param>
     /// <param name="hasFaulty">Whether the array contains a disk that is marked faulty.</param>
     /// <param name="isRunning">Whether the array is active and readable.</param>
-    public static PartState EvaluateState(string level, long totalDisks, long activeDisks, long maxActiveDisks, bool hasFaulty, bool isRunning)
+    public static PartState EvaluateState(
+        string level, long totalDisks, long activeDisks, long maxActiveDisks, bool hasFaulty, bool isRunning)
     {
         var requiredDisks = level switch
         {
@@ -52,7 +53,10 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
                 .Any(d => KernelFile.ReadTextOrNull($"{d}/state")?.Contains("faulty", StringComparison.Ordinal) ?? false);
 
             // An array that has never run is still being assembled or belongs to a disk from another host, so it is not reported as failed.
-            arrays.Add((name, maxActiveDisks == 0 ? PartState.Good : EvaluateState(level, totalDisks, activeDisks, maxActiveDisks, hasFaulty, isRunning)));
+            arrays.Add(
+                (name, maxActiveDisks == 0
+                    ? PartState.Good
+                    : EvaluateState(level, totalDisks, activeDisks, maxActiveDisks, hasFaulty, isRunning)));
             if (maxActiveDisks > 0)
             {
                 startedArrays.Add(new KnownPart(id, name));

@@ -48,7 +48,8 @@ internal sealed class Readings
     /// <summary>
     /// Adds a status series that is 1 if the component is in the given state, 0 if not, and missing if the state is unknown.
     /// </summary>
-    public void AddStatus(string type, string device, string state, bool? isInState, params ReadOnlySpan<(string Key, string Value)> extraAttributes)
+    public void AddStatus(
+        string type, string device, string state, bool? isInState, params ReadOnlySpan<(string Key, string Value)> extraAttributes)
     {
         var value = isInState is { } flag ? flag ? 1 : 0 : MetricValue.Missing;
         AddGauge("hw.status", "1", 0, value, [("type", type), ("device", device), ("state", state), .. extraAttributes]);

@@ -7,7 +7,9 @@ internal static class Sysfs
 {
     /// <summary>Returns the matching subdirectories in numeric order, so that hwmon2 precedes hwmon10.</summary>
     public static IEnumerable<string> GetDirectories(string parent, string pattern) =>
-        Directory.Exists(parent) ? Directory.GetDirectories(parent, pattern).OrderBy(ParseIndex).ThenBy(f => f, StringComparer.Ordinal) : [];
+        Directory.Exists(parent)
+            ? Directory.GetDirectories(parent, pattern).OrderBy(ParseIndex).ThenBy(f => f, StringComparer.Ordinal)
+            : [];
 
     public static int ParseIndex(string path) =>
         int.TryParse(

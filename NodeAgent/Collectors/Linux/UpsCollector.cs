@@ -47,9 +47,11 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
                 return results;
             }
 
-            if (line.StartsWith(linePrefix, StringComparison.Ordinal) && line[linePrefix.Length..].Split(' ', 2) is [var name, ['"', .., '"'] value])
+            if (line.StartsWith(linePrefix, StringComparison.Ordinal)
+                && line[linePrefix.Length..].Split(' ', 2) is [var name, ['"', .., '"'] value])
             {
-                results[name] = value[1..^1].Replace("\\\"", "\"", StringComparison.Ordinal).Replace("\\\\", "\\", StringComparison.Ordinal);
+                results[name] = value[1..^1].Replace("\\\"", "\"", StringComparison.Ordinal)
+                    .Replace("\\\\", "\\", StringComparison.Ordinal);
             }
         }
 
@@ -72,7 +74,8 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
             (ups with { IsTestFlagStale = tick - _testStartTicks[ups.Name] > MaxTestDurationTicks }).AddTo(readings);
         }
 
-        foreach (var (ups, state) in inventory.Track("ups", [.. devices.Select(u => new KnownPart(u.Device, u.Device))], tick, MissingGracePeriodTicks))
+        foreach (var (ups, state) in inventory.Track(
+            "ups", [.. devices.Select(u => new KnownPart(u.Device, u.Device))], tick, MissingGracePeriodTicks))
         {
             readings.AddHealth("ups", ups.Name, state);
         }

@@ -26,7 +26,8 @@ internal sealed class WatchedProcessCollector(string procPath, WatchedCommands w
             _counts = new long[_commands.Length];
             Descriptors = [.. _commands.Select(SystemMetrics.DescribeWatchedProcess)];
         }
-        else if (_commands.IsEmpty || (tick.Number % ScanIntervalTicks != 0 && _matchedDirectories.TrueForAll(directory => !ReadCommandLine(directory).IsEmpty)))
+        else if (_commands.IsEmpty
+            || (tick.Number % ScanIntervalTicks != 0 && _matchedDirectories.TrueForAll(directory => !ReadCommandLine(directory).IsEmpty)))
         {
             return;
         }

@@ -59,7 +59,9 @@ internal sealed class PhysicalDiskCollector(IWindows windows) : ICollector
                 foundDisks.Add(diskNumber);
                 if (row[2] + row[3] > 0)
                 {
-                    row[6] -= _busyTimeBaselines.TryGetValue(diskNumber, out var baseline) ? baseline : _busyTimeBaselines[diskNumber] = row[6];
+                    row[6] -= _busyTimeBaselines.TryGetValue(diskNumber, out var baseline)
+                        ? baseline
+                        : _busyTimeBaselines[diskNumber] = row[6];
                     row.CopyTo(_disks.Add(Encoding.ASCII.GetBytes($"disk{diskNumber}")));
                 }
             }

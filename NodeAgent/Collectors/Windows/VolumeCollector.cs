@@ -49,17 +49,18 @@ internal sealed class VolumeCollector(IWindows windows) : ICollector
         yield return CreateGauge("system.filesystem.limit", "By", 0);
         yield return CreateGauge("system.filesystem.utilization", "1", -4);
 
-        MetricDescriptor CreateGauge(string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
-            MetricDescriptor.Of(
-                name,
-                unit,
-                MetricKind.Gauge,
-                scale,
-                [
-                    ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"), // Matches File Explorer.
-                    ("mountpoint", SafeName.Sanitize(volume.Mountpoint)),
-                    ("type", volume.Type.ToLowerInvariant()),
-                    .. extraAttributes,
-                ]);
+        MetricDescriptor CreateGauge(
+            string name, string unit, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
+                MetricDescriptor.Of(
+                    name,
+                    unit,
+                    MetricKind.Gauge,
+                    scale,
+                    [
+                        ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"), // Matches File Explorer.
+                        ("mountpoint", SafeName.Sanitize(volume.Mountpoint)),
+                        ("type", volume.Type.ToLowerInvariant()),
+                        .. extraAttributes,
+                    ]);
     }
 }

@@ -48,7 +48,8 @@ internal sealed unsafe partial class WindowsCalls
         int infoClass, void* inputBuffer, int inputBufferLength, byte* buffer, int length, out int requiredLength);
 
     [LibraryImport("ntdll")]
-    private static partial int NtQueryInformationProcess(SafeProcessHandle process, int infoClass, byte* buffer, int length, out int requiredLength);
+    private static partial int NtQueryInformationProcess(
+        SafeProcessHandle process, int infoClass, byte* buffer, int length, out int requiredLength);
 
     [LibraryImport("ntdll")]
     private static partial int RtlNtStatusToDosError(int status);
@@ -66,7 +67,8 @@ internal sealed unsafe partial class WindowsCalls
     private static partial int GlobalMemoryStatusEx(byte* status);
 
     [LibraryImport("kernel32", StringMarshalling = StringMarshalling.Utf16, SetLastError = true)]
-    private static partial nint CreateFileW(string path, int access, int share, nint security, int creationDisposition, int flags, nint template);
+    private static partial nint CreateFileW(
+        string path, int access, int share, nint security, int creationDisposition, int flags, nint template);
 
     [LibraryImport("kernel32", SetLastError = true)]
     private static partial int DeviceIoControl(
@@ -108,7 +110,16 @@ internal sealed unsafe partial class WindowsCalls
 
     [LibraryImport("advapi32", SetLastError = true)]
     private static partial int EnumServicesStatusExW(
-        nint manager, int level, int type, int state, byte* buffer, int length, out int requiredLength, out int count, ref int resume, nint group);
+        nint manager,
+        int level,
+        int type,
+        int state,
+        byte* buffer,
+        int length,
+        out int requiredLength,
+        out int count,
+        ref int resume,
+        nint group);
 
     [LibraryImport("advapi32")]
     private static partial int CloseServiceHandle(nint handle);

@@ -262,7 +262,16 @@ internal sealed unsafe partial class WindowsCalls : IWindows
             for (var pageOffset = buffer.Length / 2; pageOffset + ServicePageBytes <= buffer.Length; pageOffset += ServicePageBytes)
             {
                 var isLast = EnumServicesStatusExW(
-                    manager, 0, ServiceWin32, ServiceStateAll, b + pageOffset, ServicePageBytes, out _, out var count, ref resumeHandle, 0) != 0;
+                    manager,
+                    0,
+                    ServiceWin32,
+                    ServiceStateAll,
+                    b + pageOffset,
+                    ServicePageBytes,
+                    out _,
+                    out var count,
+                    ref resumeHandle,
+                    0) != 0;
                 if (!isLast && Marshal.GetLastPInvokeError() is var error && (error != ErrorMoreData || count == 0))
                 {
                     throw CreateException(error);
@@ -315,5 +324,6 @@ internal sealed unsafe partial class WindowsCalls : IWindows
         ? GC.AllocateUninitializedArray<byte>((int)length, pinned: true)
         : throw new IOException($"the required buffer size exceeds the limit of {MaxBufferSize >> 20} MiB");
 
-    private static SafeProcessHandle OpenProcessHandle(int processId) => new(OpenProcess(QueryLimitedInformation, 0, processId), ownsHandle: true);
+    private static SafeProcessHandle OpenProcessHandle(int processId) =>
+        new(OpenProcess(QueryLimitedInformation, 0, processId), ownsHandle: true);
 }

@@ -7,7 +7,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 internal sealed class WindowsProcessCollector(IWindows windows, WatchedCommands watched) : ICollector, IProcessSource
 {
     private const int TopProcessCount = 5;
-    private const string AccessDeniedMessage = "cannot read the command line: access denied; specify only the .exe file name or use a unit rule";
+    private const string AccessDeniedMessage =
+        "cannot read the command line: access denied; specify only the .exe file name or use a unit rule";
 
     private readonly WindowsProcessScanner _processes = new(windows);
     private ImmutableArray<string> _commands = [];

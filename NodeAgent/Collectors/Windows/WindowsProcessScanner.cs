@@ -56,7 +56,8 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
         var tokens = pattern.Replace("\"", "", StringComparison.Ordinal).Replace('\\', '/').Split(' ');
         return tokens.Where((token, i) => i == 0 || (tokens[0].Contains('/') && token.Contains('/')))
             .Select(token => token[(token.LastIndexOf('/') + 1)..])
-            .Any(file => commandLine.Matches(file.IndexOf('*') is >= 0 and var wildcardIndex ? file[..(wildcardIndex + 1)] : file) || CouldRunScript(file));
+            .Any(file => commandLine.Matches(file.IndexOf('*') is >= 0 and var wildcardIndex ? file[..(wildcardIndex + 1)] : file)
+                || CouldRunScript(file));
     }
 
     // A name without an extension is treated as an executable. Otherwise, any running interpreter would mask an outage of a program such as
@@ -85,7 +86,8 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
 internal readonly record struct ProcessUsage(long CpuTicks, long BytesRead, long BytesWritten)
 {
     public ProcessUsage Subtract(in ProcessUsage previous) =>
-        new(Math.Max(0, CpuTicks - previous.CpuTicks), Math.Max(0, BytesRead - previous.BytesRead), Math.Max(0, BytesWritten - previous.BytesWritten));
+        new(Math.Max(0, CpuTicks - previous.CpuTicks), Math.Max(0, BytesRead - previous.BytesRead), Math.Max(
+            0, BytesWritten - previous.BytesWritten));
 
     /// <summary>Returns the rate in bytes per second, or 0 if no time has elapsed.</summary>
     public static long ComputeRate(long bytes, TimeSpan elapsed) => elapsed > TimeSpan.Zero ? (long)(bytes / elapsed.TotalSeconds) : 0;
@@ -155,8 +157,11 @@ internal sealed class WindowsProcessScanner(IWindows windows)
             else
             {
                 // If the process started after the last scan, all of its usage belongs to this interval.
-                var name = info.ReadString(info.Read<long>(offset + NameOffset), info.Read<ushort>(offset + NameLengthOffset) / sizeof(char));
-                process = new WindowsProcess(id, creationTime, SafeName.Sanitize(name)) { RecentUsage = _previous.Count > 0 ? usage : default };
+                var name = info.ReadString(
+                    info.Read<long>(offset + NameOffset), info.Read<ushort>(offset + NameLengthOffset) / sizeof(char));
+                process = new WindowsProcess(
+                    id, creationTime, SafeName.Sanitize(name))
+                { RecentUsage = _previous.Count > 0 ? usage : default };
             }
 
             process.TotalUsage = usage;

@@ -24,7 +24,8 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
 
     public RunningProgram Start(string path)
     {
-        var startInfo = CreateStartInfo(path) ?? throw new ArgumentException($"{path} is not an executable or a supported script", nameof(path));
+        var startInfo = CreateStartInfo(path)
+            ?? throw new ArgumentException($"{path} is not an executable or a supported script", nameof(path));
         startInfo.WorkingDirectory = "/";
         return Start(startInfo);
     }
@@ -59,7 +60,8 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
         var process = Process.Start(startInfo)!;
         process.StandardInput.Close();
         var exited = GetExitCodeAsync(process);
-        return new RunningProgram(CreateOutput(process.StandardOutput), CreateOutput(process.StandardError), exited, () => Kill(process), process);
+        return new RunningProgram(
+            CreateOutput(process.StandardOutput), CreateOutput(process.StandardError), exited, () => Kill(process), process);
 
         ProgramOutput CreateOutput(StreamReader pipe) => new(pipe.BaseStream, exited);
     }

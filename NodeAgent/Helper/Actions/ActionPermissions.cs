@@ -36,7 +36,8 @@ internal sealed record ActionPermissions
             var targets = ActionNames.WorkloadActions.ToDictionary(v => v, v => block.GetStrings(v).ToLookup(IsContainer));
             var permissions = new ActionPermissions
             {
-                UnitPatterns = targets.ToImmutableSortedDictionary(t => t.Key, t => t.Value[false].Select(NormalizeUnitName).ToImmutableArray()),
+                UnitPatterns = targets.ToImmutableSortedDictionary(
+                    t => t.Key, t => t.Value[false].Select(NormalizeUnitName).ToImmutableArray()),
                 ContainerPatterns = targets.ToImmutableSortedDictionary(
                     t => t.Key, t => t.Value[true].Select(c => c[ContainerPrefix.Length..]).ToImmutableArray()),
                 CanKillProcesses = block.GetBoolean(ActionNames.Kill, defaultValue: false),

@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Helper.Actions;
 /// <param name="Filter">The text that log lines must contain.</param>
 /// <param name="Lines">The number of existing log lines to return.</param>
 /// <param name="Follow">Whether to stream new log lines.</param>
-internal sealed record ActionRequest(string Action, string Target, string RequestedBy, long StartedMs, string Filter, int Lines, bool Follow)
+internal sealed record ActionRequest(
+    string Action, string Target, string RequestedBy, long StartedMs, string Filter, int Lines, bool Follow)
 {
     private const int DefaultLineCount = 200;
     private const int MaxLineCount = 10_000;
@@ -26,7 +27,8 @@ internal sealed record ActionRequest(string Action, string Target, string Reques
         arguments is [var actionName, var target, var requestedBy, var started, var filter, var lines, var follow]
             && long.TryParse(started, CultureInfo.InvariantCulture, out var startedMs)
             && int.TryParse(lines, CultureInfo.InvariantCulture, out var count)
-                ? new ActionRequest(actionName, target, requestedBy, startedMs, filter, Math.Clamp(count, 0, MaxLineCount), follow == "follow")
+                ? new ActionRequest(
+                    actionName, target, requestedBy, startedMs, filter, Math.Clamp(count, 0, MaxLineCount), follow == "follow")
                 : throw new IOException("invalid action request; check that the agent and helper versions match");
 
     public IEnumerable<string> ToArguments() =>

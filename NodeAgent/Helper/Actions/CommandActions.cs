@@ -53,7 +53,8 @@ internal static class CommandActions
             line => request.WriteLineAsync(RunActionTask.OutputPrefix + line),
             request.CancellationToken).ConfigureAwait(false);
         return exitCode == 0 ? (0, "done")
-            : request.Time.GetElapsedTime(startTimestamp) >= command.Timeout ? (exitCode, $"timed out after {FormatDuration(command.Timeout)}")
+            : request.Time.GetElapsedTime(startTimestamp) >= command.Timeout
+                ? (exitCode, $"timed out after {FormatDuration(command.Timeout)}")
             : (exitCode, string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}"));
     }
 

@@ -31,7 +31,8 @@ internal static class ContainerActions
     public static async Task ReadLogAsync(ActionRequest actionRequest, HelperRequest request, Func<string, Task> writeLine)
     {
         var container = await GetAuthorizedContainerAsync(actionRequest, request).ConfigureAwait(false);
-        await EngineClient.ReadLogAsync(container, actionRequest.Lines, actionRequest.Follow, writeLine, request.CancellationToken).ConfigureAwait(false);
+        await EngineClient.ReadLogAsync(container, actionRequest.Lines, actionRequest.Follow, writeLine, request.CancellationToken)
+            .ConfigureAwait(false);
     }
 
     private static async Task<ContainerInfo> GetAuthorizedContainerAsync(ActionRequest actionRequest, HelperRequest request)
@@ -43,7 +44,8 @@ internal static class ContainerActions
     }
 
     private static async Task<ContainerInfo> GetContainerAsync(string name, HelperRequest request) =>
-        (await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)).FirstOrDefault(c => c.Name == name)
+        (await ContainerEngines.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)).FirstOrDefault(
+            c => c.Name == name)
             ?? throw new IOException($"container {name} not found on this node");
 
     private static string FormatState(ContainerInfo container) =>

@@ -53,7 +53,8 @@ internal static partial class ProcessTerminator
         var name = ValidateProcess(pid, actionRequest.StartedMs, request);
         foreach (var (signal, outcome) in new[] { (SigTerm, "terminated"), (SigKill, "was killed because it did not exit within 10s") })
         {
-            if (Call(PidfdSendSignal, process.DangerousGetHandle(), signal, 0, 0) < 0 && Marshal.GetLastPInvokeError() != NoSuchProcessErrno)
+            if (Call(PidfdSendSignal, process.DangerousGetHandle(), signal, 0, 0) < 0
+                && Marshal.GetLastPInvokeError() != NoSuchProcessErrno)
             {
                 throw new IOException($"cannot terminate {name}: {Marshal.GetLastPInvokeErrorMessage()}");
             }
@@ -83,7 +84,8 @@ internal static partial class ProcessTerminator
             throw new IOException($"cannot terminate system process {name}");
         }
 
-        var uptimeMs = (long)(double.Parse(File.ReadAllText($"{request.Root}/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture) * 1000);
+        var uptimeMs =
+            (long)(double.Parse(File.ReadAllText($"{request.Root}/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture) * 1000);
         var actualStartMs = request.Time.GetUtcNow().ToUnixTimeMilliseconds() - uptimeMs + (startTicks * (1000 / TicksPerSecond));
         return Math.Abs(actualStartMs - startedMs) <= MaxClockSkewMs
             ? name

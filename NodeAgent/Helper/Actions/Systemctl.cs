@@ -9,7 +9,8 @@ internal sealed class Systemctl(HelperRequest request)
 
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(20);
 
-    public SystemTool Tool { get; } = SystemTool.Find(request.Root, ExecutableName) ?? throw new IOException("systemctl not found on this node");
+    public SystemTool Tool { get; } = SystemTool.Find(request.Root, ExecutableName)
+        ?? throw new IOException("systemctl not found on this node");
 
     public static bool IsInstalled(HelperRequest request) => SystemTool.Find(request.Root, ExecutableName) is not null;
 

@@ -18,13 +18,15 @@ internal static partial class UnitActions
 
         var systemctl = new Systemctl(request);
         var matchingUnits = await systemctl.FindUnitsAsync(patterns.Where(ActionPermissions.HasWildcard)).ConfigureAwait(false);
-        var units = patterns.Where(p => !ActionPermissions.HasWildcard(p)).Union(matchingUnits, StringComparer.Ordinal).Take(MaxListedUnits).ToList();
+        var units = patterns.Where(p => !ActionPermissions.HasWildcard(p)).Union(matchingUnits, StringComparer.Ordinal).Take(MaxListedUnits)
+            .ToList();
         var states = await systemctl.GetStatesAsync(units).ConfigureAwait(false);
         return
         [
             .. from action in ActionNames.WorkloadActions
                from unit in units.Zip(states)
-               where patternsByAction[action].Any(p => p == unit.First || (unit.Second != Systemctl.NotFoundState && ActionPermissions.MatchesPattern(p, unit.First)))
+               where patternsByAction[action].Any(
+                   p => p == unit.First || (unit.Second != Systemctl.NotFoundState && ActionPermissions.MatchesPattern(p, unit.First)))
                select (action, unit.First, unit.Second),
         ];
     }
@@ -46,7 +48,9 @@ internal static partial class UnitActions
         async Task<string> GetStateAsync() => (await systemctl.GetStatesAsync([unit]).ConfigureAwait(false))[0];
 
         Task<int> RunSystemctlAsync(string action) => systemctl.Tool.RunStreamingAsync(
-            ["--no-ask-password", "--no-pager", action, "--", unit], line => request.WriteLineAsync(RunActionTask.OutputPrefix + line), request.CancellationToken);
+            ["--no-ask-password", "--no-pager", action, "--", unit],
+            line => request.WriteLineAsync(RunActionTask.OutputPrefix + line),
+            request.CancellationToken);
     }
 
     public static async Task ReadLogAsync(ActionRequest actionRequest, HelperRequest request, Func<string, Task> writeLine)

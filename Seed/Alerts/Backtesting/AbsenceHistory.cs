@@ -19,10 +19,19 @@ internal static class AbsenceHistory
             }
 
             var referencePoints = history.Read(
-                [new SeriesSelection(schema => schema.IndexOf(gauge) is >= 0 and var column ? [column] : [], gauge)], from, to, step, cancellationToken)[0];
+                [new SeriesSelection(schema => schema.IndexOf(gauge) is >= 0 and var column ? [column] : [], gauge)],
+                from,
+                to,
+                step,
+                cancellationToken)[0];
             var sampleCounts = history.Schemas.FirstOrDefault(s => columns(s).Length > 0) is { } schema
-                ? history.Read([new SeriesSelection(columns, schema.Descriptors[columns(schema)[0]])], from, to, step, cancellationToken)[0].ToDictionary(
-                    p => p.TimeMs, p => p.Count)
+                ? history.Read(
+                    [new SeriesSelection(columns, schema.Descriptors[columns(schema)[0]])],
+                    from,
+                    to,
+                    step,
+                    cancellationToken)[0].ToDictionary(
+                        p => p.TimeMs, p => p.Count)
                 : [];
             return [.. referencePoints.Select(p => CreatePoint(p, sampleCounts.GetValueOrDefault(p.TimeMs)))];
         };

@@ -21,7 +21,8 @@ internal sealed class RuleReplayReader(INodeHistory history)
                 ?? throw CreateRejection($"rule {query.Name} is disabled");
             return rule.Metric.StartsWith("monitor.", StringComparison.Ordinal)
                 ? throw CreateRejection($"cannot replay {rule.Metric}: the metric is not stored in the history")
-                : rule.Condition is ServiceWarningCondition ? throw CreateRejection("cannot replay check warnings because they are not stored in the history")
+                : rule.Condition is ServiceWarningCondition
+                    ? throw CreateRejection("cannot replay check warnings because they are not stored in the history")
                 : rule;
         }
         catch (HoconException e)
@@ -30,7 +31,8 @@ internal sealed class RuleReplayReader(INodeHistory history)
         }
     }
 
-    public async Task<ReplayAnswer> ReplaySamplesAsync(Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancellationToken)
+    public async Task<ReplayAnswer> ReplaySamplesAsync(
+        Rule rule, ReplayQuery query, IReadOnlyList<FleetNode> nodes, CancellationToken cancellationToken)
     {
         var matchingNodes = GetMatchingNodes(rule, nodes);
         var rules = matchingNodes.ToDictionary(n => n.NodeId, n => ResolveRule(rule, n)!, StringComparer.Ordinal);
@@ -103,10 +105,12 @@ internal sealed class RuleReplayReader(INodeHistory history)
         return response;
     }
 
-    private static List<ReplayedFiring> ReplayNode(Rule rule, NodeHistoryReader nodeHistory, long fromMs, long toMs, CancellationToken cancellationToken)
+    private static List<ReplayedFiring> ReplayNode(
+        Rule rule, NodeHistoryReader nodeHistory, long fromMs, long toMs, CancellationToken cancellationToken)
     {
         // Instances can appear and disappear as the schema changes, so each instance is replayed once across all schemas.
-        var compiled = nodeHistory.Schemas.ToDictionary(s => s.Hash, s => CompiledSchema.Compile(s, [rule], includeAbsenceRules: true).Targets);
+        var compiled = nodeHistory.Schemas.ToDictionary(
+            s => s.Hash, s => CompiledSchema.Compile(s, [rule], includeAbsenceRules: true).Targets);
         var targets = nodeHistory.Schemas
             .SelectMany(s => compiled[s.Hash].Select(c => (Target: c, Schema: s)))
             .DistinctBy(c => c.Target.Instance)
@@ -166,7 +170,8 @@ internal sealed class RuleReplayReader(INodeHistory history)
     }
 
     /// <summary>Splits a time range into runs of consecutive hours that are either all archived or all unarchived.</summary>
-    private static IEnumerable<(long FromMs, long ToMs, bool IsOpen)> GetHourRanges(IReadOnlySet<long> unarchivedHours, long fromMs, long toMs)
+    private static IEnumerable<(long FromMs, long ToMs, bool IsOpen)> GetHourRanges(
+        IReadOnlySet<long> unarchivedHours, long fromMs, long toMs)
     {
         var startMs = fromMs;
         for (var hour = fromMs; hour < toMs; hour += ArchiveTimes.HourMs)

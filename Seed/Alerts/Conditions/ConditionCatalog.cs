@@ -22,7 +22,8 @@ internal static class ConditionCatalog
     ];
 
     /// <exception cref="HoconException">The rule has no condition, multiple conditions, or a malformed condition.</exception>
-    public static Condition Read(ConfigBlock fields) => SelectReader(fields, ConditionReaders, "missing condition", "conflicting conditions")(fields);
+    public static Condition Read(ConfigBlock fields) =>
+        SelectReader(fields, ConditionReaders, "missing condition", "conflicting conditions")(fields);
 
     /// <summary>Returns true if the block contains a condition key or a likely misspelling of one.</summary>
     public static bool MayHaveCondition(ConfigBlock fields) =>
@@ -42,7 +43,8 @@ internal static class ConditionCatalog
         {
             [var match] => match.Read,
             [] => throw fields.MissingKeyError(keys, $"{missingMessage}; set one of {string.Join(", ", keys)}"),
-            var conflicts => throw fields.CreateError($"{conflictMessage}; set only one of {string.Join(" and ", conflicts.Select(k => k.Key))}"),
+            var conflicts =>
+                throw fields.CreateError($"{conflictMessage}; set only one of {string.Join(" and ", conflicts.Select(k => k.Key))}"),
         };
     }
 }

@@ -32,7 +32,8 @@ internal sealed record ProcessCondition(string Command, bool Above, int Count)
         }
 
         var hasUpperBound = fields.Contains("more-than");
-        return new ProcessCondition(command, hasUpperBound, fields.GetInt32(hasUpperBound ? "more-than" : "fewer-than", 1, hasUpperBound ? 0 : 1));
+        return new ProcessCondition(
+            command, hasUpperBound, fields.GetInt32(hasUpperBound ? "more-than" : "fewer-than", 1, hasUpperBound ? 0 : 1));
     }
 
     // The attribute value is the rule's own pattern, so a leading ! must not be treated as an exclusion.

@@ -7,7 +7,9 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 /// <param name="Value">
 /// The gauge value, the per-second counter rate, or the sum over several series. NaN if no value or rate is available.
 /// </param>
-/// <param name="IsPresent">Whether any series has a value. True for the first reading of a counter, even though there is no rate yet.</param>
+/// <param name="IsPresent">
+/// Whether any series has a value. True for the first reading of a counter, even though there is no rate yet.
+/// </param>
 /// <param name="Trend">The trend of the value, or null unless <see cref="SeriesCondition.TrendWindowMs"/> is set.</param>
 /// <param name="HasTrendChanged">Whether the trend may have changed since the previous sample.</param>
 /// <param name="WasTrue">Whether the condition was true for the previous sample. Used for hysteresis.</param>

@@ -30,15 +30,16 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
         return above == (clear <= threshold) || clear == threshold
             ? clear
             : throw fields.CreateError(
-                "clear", $"must be {(above ? "at or below" : "at or above")} the threshold; otherwise the same value would both fire and resolve the alert");
+                "clear", $"must be {(above ? "at or below" : "at or above")} the threshold; "
+                    + $"otherwise the same value would both fire and resolve the alert");
     }
 
     public override Condition WithThreshold(double threshold, double? clear) =>
         this with { Threshold = threshold, ClearThreshold = clear ?? GetClearThreshold(threshold) };
 
     /// <summary>
-    /// Returns the value of <see cref="ClearThreshold"/> for a different threshold. The margin is preserved, but scaled down for smaller thresholds
-    /// so that the result cannot cross zero and prevent the alert from resolving.
+    /// Returns the value of <see cref="ClearThreshold"/> for a different threshold. The margin is preserved, but scaled down for smaller
+    /// thresholds so that the result cannot cross zero and prevent the alert from resolving.
     /// </summary>
     public double GetClearThreshold(double threshold)
     {

@@ -18,7 +18,8 @@ internal sealed record TrendCondition(string Metric, KeyedPatterns Attributes, d
 
     public override string DefaultText => $"{{node}}: {Metric} {{instance}} is {{value}}, {{trend}}";
 
-    public override string DefaultResolvedText => $"{{node}}: {Metric} {{instance}} is {{value}} and is not expected to reach {{limit}} soon";
+    public override string DefaultResolvedText =>
+        $"{{node}}: {Metric} {{instance}} is {{value}} and is not expected to reach {{limit}} soon";
 
     public override double? ThresholdValue => Target;
 

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Rules;
-
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>Resolves the placeholders in a rule's text templates.</summary>

@@ -25,7 +25,8 @@ internal sealed class BackfillQueue
         }
 
         pending.Columns.Add(schema.Descriptors[column]);
-        _pendingByNode[nodeId] = pending with { WindowMs = Math.Max(pending.WindowMs, NodeSampleEvaluator.GetTrendWindowMs(instance.Target.Rule)) };
+        _pendingByNode[nodeId] =
+            pending with { WindowMs = Math.Max(pending.WindowMs, NodeSampleEvaluator.GetTrendWindowMs(instance.Target.Rule)) };
     }
 
     public BackfillRequest? Dequeue()

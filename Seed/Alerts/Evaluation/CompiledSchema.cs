@@ -52,7 +52,11 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
                 var metric = schema.Descriptors[column];
                 var instance = GetInstanceName(metric, condition);
                 targets.Add(new RuleTarget(
-                    rule, [column], seen.Add(instance) ? instance : metric.ToString(), metric.Attributes, SelectorResolver.GetDisplayUnit(metric)));
+                    rule,
+                    [column],
+                    seen.Add(instance) ? instance : metric.ToString(),
+                    metric.Attributes,
+                    SelectorResolver.GetDisplayUnit(metric)));
             }
         }
 
@@ -62,7 +66,8 @@ internal sealed record CompiledSchema(MetricSchema Schema, ImmutableArray<RuleTa
     /// <summary>Returns the targets that apply to a node, with its overrides applied. Overrides never change a rule's columns.</summary>
     public CompiledSchema ForSubject(AlertSubject node)
     {
-        var rules = Targets.Select(t => t.Rule).DistinctBy(r => r.Name).ToDictionary(r => r.Name, r => r.ResolveFor(node.Name, node.Labels));
+        var rules = Targets.Select(t => t.Rule).DistinctBy(r => r.Name)
+            .ToDictionary(r => r.Name, r => r.ResolveFor(node.Name, node.Labels));
         return Targets.All(t => ReferenceEquals(rules[t.Rule.Name], t.Rule)) ? this : this with
         {
             Targets = [.. Targets.Where(t => rules[t.Rule.Name] is not null).Select(t => t with { Rule = rules[t.Rule.Name]! })],

@@ -57,7 +57,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         : Rules.Find(alert.Rule)?.ResolveFor(alert.Node, alert.Labels) is not null;
 
     /// <summary>All known nodes and checks.</summary>
-    public IEnumerable<AlertSubject> Subjects => _nodes.Values.Where(n => n.HasIdentity && n.Subject.Id != AlertKey.SeedNode).Select(n => n.Subject);
+    public IEnumerable<AlertSubject> Subjects =>
+        _nodes.Values.Where(n => n.HasIdentity && n.Subject.Id != AlertKey.SeedNode).Select(n => n.Subject);
 
     /// <summary>Incremented whenever <see cref="Subjects"/> or <see cref="Rules"/> changes.</summary>
     public long Revision { get; private set; }
@@ -65,7 +66,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
     public IEnumerable<string> CheckIds => _nodes.Values.Where(n => n.Subject.IsCheck).Select(n => n.Subject.Id);
 
     /// <summary>Returns the name of a node, or null if its identity is unknown.</summary>
-    public string? GetNodeName(string nodeId) => _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;
+    public string? GetNodeName(string nodeId) =>
+        _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;
 
     /// <summary>Whether any node is in a maintenance window with an end time.</summary>
     public bool HasActiveMaintenance { get; private set; }
@@ -191,9 +193,12 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
                 foreach (var ruleInstance in source.Missing.Where(s => now.MonoMs - s.MissingSinceMs >= StaleTimeoutMs).ToList())
                 {
                     source.Remove(ruleInstance.State.Key);
-                    var displayName = ruleInstance.State.Key.Instance.Length > 0 ? ruleInstance.State.Key.Instance : ruleInstance.State.Rule.Metric;
+                    var displayName = ruleInstance.State.Key.Instance.Length > 0
+                        ? ruleInstance.State.Key.Instance
+                        : ruleInstance.State.Rule.Metric;
                     _scheduled.Remove(ruleInstance.State.Key);
-                    _results.Add(CreateResult(node, ruleInstance, ruleInstance.State, ConditionStep.Removed, $"{displayName} is no longer reported"));
+                    _results.Add(CreateResult(
+                        node, ruleInstance, ruleInstance.State, ConditionStep.Removed, $"{displayName} is no longer reported"));
                 }
             }
         }
@@ -245,7 +250,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
     {
         var node = GetOrAddNode(subject.Id);
         var previous = node.Subject;
-        if (!node.HasIdentity || (subject.Name, subject.HostNodeId) != (previous.Name, previous.HostNodeId) || !subject.Labels.SequenceEqual(previous.Labels))
+        if (!node.HasIdentity || (subject.Name, subject.HostNodeId) != (previous.Name, previous.HostNodeId)
+            || !subject.Labels.SequenceEqual(previous.Labels))
         {
             node.Subject = subject;
             node.HasIdentity = true;
@@ -286,7 +292,9 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             .Select(r => r.ResolveFor(node.Subject.Name, node.Subject.Labels))
             .OfType<Rule>())
         {
-            var conditionState = previousStates.Remove(new AlertKey(rule.Name, node.Subject.Id, ""), out var existing) ? existing : CreateConditionState(node, rule, "", now);
+            var conditionState = previousStates.Remove(new AlertKey(rule.Name, node.Subject.Id, ""), out var existing)
+                ? existing
+                : CreateConditionState(node, rule, "", now);
             conditionState.Rule = rule;
             node.StateConditions.Add(conditionState);
         }
@@ -306,7 +314,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
                 _schemaCache.Clear();
             }
 
-            _schemaCache.Add((schema.Hash, source.IsDerived), compiled = CompiledSchema.Compile(schema, Rules.Rules, includeAbsenceRules: !source.IsDerived));
+            _schemaCache.Add((schema.Hash,
+                source.IsDerived), compiled = CompiledSchema.Compile(schema, Rules.Rules, includeAbsenceRules: !source.IsDerived));
         }
 
         source.SetSchema(
@@ -358,7 +367,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         }
     }
 
-    private static ConditionResult CreateResult(NodeConditions node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionStep step, string reason)
+    private static ConditionResult CreateResult(
+        NodeConditions node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionStep step, string reason)
     {
         var attributes = ruleInstance?.Target.Attributes ?? [];
         var unit = ruleInstance?.Target.Unit ?? "";

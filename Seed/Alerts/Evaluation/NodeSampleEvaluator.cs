@@ -39,7 +39,8 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     /// <summary>Switches to a new schema or rule set. Existing instances keep their state.</summary>
     /// <param name="requestBackfill">Invoked for each instance whose trend needs backfilling.</param>
-    public void SetSchema(CompiledSchema compiled, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill, long nowMs)
+    public void SetSchema(
+        CompiledSchema compiled, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill, long nowMs)
     {
         if (Compiled?.Schema.Hash != compiled.Schema.Hash)
         {
@@ -105,7 +106,8 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             state.Value = value;
             var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
             var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
-            var isTrue = instance.Target.Condition.Evaluate(new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
+            var isTrue = instance.Target.Condition.Evaluate(
+                new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
             if (isTrue is false && state.Phase == ConditionPhase.Clear)
             {
                 continue;

@@ -17,7 +17,8 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
     ]);
 
-    public static Sample CreateNodeSample(long timeMs, long skewMs, int failedCollectors) => new(timeMs, [Math.Abs(skewMs), failedCollectors], []);
+    public static Sample CreateNodeSample(long timeMs, long skewMs, int failedCollectors) =>
+        new(timeMs, [Math.Abs(skewMs), failedCollectors], []);
 
     /// <param name="diskUsage">The used fraction of the disk, from 0 to 1, or NaN if unknown.</param>
     /// <param name="lagMs">The maximum delay between receiving a sample and evaluating it, in milliseconds.</param>

@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>
-/// Estimates a slope by least-squares regression over up to <see cref="MaxBuckets"/> bucket averages. Buckets are merged in pairs until they
-/// cover the window, so a trend is available within a minute and memory use is constant. The smaller of the overall slope and the slope of
-/// the last third is used, so a single step change is not a trend.
+/// Estimates a slope by least-squares regression over up to <see cref="MaxBuckets"/> bucket averages. Buckets are merged in pairs until
+/// they cover the window, so a trend is available within a minute and memory use is constant. The smaller of the overall slope and the
+/// slope of the last third is used, so a single step change is not a trend.
 /// </summary>
 internal sealed class Trend(long windowMs)
 {

@@ -54,7 +54,8 @@ internal sealed class AlertGroup
     /// Returns a unique key for the next notification to a receiver, such as <c>i12-18bcfe56800/ops/3</c>. The key includes a timestamp
     /// because group IDs restart with a new data directory, while receivers may still deduplicate on old keys.
     /// </summary>
-    public string GetNextNotificationKey(string receiver) => $"{Id}-{OpenedMs:x}/{receiver}/{(_lastNotifications.GetValueOrDefault(receiver)?.Count ?? 0) + 1}";
+    public string GetNextNotificationKey(string receiver) =>
+        $"{Id}-{OpenedMs:x}/{receiver}/{(_lastNotifications.GetValueOrDefault(receiver)?.Count ?? 0) + 1}";
 
     public void AddAlerts(IEnumerable<string> alerts) => _alerts.UnionWith(alerts);
 

@@ -41,14 +41,17 @@ internal sealed class AlertLifecycle(AlertsState state)
                 Resolve(alert, result.Reason, now);
                 break;
             case ConditionStep.Cleared when alert is not null:
-                var remediationSuffix = state.FindRemediation(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r ? $" (after {r.Verb} of {r.Target})" : "";
+                var remediationSuffix = state.FindRemediation(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r
+                    ? $" (after {r.Verb} of {r.Target})"
+                    : "";
                 EmitChange(alert, now, AlertState.Resolved, result.Text + remediationSuffix, result.Condition.Value, result.Reason);
                 break;
         }
     }
 
     /// <summary>Returns the key of the built-in alert for an unreachable receiver, which has no rule in the rules file.</summary>
-    public static AlertKey GetReceiverFailureKey(string receiver) => new(Rule.ReceiverFailureRuleName, AlertKey.SeedNode, $"{ReceiverAttribute}={receiver}");
+    public static AlertKey GetReceiverFailureKey(string receiver) =>
+        new(Rule.ReceiverFailureRuleName, AlertKey.SeedNode, $"{ReceiverAttribute}={receiver}");
 
     public void FireReceiverFailure(string receiver, string error, long sinceMs, ClockReading now)
     {
@@ -85,7 +88,8 @@ internal sealed class AlertLifecycle(AlertsState state)
     }
 
     /// <summary>Appends a suffix to the alert text.</summary>
-    public void Annotate(AlertInfo alert, string suffix, ClockReading now) => EmitChange(alert, now, alert.State, alert.Text + suffix, alert.Value);
+    public void Annotate(AlertInfo alert, string suffix, ClockReading now) =>
+        EmitChange(alert, now, alert.State, alert.Text + suffix, alert.Value);
 
     /// <summary>Expires silences and adjusts them for clock changes. Returns true if any silence expired.</summary>
     public bool Tick(ClockReading now)
@@ -190,7 +194,8 @@ internal sealed class AlertLifecycle(AlertsState state)
     private static QueryRefused Reject(string text, QueryRefusal reason = QueryRefusal.Unspecified) =>
         new() { Reason = reason, Text = text };
 
-    private static AlertWord CreateAuditInfo(string user, string reason, ClockReading now) => new() { Who = user, Why = reason, TimeMs = now.WallMs };
+    private static AlertWord CreateAuditInfo(string user, string reason, ClockReading now) =>
+        new() { Who = user, Why = reason, TimeMs = now.WallMs };
 
     private void Fire(ConditionResult result, FlappingConfig flapping, ClockReading now)
     {
@@ -218,7 +223,12 @@ internal sealed class AlertLifecycle(AlertsState state)
     }
 
     private void EmitChange(
-        AlertInfo alert, ClockReading now, AlertState newState, string text = "", double value = double.NaN, string resolutionReason = "") => Emit(
+        AlertInfo alert,
+        ClockReading now,
+        AlertState newState,
+        string text = "",
+        double value = double.NaN,
+        string resolutionReason = "") => Emit(
         new AlertChanged
         {
             Id = alert.Id,

@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Storage.Journal;
 
 namespace ClusterMonitor.Seed.Alerts.Lifecycle;
@@ -172,7 +171,8 @@ internal sealed class AlertsState : IEventSourcedState
         snapshot.Pages.Add(_notifications.Values);
         snapshot.Deeds.Add(_auditLog);
         snapshot.Stops.Add(EvictedStops.All);
-        snapshot.Held.Add(_deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
+        snapshot.Held.Add(
+            _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
         snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
         return snapshot;
     }
@@ -273,7 +273,10 @@ internal sealed class AlertsState : IEventSourcedState
         {
             if (!_silences.ContainsKey(info.Id))
             {
-                RecordAuditEntry(info.Set, $"silenced {Silence.Describe(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})", info.AlertId);
+                RecordAuditEntry(
+                    info.Set,
+                    $"silenced {Silence.Describe(info)} for {Durations.Say(info.UntilMs - info.FromMs)} ({info.Id})",
+                    info.AlertId);
             }
 
             _silences[info.Id] = new Silence(info, now);
@@ -358,7 +361,8 @@ internal sealed class AlertsState : IEventSourcedState
     private static bool IsRemediation(AlertDeed entry) =>
         entry.Action is not null && entry.Word.Who.StartsWith(RulePrefix, StringComparison.Ordinal);
 
-    private void RecordAuditEntry(AlertWord auditInfo, string description, string alertId) => Add(new AlertDeed { Word = auditInfo, What = description, AlertId = alertId });
+    private void RecordAuditEntry(AlertWord auditInfo, string description, string alertId) =>
+        Add(new AlertDeed { Word = auditInfo, What = description, AlertId = alertId });
 
     /// <summary>Records an action as a single audit entry, which is updated when the action completes.</summary>
     private void RecordAuditEntry(MachineAction action)

@@ -19,35 +19,40 @@ internal static class AutoRemediation
 
     /// <summary>Returns the milliseconds for which notifications should wait for the alert's remediation, or 0 for no wait.</summary>
     public static long GetRemainingWaitMs(AlertInfo alert, AlertSuppressions suppressions, ClockReading now) =>
-        suppressions.Rules.Find(alert.Rule)?.Remediation is not { } config || FindRemediation(alert, config, suppressions) is not { } remediation ? 0
+        suppressions.Rules.Find(alert.Rule)?.Remediation is not { } config
+            || FindRemediation(alert, config, suppressions) is not { } remediation ? 0
         : remediation.EndedMs == 0 ? GetRemainingMs(remediation.Word.TimeMs, RemediationTimeoutMs, now)
         : remediation.ExitCode == 0 ? GetRemainingMs(remediation.EndedMs, config.WaitMs, now)
         : 0;
 
     /// <summary>Returns the remediation actions that are due, with their start time set to the current time.</summary>
     /// <param name="getNodeName">Returns the node name for a node ID, or null if unknown.</param>
-    public static IReadOnlyList<MachineAction> CreateActions(AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
-    [
-        .. GetDueActions(suppressions, getNodeName, now).DistinctBy(a => (a.NodeId, a.Verb, StoppedTargets.Normalize(a.Target))),
-    ];
+    public static IReadOnlyList<MachineAction> CreateActions(
+        AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
+        [
+            .. GetDueActions(suppressions, getNodeName, now).DistinctBy(a => (a.NodeId, a.Verb, StoppedTargets.Normalize(a.Target))),
+        ];
 
-    private static IEnumerable<MachineAction> GetDueActions(AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
-        from alert in suppressions.State.Open.Values
-        let config = suppressions.Rules.Find(alert.Rule)?.Remediation
-        where config is not null && IsRecentlyFired(alert, now) && suppressions.ShouldNotify(alert) && FindRemediation(alert, config, suppressions) is null
-        let nodeId = GetHostNodeId(alert)
-        let name = getNodeName(nodeId)
-        where name is not null && !IsRateLimited(alert, config, suppressions.State, now) && FindOperatorStop(alert, config, suppressions.State) is null
-        select new MachineAction
-        {
-            Id = GetActionId(alert),
-            Word = new AlertWord { Who = AlertsState.RulePrefix + alert.Rule, TimeMs = now.WallMs },
-            NodeId = nodeId,
-            Node = name,
-            Verb = config.ActionName,
-            Target = config.Target,
-            Alert = alert.Id,
-        };
+    private static IEnumerable<MachineAction> GetDueActions(
+        AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
+            from alert in suppressions.State.Open.Values
+            let config = suppressions.Rules.Find(alert.Rule)?.Remediation
+            where config is not null && IsRecentlyFired(alert, now) && suppressions.ShouldNotify(alert)
+                && FindRemediation(alert, config, suppressions) is null
+            let nodeId = GetHostNodeId(alert)
+            let name = getNodeName(nodeId)
+            where name is not null && !IsRateLimited(alert, config, suppressions.State, now)
+                && FindOperatorStop(alert, config, suppressions.State) is null
+            select new MachineAction
+            {
+                Id = GetActionId(alert),
+                Word = new AlertWord { Who = AlertsState.RulePrefix + alert.Rule, TimeMs = now.WallMs },
+                NodeId = nodeId,
+                Node = name,
+                Verb = config.ActionName,
+                Target = config.Target,
+                Alert = alert.Id,
+            };
 
     /// <summary>Returns a suffix for the alert text that explains why remediation failed or was skipped, or null if none applies.</summary>
     public static string? GetAnnotation(AlertInfo alert, AlertSuppressions suppressions, ClockReading now)
@@ -84,7 +89,8 @@ internal static class AutoRemediation
         }
 
         // A remediation whose alert has resolved is complete, so a new failure triggers a new remediation, up to the hourly limit.
-        if (FindLastAction(alert, config, suppressions.State) is { } last && IsEquivalent(last.Verb) && IsRecent(last) && !HasResolvedAlert(last))
+        if (FindLastAction(alert, config, suppressions.State) is { } last && IsEquivalent(last.Verb) && IsRecent(last)
+            && !HasResolvedAlert(last))
         {
             return last;
         }
@@ -93,7 +99,8 @@ internal static class AutoRemediation
         var boot = new MachineAction { Verb = "boot", Target = "the machine", Word = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
         return bootedMs > 0 && IsEquivalent("start") && IsRecent(boot) ? boot : null;
 
-        bool IsEquivalent(string command) => command == config.ActionName || (command is "start" or "restart" && config.ActionName is "start" or "restart");
+        bool IsEquivalent(string command) =>
+            command == config.ActionName || (command is "start" or "restart" && config.ActionName is "start" or "restart");
 
         bool HasResolvedAlert(MachineAction action) => action.Word.Who.StartsWith(AlertsState.RulePrefix, StringComparison.Ordinal)
             && suppressions.State.Find(action.Alert) is { ResolvedMs: > 0 } remediatedAlert && remediatedAlert.ResolvedMs <= alert.FiredMs;
@@ -104,7 +111,8 @@ internal static class AutoRemediation
 
     /// <summary>Returns the latest successful or running action on the rule's target.</summary>
     private static MachineAction? FindLastAction(AlertInfo alert, RemediationConfig config, AlertsState state) =>
-        state.AuditLog.Select(d => d.Action).LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == GetHostNodeId(alert) && config.MatchesTarget(a.Target))
+        state.AuditLog.Select(d => d.Action)
+            .LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == GetHostNodeId(alert) && config.MatchesTarget(a.Target))
             ?? state.EvictedStops.Find(GetHostNodeId(alert), config.Target);
 
     private static bool IsRecentlyFired(AlertInfo alert, ClockReading now) => GetRemainingMs(alert.FiredMs, MaxAlertAgeMs, now) > 0;

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Evaluation;
-
 namespace ClusterMonitor.Seed.Alerts.Lifecycle;
 
 /// <summary>Tracks the recent firing times of each alert key to detect flapping.</summary>

@@ -22,7 +22,8 @@ internal static class AlertRouter
                 continue;
             }
 
-            var steps = route.Steps.Select(s => s with { Receivers = ResolveReceivers(s, alert, rules, failedReceiver) }).ToImmutableArray();
+            var steps = route.Steps.Select(s => s with { Receivers = ResolveReceivers(s, alert, rules, failedReceiver) })
+                .ToImmutableArray();
             if (!steps[0].Receivers.IsEmpty)
             {
                 hasDestination = true;
@@ -35,10 +36,12 @@ internal static class AlertRouter
             }
         }
 
-        if (!hasDestination && failedReceiver is not null && rules.Receivers.Keys.Where(r => r != failedReceiver).ToImmutableArray() is { IsEmpty: false } otherReceivers)
+        if (!hasDestination && failedReceiver is not null
+            && rules.Receivers.Keys.Where(r => r != failedReceiver).ToImmutableArray() is { IsEmpty: false } otherReceivers)
         {
             // A receiver failure must not go unnoticed, so fall back to all other receivers.
-            yield return new Destination(GetGroupKey(alert, rules.Grouping, otherReceivers), [new EscalationStep(0, otherReceivers)], rules.Grouping.RepeatMs);
+            yield return new Destination(
+                GetGroupKey(alert, rules.Grouping, otherReceivers), [new EscalationStep(0, otherReceivers)], rules.Grouping.RepeatMs);
         }
     }
 
@@ -49,7 +52,8 @@ internal static class AlertRouter
 
     private static ImmutableArray<string> ResolveReceivers(EscalationStep step, AlertInfo alert, RuleSet rules, string? failedReceiver)
     {
-        var names = step.Receivers.Select(r => r == OwnerPlaceholder ? AlertFields.GetValue(alert, "owner") : r).Where(rules.Receivers.ContainsKey).ToList();
+        var names = step.Receivers.Select(r => r == OwnerPlaceholder ? AlertFields.GetValue(alert, "owner") : r)
+            .Where(rules.Receivers.ContainsKey).ToList();
         if (names.Count == 0 && step.Receivers.Contains(OwnerPlaceholder))
         {
             // Notify all receivers if the node has no known owner.
@@ -61,5 +65,6 @@ internal static class AlertRouter
 
     private static string GetGroupKey(AlertInfo alert, GroupingConfig grouping, ImmutableArray<string> receivers) =>
         string.Join(
-            '\n', grouping.By.Select(key => key == "node" ? alert.NodeId : AlertFields.GetValue(alert, key)).Prepend(string.Join(',', receivers)));
+            '\n', grouping.By.Select(key => key == "node" ? alert.NodeId : AlertFields.GetValue(alert, key))
+                .Prepend(string.Join(',', receivers)));
 }

@@ -8,7 +8,8 @@ namespace ClusterMonitor.Seed.Alerts.Routing;
 /// The ID of the inhibiting alert, its rule name if that alert is pending, or an empty string if there is none.
 /// </param>
 /// <param name="RemediationWaitMs">The remaining time to wait for a remediation, in milliseconds.</param>
-internal readonly record struct Suppression(string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
+internal readonly record struct Suppression(
+    string SilenceId, long SilencedUntilMs, bool IsInMaintenance, string InhibitedBy, long RemediationWaitMs = 0)
 {
     public bool IsEmpty => SilenceId.Length == 0 && !IsInMaintenance && InhibitedBy.Length == 0 && RemediationWaitMs == 0;
 }
@@ -54,7 +55,8 @@ internal sealed class AlertSuppressions
     /// <summary>
     /// The milliseconds until the earliest remediation wait expires, or <see cref="long.MaxValue"/> if no alert is waiting.
     /// </summary>
-    public long NextRemediationWaitMs => _suppressions.Values.Where(h => h.RemediationWaitMs > 0).Select(h => h.RemediationWaitMs).DefaultIfEmpty(long.MaxValue).Min();
+    public long NextRemediationWaitMs =>
+        _suppressions.Values.Where(h => h.RemediationWaitMs > 0).Select(h => h.RemediationWaitMs).DefaultIfEmpty(long.MaxValue).Min();
 
     public AlertsState State { get; }
     public RuleSet Rules { get; }

@@ -43,7 +43,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             return;
         }
 
-        var resolved = state.DeferredAlerts[receiver].Select(state.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved).ToList();
+        var resolved = state.DeferredAlerts[receiver].Select(state.Find).OfType<AlertInfo>().Where(a => a.State == AlertState.Resolved)
+            .ToList();
         if (resolved.Count > 0 && suppressions.Rules.Receivers.ContainsKey(receiver) && !IsOnCallReceiver(receiver, suppressions))
         {
             var severity = resolved.Max(a => a.Severity);
@@ -118,7 +119,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         {
             // Add a margin because the pending alert only fires on the next tick.
             var due = Math.Min(dueMs + grouping.WaitMs, waitStartMs + Math.Max(grouping.WaitMs, grouping.GatherMs));
-            if (due > flushAtMs && dueMs <= waitStartMs + grouping.GatherMs && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
+            if (due > flushAtMs && dueMs <= waitStartMs + grouping.GatherMs
+                && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
             {
                 flushAtMs = due;
             }
@@ -132,12 +134,14 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     /// null if there is none.
     /// </summary>
     private string? FindJoinableGroup(string groupKey, AlertSuppressions suppressions, ClockReading now) => state.Groups.Values
-        .Where(i => i.GroupKey == groupKey && (i.LastNotifiedMonoMs is not { } last || now.MonoMs - last < suppressions.Rules.Grouping.IntervalMs))
+        .Where(i =>
+            i.GroupKey == groupKey && (i.LastNotifiedMonoMs is not { } last || now.MonoMs - last < suppressions.Rules.Grouping.IntervalMs))
         .MaxBy(i => i.OpenedMonoMs)?.Id;
 
     private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
         .Any(i => i.GroupKey == destination.GroupKey
-            || destination.Steps[0].Receivers.Any(r => i.LastNotifications.TryGetValue(r, out var lastNotification) && lastNotification.Alerts.Contains(alert.Id)));
+            || destination.Steps[0].Receivers.Any(
+                r => i.LastNotifications.TryGetValue(r, out var lastNotification) && lastNotification.Alerts.Contains(alert.Id)));
 
     private void PlanForGroup(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
@@ -177,13 +181,21 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     }
 
     private void PlanForGroup(
-        AlertGroup alertGroup, string receiver, int step, List<AlertInfo> notifiable, long repeatMs, AlertSuppressions suppressions, ClockReading now)
+        AlertGroup alertGroup,
+        string receiver,
+        int step,
+        List<AlertInfo> notifiable,
+        long repeatMs,
+        AlertSuppressions suppressions,
+        ClockReading now)
     {
         var lastNotification = alertGroup.LastNotifications.GetValueOrDefault(receiver);
         var newAlerts = lastNotification is null ? notifiable : notifiable.Where(a => !lastNotification.Alerts.Contains(a.Id)).ToList();
         if (lastNotification is null)
         {
-            Plan(alertGroup, receiver, step == 0 ? NotificationKind.Firing : NotificationKind.Escalation, step, notifiable, suppressions, now);
+            Plan(alertGroup, receiver, step == 0
+                ? NotificationKind.Firing
+                : NotificationKind.Escalation, step, notifiable, suppressions, now);
         }
         else if (newAlerts.Count > 0)
         {
@@ -213,7 +225,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
 
     private void PlanResolved(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
-        foreach (var (receiver, lastNotification) in alertGroup.LastNotifications.Where(r => r.Value.Kind != NotificationKind.Resolved).ToList())
+        foreach (var (receiver, lastNotification) in alertGroup.LastNotifications.Where(r => r.Value.Kind != NotificationKind.Resolved)
+            .ToList())
         {
             if (suppressions.Rules.Receivers.ContainsKey(receiver))
             {
@@ -234,17 +247,25 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     }
 
     private void Plan(
-        AlertGroup alertGroup, string receiver, NotificationKind kind, int step, List<AlertInfo> alerts, AlertSuppressions suppressions, ClockReading now)
+        AlertGroup alertGroup,
+        string receiver,
+        NotificationKind kind,
+        int step,
+        List<AlertInfo> alerts,
+        AlertSuppressions suppressions,
+        ClockReading now)
     {
         var severity = alerts.Count == 0 ? Severity.Info : alerts.Max(a => a.Severity);
 
         // Resolved notifications bypass quiet hours for on-call services, which would otherwise keep escalating.
         var closesAlert = kind == NotificationKind.Resolved && IsOnCallReceiver(receiver, suppressions);
-        if (!closesAlert && suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(severity, now.WallMs))
+        if (!closesAlert && suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet)
+            && quiet.ShouldHold(severity, now.WallMs))
         {
             ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
             var notifiedAlerts = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
-            var deferred = alerts.Select(a => a.Id).Except(notifiedAlerts).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? []).ToList();
+            var deferred = alerts.Select(a => a.Id).Except(notifiedAlerts).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? [])
+                .ToList();
             if (deferred.Count > 0)
             {
                 lifecycle.Emit(new PageHeld { Receiver = receiver, Alerts = { deferred } }, now);

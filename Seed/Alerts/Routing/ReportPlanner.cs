@@ -55,7 +55,8 @@ internal static class ReportPlanner
         var missed = new Stack<ReportPeriod>();
 
         // Compare midpoints, because a time zone change shifts period boundaries by a few hours.
-        for (var candidate = current.Previous; missed.Count < MaxMissedReports && (candidate.FromMs + candidate.ToMs) / 2 > untilMs; candidate = candidate.Previous)
+        for (var candidate = current.Previous; missed.Count < MaxMissedReports
+            && (candidate.FromMs + candidate.ToMs) / 2 > untilMs; candidate = candidate.Previous)
         {
             missed.Push(candidate);
         }

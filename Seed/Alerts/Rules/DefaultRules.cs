@@ -71,7 +71,8 @@ internal static class DefaultRules
         }
 
         return ThresholdParser.TryParse(configured.Text, out var threshold) && threshold != inherited.Threshold
-            ? new HoconScalar(inherited.GetClearThreshold(threshold).ToString(CultureInfo.InvariantCulture), quoted: true, configured.Origin)
+            ? new HoconScalar(
+                inherited.GetClearThreshold(threshold).ToString(CultureInfo.InvariantCulture), quoted: true, configured.Origin)
             : null;
     }
 

@@ -17,8 +17,10 @@ internal sealed record RemediationConfig(string ActionName, string Target, long 
         var waitMs = fields.ReadDurationMs("repair-wait", 60_000);
         var maxAttempts = fields.GetInt32("repair-limit", 3, min: 1, max: 60);
         return fields.GetOptionalString("repair") is not { } text ? null
-            : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var actionName, var target] && SupportedActions.Contains(actionName)
+            : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var actionName, var target]
+                && SupportedActions.Contains(actionName)
                 ? new RemediationConfig(actionName, target, waitMs, maxAttempts)
-                : throw fields.InvalidValueError("repair", $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
+                : throw fields.InvalidValueError(
+                    "repair", $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
     }
 }

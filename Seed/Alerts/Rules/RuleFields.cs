@@ -9,7 +9,8 @@ internal static class RuleFields
         (long)fields.GetDuration(key, TimeSpan.FromMilliseconds(defaultMs), TimeSpan.Zero, MaxDuration).TotalMilliseconds;
 
     /// <summary>Reads a metric value, or returns null if the key is not set.</summary>
-    public static double? ReadQuantity(this ConfigBlock fields, string key) => fields.GetValue<double>(key, ThresholdParser.TryParse, ThresholdParser.Hint);
+    public static double? ReadQuantity(this ConfigBlock fields, string key) =>
+        fields.GetValue<double>(key, ThresholdParser.TryParse, ThresholdParser.Hint);
 
     public static Patterns ReadPatterns(this ConfigBlock fields, string key) => new(fields.GetStrings(key), isHostName: key == "node");
 

@@ -22,9 +22,10 @@ internal static class RuleLinter
     /// <summary>Returns one line per warning, with the source position, key, problem and suggested fix.</summary>
     public static ImmutableArray<string> Lint(HoconObject file, IEnumerable<Rule> rules) =>
     [
-        .. rules.SelectMany(r => file.Find(["rules", r.Name]) is HoconObject block && r is { ProcessCommand: null, Condition: SeriesCondition c }
-            ? LintMetric($"rules.{r.Name}", block, c)
-            : []),
+        .. rules.SelectMany(
+            r => file.Find(["rules", r.Name]) is HoconObject block && r is { ProcessCommand: null, Condition: SeriesCondition c }
+                ? LintMetric($"rules.{r.Name}", block, c)
+                : []),
         .. rules.SelectMany(r => file.Find(["rules", r.Name, "process"]) is HoconScalar process
             ? LintProcess($"rules.{r.Name}.process", process)
             : []),
@@ -45,9 +46,11 @@ internal static class RuleLinter
             from reference in routes.Concat(inhibitions)
             from pattern in GetItems(reference.Value).OfType<HoconScalar>()
             where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Exists(name => NamePattern.Matches(pattern.Text, name))
-            select FormatWarning(pattern, $"{reference.Path}: no rule matches \"{pattern.Text}\"{DidYouMean.FormatHint(pattern.Text, names)}");
+            select FormatWarning(
+                pattern, $"{reference.Path}: no rule matches \"{pattern.Text}\"{DidYouMean.FormatHint(pattern.Text, names)}");
 
-        static IReadOnlyList<HoconValue> GetItems(HoconValue? value) => value is HoconArray list ? list.Items : value is null ? [] : [value];
+        static IReadOnlyList<HoconValue> GetItems(HoconValue? value) =>
+            value is HoconArray list ? list.Items : value is null ? [] : [value];
     }
 
     /// <summary>Warns if a process pattern starts with an option, because a command line always starts with the program name.</summary>
@@ -57,7 +60,8 @@ internal static class RuleLinter
         {
             yield return FormatWarning(
                 process,
-                $"{path}: \"{process.Text}\" starts with an option instead of a program name; use \"* {process.Text}\" to match any program");
+                $"{path}: \"{process.Text}\" starts with an option instead of a program name; "
+                    + $"use \"* {process.Text}\" to match any program");
         }
     }
 
@@ -82,7 +86,8 @@ internal static class RuleLinter
             var validAttributes = metric.Attributes.Length == 0 ? "no attributes" : "only " + string.Join(", ", metric.Attributes);
             yield return FormatWarning(
                 block.Find(["attributes"])!,
-                $"{path}.attributes: unknown attribute \"{key}\"; {metric.Name} supports {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
+                $"{path}.attributes: unknown attribute \"{key}\"; "
+                    + $"{metric.Name} supports {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
         }
 
         var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
@@ -122,8 +127,10 @@ internal static class RuleLinter
         {
             "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
             "reaches" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
-            "below" when threshold > maxValue => $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, metric.Unit)}){suggestion}",
-            "below" when threshold <= metric.MinValue => $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, metric.Unit)}",
+            "below" when threshold > maxValue =>
+                $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, metric.Unit)}){suggestion}",
+            "below" when threshold <= metric.MinValue =>
+                $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, metric.Unit)}",
             "above" when threshold < metric.MinValue => $"but {metric.Name} is always above this threshold",
             _ => null,
         };
@@ -136,9 +143,11 @@ internal static class RuleLinter
             var keyPath = path.Length == 0 ? key : $"{path}.{key}";
             foreach (var warning in value switch
             {
-                HoconScalar duration when DurationKeys.Contains(key) && LintDuration(duration.Text) is { } problem => [FormatWarning(duration, $"{keyPath} is {duration.Text}, {problem}")],
+                HoconScalar duration when DurationKeys.Contains(key) && LintDuration(duration.Text) is { } problem =>
+                    [FormatWarning(duration, $"{keyPath} is {duration.Text}, {problem}")],
                 HoconObject inner when !UserDefinedBlocks.Contains(key) => LintDurations(inner, keyPath),
-                HoconArray list => list.Items.SelectMany((item, i) => item is HoconObject inner ? LintDurations(inner, $"{keyPath}[{i}]") : []),
+                HoconArray list =>
+                    list.Items.SelectMany((item, i) => item is HoconObject inner ? LintDurations(inner, $"{keyPath}[{i}]") : []),
                 _ => [],
             })
             {

@@ -39,9 +39,11 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
         {
             var block = overrides.IsBlock(key)
                 ? overrides.GetSection(key)!
-                : throw overrides.InvalidValueError(key, $"a block of settings for a node or label, such as db-1 {{ {GetExampleSetting(condition)} }}");
+                : throw overrides.InvalidValueError(
+                    key, $"a block of settings for a node or label, such as db-1 {{ {GetExampleSetting(condition)} }}");
             return block.Keys.FirstOrDefault(block.IsBlock) is { } nested
-                ? throw block.CreateError(nested, $"must not be a block; quote names that contain dots: overrides.\"{JoinNestedKeys(key, block)}\"")
+                ? throw block.CreateError(
+                    nested, $"must not be a block; quote names that contain dots: overrides.\"{JoinNestedKeys(key, block)}\"")
                 : overrides.ReadBlock(key, fields => Read(key, fields, condition));
         }
     }

@@ -23,7 +23,8 @@ internal static class RuleReader
 
         if (name.Length is 0 or > MaxNameLength || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
         {
-            throw fields.CreateError($"rule name must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'");
+            throw fields.CreateError(
+                $"rule name must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'");
         }
 
         if (name == Rule.ReceiverFailureRuleName)
@@ -70,11 +71,14 @@ internal static class RuleReader
     }
 
     private static ImmutableArray<Inhibition> ReadInhibitions(ConfigBlock fields) =>
-        fields.IsBlock("inhibits") ? [ReadInhibition(fields.GetSection("inhibits")!)] : [.. fields.GetSections("inhibits").Select(ReadInhibition)];
+        fields.IsBlock("inhibits")
+            ? [ReadInhibition(fields.GetSection("inhibits")!)]
+            : [.. fields.GetSections("inhibits").Select(ReadInhibition)];
 
     private static Inhibition ReadInhibition(ConfigBlock fields)
     {
-        var inhibition = new Inhibition(fields.ReadPatterns("rules"), fields.GetStrings("same") is { IsEmpty: false } equalKeys ? equalKeys : ["node"]);
+        var inhibition = new Inhibition(
+            fields.ReadPatterns("rules"), fields.GetStrings("same") is { IsEmpty: false } equalKeys ? equalKeys : ["node"]);
         fields.RejectUnknownKeys();
         return inhibition;
     }

@@ -20,7 +20,8 @@ internal sealed record RuleSet(
     public ImmutableArray<string> Warnings { get; init; } = [];
 
     /// <summary>The report schedules, keyed by receiver name.</summary>
-    public ImmutableSortedDictionary<string, ReportSchedule> Reports { get; init; } = ImmutableSortedDictionary<string, ReportSchedule>.Empty;
+    public ImmutableSortedDictionary<string, ReportSchedule> Reports { get; init; } =
+        ImmutableSortedDictionary<string, ReportSchedule>.Empty;
 
     public ImmutableArray<MaintenanceSchedule> Maintenance { get; init; } = [];
 
@@ -34,7 +35,8 @@ internal sealed record RuleSet(
 
     /// <summary>Returns the active maintenance windows, followed by upcoming windows that may extend them.</summary>
     public IEnumerable<MaintenanceDue> GetDueMaintenance(long nowMs) =>
-        Maintenance.Select(m => m.GetActiveWindow(nowMs)).Concat(Maintenance.Select(m => m.GetUpcomingWindow(nowMs))).OfType<MaintenanceDue>();
+        Maintenance.Select(m => m.GetActiveWindow(nowMs)).Concat(Maintenance.Select(m => m.GetUpcomingWindow(nowMs)))
+            .OfType<MaintenanceDue>();
 
     public PlannedMaintenances ListMaintenance(long nowMs) => new() { Plans = { Maintenance.Select(m => m.ToProto(nowMs)) } };
 
@@ -101,7 +103,8 @@ internal sealed record EscalationStep(long AfterMs, ImmutableArray<string> Recei
 /// <summary>Defines the periods during which a receiver is notified only of high-severity alerts.</summary>
 internal sealed record QuietHours(ImmutableArray<QuietTime> Times)
 {
-    public bool ShouldHold(Severity severity, long nowMs) => Times.Any(t => severity < t.BypassSeverity && t.Hours.GetWindowAt(nowMs) is not null);
+    public bool ShouldHold(Severity severity, long nowMs) =>
+        Times.Any(t => severity < t.BypassSeverity && t.Hours.GetWindowAt(nowMs) is not null);
 }
 
 /// <param name="BypassSeverity">The minimum severity that is still sent during quiet hours.</param>

@@ -97,7 +97,8 @@ internal static class RuleSetReader
     private static Route ReadRoute(ConfigBlock fields, GroupingConfig grouping, ImmutableSortedDictionary<string, HoconObject> receivers)
     {
         var (rule, severities, labels) = fields.ReadBlock("match", match => (
-            match.ReadPatterns("rule"), match.GetChoices("severity", RuleReader.Severities), match.ReadKeyedPatterns("labels", "owner", "node")));
+            match.ReadPatterns("rule"), match.GetChoices("severity", RuleReader.Severities), match.ReadKeyedPatterns(
+                "labels", "owner", "node")));
         var steps = fields.GetSections("escalate").Select(e =>
         {
             var step = new EscalationStep(Math.Max(1, e.ReadDurationMs("after", 15 * 60_000)), ReadReceiverNames(e, receivers));
@@ -207,7 +208,8 @@ internal static class RuleSetReader
         : throw fields.CreateError("zone", $"has invalid value \"{name}\"; expected a time zone such as Europe/Berlin");
 
     private static TimeOnly ReadTimeOfDay(ConfigBlock fields, string key) =>
-        TimeOnly.TryParseExact(fields.GetOptionalString(key) ?? "", "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
+        TimeOnly.TryParseExact(
+            fields.GetOptionalString(key) ?? "", "HH:mm", CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
             ? time
             : throw fields.CreateError(key, "must be a quoted time of day, such as \"22:00\"");
 }

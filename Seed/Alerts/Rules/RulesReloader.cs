@@ -26,7 +26,9 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
 
             apply(rules);
             log.Info(
-                _hasRules ? "Reloaded the rules file (rules: {Rules}, receivers: {Receivers})" : "Loaded alert rules (rules: {Rules}, receivers: {Receivers})",
+                _hasRules
+                    ? "Reloaded the rules file (rules: {Rules}, receivers: {Receivers})"
+                    : "Loaded alert rules (rules: {Rules}, receivers: {Receivers})",
                 rules.Rules.Length,
                 rules.Receivers.Count);
             Error = "";

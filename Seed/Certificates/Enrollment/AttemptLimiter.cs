@@ -13,7 +13,8 @@ internal sealed class AttemptLimiter(TimeProvider time)
     {
         lock (_failures)
         {
-            return !_failures.TryGetValue(address, out var entry) || time.GetElapsedTime(entry.Since) > Window || entry.Count < MaxFailuresPerMinute;
+            return !_failures.TryGetValue(address, out var entry) || time.GetElapsedTime(entry.Since) > Window
+                || entry.Count < MaxFailuresPerMinute;
         }
     }
 

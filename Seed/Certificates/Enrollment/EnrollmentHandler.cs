@@ -36,7 +36,8 @@ internal sealed class EnrollmentHandler(
 
     public async Task<CertificateIssued> RenewAsync(PeerIdentity peer, CertificateWanted request)
     {
-        bool IsRevoked(EnrollmentRegistry registry) => registry.IsRevoked(peer.Serial) || (request.Serial.Length > 0 && registry.IsRevoked(request.Serial));
+        bool IsRevoked(EnrollmentRegistry registry) =>
+            registry.IsRevoked(peer.Serial) || (request.Serial.Length > 0 && registry.IsRevoked(request.Serial));
 
         var revokedResponse = new CertificateIssued { Refusal = "the certificate has been revoked" };
         if (IsRevoked(store.Read()))
@@ -53,7 +54,8 @@ internal sealed class EnrollmentHandler(
             using var certificate = authority.Issue(
                 request.CertificateRequest.ToByteArray(), name, role, CertificateAuthority.LeafLifetime, nodeId);
             var entry = CreateEntry(certificate, role, nodeId, peer.Role == PeerRoles.Seed ? "seed " + peer.Name : "renewal");
-            if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.AddCertificate(entry), true)).ConfigureAwait(false))
+            if (!await store.UpdateAsync(registry => IsRevoked(registry) ? (registry, false) : (registry.AddCertificate(entry), true))
+                .ConfigureAwait(false))
             {
                 // The certificate was revoked concurrently. Discard the new certificate, which has not been recorded.
                 return revokedResponse;
@@ -109,7 +111,8 @@ internal sealed class EnrollmentHandler(
             using var certificate = issued;
             var token = redemption.Token!;
             log(
-                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}; certificate {certificate.SerialNumber} is valid until "
+                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}; "
+                    + $"certificate {certificate.SerialNumber} is valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new EnrolmentAnswer { Certificate = ByteString.CopyFrom(certificate.RawData), Role = token.Role };
         }
@@ -173,7 +176,8 @@ internal sealed class EnrollmentHandler(
         if (!IsRoleAllowed(preview.Token!.Role, request.Role))
         {
             var text =
-                $"token {preview.Token.Id} is only valid for the {preview.Token.Role} role; use the join command printed by `Seed token create`";
+                $"token {preview.Token.Id} is only valid for the {preview.Token.Role} role; "
+                    + $"use the join command printed by `Seed token create`";
             return (preview with { Refusal = Refusal.InvalidName, ErrorMessage = text }, null);
         }
 

@@ -8,7 +8,8 @@ namespace ClusterMonitor.Seed.Certificates.Enrollment;
 /// </summary>
 /// <param name="onRejected">Called with an empty peer name, the peer description and the reason for each redirected request.</param>
 internal sealed class EnrollmentRedirector(
-    X509Certificate2 authority, IssuingSeedClient issuingSeed, TimeProvider time, Action<string, string, string> onRejected) : ICertificateIssuer
+    X509Certificate2 authority, IssuingSeedClient issuingSeed, TimeProvider time, Action<string, string, string> onRejected)
+        : ICertificateIssuer
 {
     public byte[] Greeting => EnrollmentHandler.CreateGreeting(authority, time);
 

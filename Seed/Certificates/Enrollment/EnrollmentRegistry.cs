@@ -18,7 +18,8 @@ internal sealed record EnrollmentRegistry(
     {
         PeerRoles.Validate(role);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxUses, 1);
-        var entry = new TokenEntry(token.Id, Convert.ToHexStringLower(token.SecretHash), role, pattern, now, now + lifetime, maxUses, 0, null);
+        var entry = new TokenEntry(
+            token.Id, Convert.ToHexStringLower(token.SecretHash), role, pattern, now, now + lifetime, maxUses, 0, null);
         return this with { Tokens = Tokens.Add(entry.Id, entry) };
     }
 
@@ -61,7 +62,10 @@ internal sealed record EnrollmentRegistry(
         if (!NamePattern.MatchesHost(entry.Pattern, name))
         {
             return Reject(
-                entry, Refusal.InvalidName, $"name \"{name}\" does not match the pattern \"{entry.Pattern}\" of token {entry.Id}; specify a different name with --name");
+                entry,
+                Refusal.InvalidName,
+                $"name \"{name}\" does not match the pattern \"{entry.Pattern}\" of token {entry.Id}; "
+                    + $"specify a different name with --name");
         }
 
         if (FindActiveCertificate(entry.Role, name, nodeId, now) is { } holder)
@@ -77,7 +81,8 @@ internal sealed record EnrollmentRegistry(
         var updatedEntry = entry with { Used = entry.Used + 1 };
         return (this with { Tokens = Tokens.SetItem(updatedEntry.Id, updatedEntry) }, new Redemption(updatedEntry, null, null));
 
-        (EnrollmentRegistry, Redemption) Reject(TokenEntry? tokenEntry, Refusal reason, string text) => (this, new Redemption(tokenEntry, reason, text));
+        (EnrollmentRegistry, Redemption) Reject(TokenEntry? tokenEntry, Refusal reason, string text) =>
+            (this, new Redemption(tokenEntry, reason, text));
     }
 
     /// <summary>Returns the active agent or seed certificate that conflicts with the name or node ID, or null if there is none.</summary>
@@ -100,7 +105,8 @@ internal sealed record EnrollmentRegistry(
 
     /// <summary>Revokes the certificate with the specified serial number, or all certificates with the specified name.</summary>
     /// <returns>The updated registry and the newly revoked certificates.</returns>
-    public (EnrollmentRegistry Document, IReadOnlyList<CertificateEntry> Revoked) RevokeCertificates(string serialOrName, DateTimeOffset now)
+    public (EnrollmentRegistry Document, IReadOnlyList<CertificateEntry> Revoked) RevokeCertificates(
+        string serialOrName, DateTimeOffset now)
     {
         var revoked = Certificates.Values
             .Where(c => c.Revoked is null && (c.Serial == serialOrName || c.HasName(serialOrName)))
@@ -115,7 +121,8 @@ internal sealed record EnrollmentRegistry(
     public EnrollmentRegistry Merge(IEnumerable<CertificateEntry> entries)
     {
         var changes = entries
-            .Select(c => Certificates.TryGetValue(c.Serial, out var existing) ? existing with { Revoked = existing.Revoked ?? c.Revoked } : c)
+            .Select(
+                c => Certificates.TryGetValue(c.Serial, out var existing) ? existing with { Revoked = existing.Revoked ?? c.Revoked } : c)
             .Where(c => Certificates.GetValueOrDefault(c.Serial) != c)
             .Select(c => KeyValuePair.Create(c.Serial, c))
             .ToList();

@@ -40,7 +40,9 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
             return _file.Update(content =>
             {
                 var (updated, result) = update(content.Registry);
-                return (ReferenceEquals(updated, content.Registry) ? content : EnrollmentDocument.FromRegistry(updated.Prune(time.GetUtcNow(), ExpiredEntryRetention)), result);
+                return (ReferenceEquals(updated, content.Registry)
+                    ? content
+                    : EnrollmentDocument.FromRegistry(updated.Prune(time.GetUtcNow(), ExpiredEntryRetention)), result);
             });
         }
         finally
@@ -50,14 +52,16 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
     }
 }
 
-internal sealed record EnrollmentDocument(int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates) : IVersionedDocument
+internal sealed record EnrollmentDocument(int Version, IReadOnlyList<TokenEntry> Tokens, IReadOnlyList<CertificateEntry> Certificates)
+    : IVersionedDocument
 {
     [JsonIgnore]
     public EnrollmentRegistry Registry => field ??= new EnrollmentRegistry(
         EnrollmentRegistry.Empty.Tokens.SetItems(Tokens.Select(t => KeyValuePair.Create(t.Id, t))),
         EnrollmentRegistry.Empty.Certificates.SetItems(Certificates.Select(c => KeyValuePair.Create(c.Serial, c))));
 
-    public static EnrollmentDocument FromRegistry(EnrollmentRegistry registry) => new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values]);
+    public static EnrollmentDocument FromRegistry(EnrollmentRegistry registry) =>
+        new(1, [.. registry.Tokens.Values], [.. registry.Certificates.Values]);
 }
 
 [JsonSourceGenerationOptions(

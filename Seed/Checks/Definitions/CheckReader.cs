@@ -35,14 +35,17 @@ internal static class CheckReader
         if (!IsValidName(name))
         {
             throw new HoconException(
-                value.Origin, $"invalid check name \"{name}\": must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', '_' and '.'");
+                value.Origin,
+                $"invalid check name \"{name}\": must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', "
+                    + $"'_' and '.'");
         }
 
         if (value is HoconScalar address)
         {
             var (parsedTarget, error) = CheckTarget.ParseAddress(address.Text);
             return parsedTarget is { } addressTarget
-                ? ApplyRevisionAndDefaults(new Check(name, CreateTask(name, addressTarget)) { Host = addressTarget.Host }, hasMinDaysValid: false)
+                ? ApplyRevisionAndDefaults(
+                    new Check(name, CreateTask(name, addressTarget)) { Host = addressTarget.Host }, hasMinDaysValid: false)
                 : throw new HoconException(value.Origin, $"invalid address \"{address.Text}\" for check {name}: {error}");
         }
 
@@ -57,7 +60,8 @@ internal static class CheckReader
         var target = CheckTarget.Read(fields);
         var task = CreateTask(name, target);
         task.IntervalMs = ReadDurationMs(fields, "every", task.IntervalMs, 1_000, 24 * 3_600_000);
-        task.TimeoutMs = ReadDurationMs(fields, "timeout", Math.Min(task.TimeoutMs, task.IntervalMs), 100, Math.Min(task.IntervalMs, 120_000));
+        task.TimeoutMs = ReadDurationMs(
+            fields, "timeout", Math.Min(task.TimeoutMs, task.IntervalMs), 100, Math.Min(task.IntervalMs, 120_000));
         ExpectationReader.Read(fields, task);
 
         var (from, locationCount) = ReadLocations(fields, target.Kind);
@@ -106,7 +110,8 @@ internal static class CheckReader
     {
         if (IsPerNodeCheck(kind) && !fields.Contains("from"))
         {
-            throw fields.CreateError("\"from\" is required for this check type; set from = all, from = \"web-*\" or from { LABEL = VALUE }");
+            throw fields.CreateError(
+                "\"from\" is required for this check type; set from = all, from = \"web-*\" or from { LABEL = VALUE }");
         }
 
         var from = NodeSelector.All;

@@ -24,7 +24,8 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
         }
 
         // Browsers display URLs without the scheme, so detect this common mistake.
-        var isUrlWithoutScheme = text.Contains('/', StringComparison.Ordinal) && Parse(CheckKind.Http, "https://" + text).Target is not null;
+        var isUrlWithoutScheme = text.Contains('/', StringComparison.Ordinal)
+            && Parse(CheckKind.Http, "https://" + text).Target is not null;
         return (null, isUrlWithoutScheme
             ? "must start with https:// or http://"
             : "must be a URL (https://shop.example/), HOST:PORT (TCP) or HOST (ping)");

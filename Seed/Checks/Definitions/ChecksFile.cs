@@ -48,9 +48,10 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
         {
             try
             {
-                return ConfigFileEditor.RemoveLines(path, removed.Origin.Line, lineCount, file => Serialize(ReadFields(file)).SetEquals(remaining)
-                    ? true
-                    : throw new HoconException(removed.Origin, "the removal would affect other checks"));
+                return ConfigFileEditor.RemoveLines(
+                    path, removed.Origin.Line, lineCount, file => Serialize(ReadFields(file)).SetEquals(remaining)
+                        ? true
+                        : throw new HoconException(removed.Origin, "the removal would affect other checks"));
             }
             catch (HoconException)
             {
@@ -58,7 +59,8 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
             }
         }
 
-        return ConfigFileEditor.Append(path, "", $"{HoconPath.Render([name])} = null\n", file => Serialize(ReadFields(file)).SetEquals(remaining));
+        return ConfigFileEditor.Append(
+            path, "", $"{HoconPath.Render([name])} = null\n", file => Serialize(ReadFields(file)).SetEquals(remaining));
     }
 
     public IReadOnlyList<Check> Read() => CheckReader.Read(HoconFile.Read(path, environment));

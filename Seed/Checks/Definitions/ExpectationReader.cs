@@ -24,7 +24,8 @@ internal static class ExpectationReader
                 task.Dns.Values.Add(fields.GetStrings("values"));
                 task.Dns.Match = ReadText(fields, "match") is var match && match is "" or "all" or "any"
                     ? match
-                    : throw fields.CreateError("match", $"has invalid value \"{fields.GetOptionalString("match")}\"; expected \"all\" or \"any\"");
+                    : throw fields.CreateError(
+                        "match", $"has invalid value \"{fields.GetOptionalString("match")}\"; expected \"all\" or \"any\"");
                 break;
             case CheckKind.Version:
                 task.Version = ReadText(fields, "runs") is { Length: > 0 } currentVersion
@@ -59,7 +60,8 @@ internal static class ExpectationReader
             http.Statuses.Add(int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var statusCode)
                 && statusCode is >= 100 and <= 599
                 ? statusCode
-                : throw fields.CreateError("status", $"has invalid value \"{status}\"; expected HTTP status codes such as 200 or [200, 301]"));
+                : throw fields.CreateError(
+                    "status", $"has invalid value \"{status}\"; expected HTTP status codes such as 200 or [200, 301]"));
         }
 
         ReadJson(fields, http);

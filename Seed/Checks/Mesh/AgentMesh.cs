@@ -22,7 +22,8 @@ internal sealed class AgentMesh(string seedName)
         }
 
         _agents = agents.ToImmutableDictionary(a => a.NodeId, StringComparer.Ordinal);
-        var assignments = MeshPlan.Create(_agents.Values, (from, to) => _pings.GetValueOrDefault((from.NodeId, to.NodeId)) is { IsUnreachable: true });
+        var assignments = MeshPlan.Create(
+            _agents.Values, (from, to) => _pings.GetValueOrDefault((from.NodeId, to.NodeId)) is { IsUnreachable: true });
         _assignedPings = assignments
             .SelectMany(p => p.Value.Select(to => GetOrCreatePing(_agents[p.Key], to, now)))
             .ToLookup(p => p.From.NodeId, StringComparer.Ordinal);
@@ -63,7 +64,8 @@ internal sealed class AgentMesh(string seedName)
         var links = _agents.Values
             .Where(a => _seedRoundTrips.ContainsKey(a.NodeId))
             .Select(a => CreatePair(a.Name, seedName, _seedRoundTrips[a.NodeId], "", isSeed: true));
-        var pings = _assignedPings.SelectMany(p => p).Select(p => CreatePair(p.From.Name, p.To.Name, p.Latency, p.GetReason(now), isSeed: false));
+        var pings = _assignedPings.SelectMany(p => p)
+            .Select(p => CreatePair(p.From.Name, p.To.Name, p.Latency, p.GetReason(now), isSeed: false));
         var pairs = links.Concat(pings)
             .OrderBy(p => p.RoundTripUs > 0 ? 1 : p.BeforeUs > 0 ? 0 : 2)
             .ThenByDescending(p => p.RoundTripUs)

@@ -17,7 +17,8 @@ internal static class MeshPlan
     /// <param name="agents">The agents that are available to run probes.</param>
     /// <param name="isUnreachable">Returns true if the second agent has never responded to the first.</param>
     /// <returns>The ping targets of each agent, keyed by node ID.</returns>
-    public static Dictionary<string, ImmutableArray<ProbeLocation>> Create(IEnumerable<ProbeLocation> agents, Func<ProbeLocation, ProbeLocation, bool> isUnreachable)
+    public static Dictionary<string, ImmutableArray<ProbeLocation>> Create(
+        IEnumerable<ProbeLocation> agents, Func<ProbeLocation, ProbeLocation, bool> isUnreachable)
     {
         ProbeLocation[] ring = [.. agents.OrderBy(p => StableHash.Compute(p.NodeId)).ThenBy(p => p.NodeId, StringComparer.Ordinal)];
         return ring.Index().ToDictionary(

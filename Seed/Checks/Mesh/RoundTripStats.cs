@@ -48,5 +48,6 @@ internal sealed class RoundTripStats
         }
     }
 
-    private static bool IsSimilar(long sampleUs, long baselineUs) => sampleUs > 0 == baselineUs > 0 && Math.Max(sampleUs, baselineUs) <= (2 * Math.Min(sampleUs, baselineUs)) + NoiseToleranceUs;
+    private static bool IsSimilar(long sampleUs, long baselineUs) =>
+        sampleUs > 0 == baselineUs > 0 && Math.Max(sampleUs, baselineUs) <= (2 * Math.Min(sampleUs, baselineUs)) + NoiseToleranceUs;
 }

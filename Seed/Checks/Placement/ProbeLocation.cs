@@ -2,7 +2,8 @@ namespace ClusterMonitor.Seed.Checks.Placement;
 
 /// <summary>Represents a node whose agent can run checks.</summary>
 /// <param name="Host">The agent's host name or address, or empty if unknown.</param>
-internal sealed record ProbeLocation(string NodeId, string Name, ImmutableSortedDictionary<string, string> Labels, ulong Incarnation, string Host)
+internal sealed record ProbeLocation(
+    string NodeId, string Name, ImmutableSortedDictionary<string, string> Labels, ulong Incarnation, string Host)
 {
     public NodeStanding Status { get; init; } = new();
 

@@ -114,7 +114,8 @@ internal sealed class ProbeLocations(string localNodeName)
 
     /// <summary>Records that an agent cannot or is not permitted to run a check, so that the check is reassigned.</summary>
     public void RecordRejection(Check check, ProbeLocation location, PlaceSeen result, ClockReading now) =>
-        _rejections[(check.Name, location.NodeId)] = new Rejection(check.Task.Revision, location.Incarnation, now.MonoMs + RetryAfterMs, result);
+        _rejections[(check.Name, location.NodeId)] = new Rejection(
+            check.Task.Revision, location.Incarnation, now.MonoMs + RetryAfterMs, result);
 
     /// <summary>Clears the rejection after the agent has run the check. Returns true if a rejection was recorded.</summary>
     public bool ClearRejection(Check check, string nodeId) => _rejections.Remove((check.Name, nodeId));
@@ -133,7 +134,8 @@ internal sealed class ProbeLocations(string localNodeName)
 
     public string GetNoLocationReason(Check check) =>
         All.Count == 0 ? "no agent has reported yet"
-        : GetRejectedResults(check).FirstOrDefault() is { } rejected ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
+        : GetRejectedResults(check).FirstOrDefault() is { } rejected
+            ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
         : All.Any(p => check.From.Matches(p.Name, p.Labels)) ? "none of the selected agents is up"
         : "no agent matches the \"from\" selector";
 

@@ -27,7 +27,9 @@ internal sealed class ChecksState : IEventSourcedState
     public StateTimelines GetTimelines(StateTimelinesQuery query)
     {
         return new StateTimelines([.. _services.Select(s => new StateTimeline(
-            s.Key, query.UseHistoricalIdentity ? ResolveCurrentName(s.Key) : s.Key, [.. s.Value.GetReportIntervals(0, query.FromMs, query.ToMs)]))]);
+            s.Key,
+            query.UseHistoricalIdentity ? ResolveCurrentName(s.Key) : s.Key,
+            [.. s.Value.GetReportIntervals(0, query.FromMs, query.ToMs)]))]);
 
         string ResolveCurrentName(string name)
         {
@@ -82,7 +84,8 @@ internal sealed class ChecksState : IEventSourcedState
         foreach (var (name, history) in _services.ToList())
         {
             history.Compact(now.WallMs);
-            if (history.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var removedAtMs }] && removedAtMs < now.WallMs - AvailabilityHistory.RetentionMs)
+            if (history.Transitions is [{ To: AvailabilityState.AvailabilityLeft, TimeMs: var removedAtMs }]
+                && removedAtMs < now.WallMs - AvailabilityHistory.RetentionMs)
             {
                 // The check was removed before the start of the retention period.
                 _services.Remove(name);

@@ -40,7 +40,9 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
 
         LastResult = result;
         var isSlow = result.Outcome == CheckOutcome.Good && check.SlowerThanMs > 0 && GetDurationMs(result) > check.SlowerThanMs;
-        _consecutiveFailures = isSlow ? _consecutiveFailures + 1 : result.Outcome == CheckOutcome.Bad ? Math.Max(_consecutiveFailures + 1, result.InARow) : 0;
+        _consecutiveFailures = isSlow
+            ? _consecutiveFailures + 1
+            : result.Outcome == CheckOutcome.Bad ? Math.Max(_consecutiveFailures + 1, result.InARow) : 0;
         var status = result.Outcome switch
         {
             CheckOutcome.Good when !isSlow => PlaceSays.Good,
@@ -62,13 +64,16 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// Returns true if the location has not reported for more than two probe intervals plus the timeout and a grace period, so the check
     /// should be reassigned.
     /// </summary>
-    public bool IsStale(Check check, ClockReading currentTime) => currentTime.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
+    public bool IsStale(Check check, ClockReading currentTime) =>
+        currentTime.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
 
     public string GetFailureReason(Check check) => Status == PlaceSays.Slow
-        ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of {Quantity.Say(check.SlowerThanMs / 1000.0, "s")}"
+        ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of "
+            + $"{Quantity.Say(check.SlowerThanMs / 1000.0, "s")}"
         : LastResult is { Reason.Length: > 0 } last ? last.Reason : "unknown error";
 
-    public PlaceSeen ToProto() => new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = SinceMs, Last = LastResult };
+    public PlaceSeen ToProto() =>
+        new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = SinceMs, Last = LastResult };
 
     private static long GetDurationMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
 }

@@ -71,7 +71,8 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             Transitions = { includeHistory ? history.Transitions.Reverse().Take(MaxHistoryEntries) : [] },
             Outages =
             {
-                outages.Reverse().Take(MaxHistoryEntries).Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }),
+                outages.Reverse().Take(MaxHistoryEntries)
+                    .Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = o.ToMs, Reason = o.Reason }),
             },
         };
     }

@@ -32,7 +32,8 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
             return locations.TotalOutageAgentCount > 0 && !reporting.Any(v => v.Status == PlaceSays.Good)
                 ? new(
                     AvailabilityUnknown,
-                    $"the seed appears to be isolated: all {locations.TotalOutageAgentCount} remote agents are unreachable and the local probe failed")
+                    $"the seed appears to be isolated: "
+                        + $"all {locations.TotalOutageAgentCount} remote agents are unreachable and the local probe failed")
                 : CreateDownResult(service, failing, nowMs);
         }
 
@@ -52,15 +53,17 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     }
 
     /// <summary>
-    /// Returns the value for <see cref="MonitoredService.Warning"/>. One location is enough to raise a warning because each location may reach a
-    /// different backend. A failed probe does not clear a warning because it may have stopped before the warning was detected.
+    /// Returns the value for <see cref="MonitoredService.Warning"/>. One location is enough to raise a warning because each location may
+    /// reach a different backend. A failed probe does not clear a warning because it may have stopped before the warning was detected.
     /// </summary>
     public static CheckWarning? GetWarning(MonitoredService service) => FindFirstWarning(service.LocationStates)
-        ?? (service.LocationStates.TrueForAll(v => v.LastResult is not null) && service.LocationStates.Exists(v => v.LastResult!.Outcome == CheckOutcome.Good)
+        ?? (service.LocationStates.TrueForAll(v => v.LastResult is not null)
+            && service.LocationStates.Exists(v => v.LastResult!.Outcome == CheckOutcome.Good)
             ? NoWarning
             : null);
 
-    private static CheckWarning? FindFirstWarning(List<LocationState> states) => states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
+    private static CheckWarning? FindFirstWarning(List<LocationState> states) =>
+        states.Find(v => v.LastResult?.Warning is not null)?.LastResult!.Warning;
 
     private static QuorumResult CreateDownResult(MonitoredService service, List<LocationState> failing, long nowMs)
     {
@@ -72,8 +75,10 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
 
         return service.HostNode switch
         {
-            { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance => new(AvailabilityExpectedOff, $"node {nodeInMaintenance.Name} is in maintenance; {reason}"),
-            { IsUnavailable: true } unavailableNode => new(AvailabilityDown, $"node {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
+            { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance =>
+                new(AvailabilityExpectedOff, $"node {nodeInMaintenance.Name} is in maintenance; {reason}"),
+            { IsUnavailable: true } unavailableNode =>
+                new(AvailabilityDown, $"node {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
             _ => new(AvailabilityDown, reason),
         };
     }
@@ -84,7 +89,9 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         var healthyCount = reporting.Count(v => v.Status == PlaceSays.Good);
         if (failing.Count == 0)
         {
-            return healthyCount == 0 ? "" : $"OK from {FormatLocationCount(healthyCount)}{(FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "")}";
+            return healthyCount == 0
+                ? ""
+                : $"OK from {FormatLocationCount(healthyCount)}{(FindFirstWarning(reporting) is { } warning ? $"; {warning.Text}" : "")}";
         }
 
         var summary = failing.Exists(v => v.Status == PlaceSays.Slow) ? "slow"

@@ -179,7 +179,8 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
 
     private void HandleHello(SeedHello hello)
     {
-        if (hello.Name == _self.Name || _removedSeeds.Contains(hello.Name) || !HostPort.TryParse(hello.Address, null, out var address, out _))
+        if (hello.Name == _self.Name || _removedSeeds.Contains(hello.Name)
+            || !HostPort.TryParse(hello.Address, null, out var address, out _))
         {
             return;
         }
@@ -199,7 +200,8 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
             return;
         }
 
-        var isNew = !_activePeers.TryGetValue(hello.Name, out var peer) || peer.Incarnation != hello.Incarnation || !peer.Actor.Equals(Sender);
+        var isNew = !_activePeers.TryGetValue(hello.Name, out var peer) || peer.Incarnation != hello.Incarnation
+            || !peer.Actor.Equals(Sender);
         _activePeers[hello.Name] = new Peer(hello.Name, Sender, hello.Incarnation, hello.StartedMs, _clock.GetTimestamp())
         {
             ChecksHash = hello.HasChecks ? hello.Checks : null,
@@ -229,7 +231,8 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         }
 
         var (shared, standby) = hello.SharesDatabase ? (hello.Name, _self.Name) : (_self.Name, hello.Name);
-        var text = $"seed {shared} uses a shared database but seed {standby} does not, which would cause duplicate notifications; configure the same "
+        var text = $"seed {shared} uses a shared database but seed {standby} does not, which would cause duplicate notifications; "
+            + $"configure the same "
             + $"{SeedStorage.StoreKey} on both, or remove one with Seed cert revoke";
         _log.Warning("{Text}", text);
         _dependencies.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);

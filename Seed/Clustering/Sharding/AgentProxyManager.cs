@@ -149,7 +149,8 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         {
             if (!n.WillReconnect)
             {
-                ForwardEvent(n.Address, n.IsOpen ? new AgentNews { Linked = true } : new AgentNews { Unlinked = n.Detail, Left = n.IsGraceful });
+                ForwardEvent(
+                    n.Address, n.IsOpen ? new AgentNews { Linked = true } : new AgentNews { Unlinked = n.Detail, Left = n.IsGraceful });
             }
 
             if (!n.IsOpen && _nodeIdsByAddress.TryGetValue(n.Address, out var id))
@@ -205,7 +206,8 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
             {
                 RemoveAgent(id);
             }
-            else if (agent is { IsRestarting: true, EndedAt: { } disconnectedAt } && _clock.GetElapsedTime(disconnectedAt) < ReconnectGracePeriod)
+            else if (agent is { IsRestarting: true, EndedAt: { } disconnectedAt }
+                && _clock.GetElapsedTime(disconnectedAt) < ReconnectGracePeriod)
             {
                 // The agent is reconnecting, possibly to another seed.
             }

@@ -134,7 +134,8 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
 
     public void RemoveExpiredSeeds()
     {
-        foreach (var (seed, _) in _seeds.Where(s => clock.GetElapsedTime(s.Value.ReceivedAt) >= SeedExpiry && !s.Value.Gaps.Any(IsGapActive)))
+        foreach (var (seed, _) in _seeds.Where(
+            s => clock.GetElapsedTime(s.Value.ReceivedAt) >= SeedExpiry && !s.Value.Gaps.Any(IsGapActive)))
         {
             _seeds.TryRemove(seed, out _);
             GetAgents(seed).ForEach(agent => _links.TryRemove(agent, out _));
@@ -155,7 +156,8 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         return IsInGracePeriod(address, report) ? Math.Min(silenceMs ?? long.MaxValue, (long)ReportTimeout.TotalMilliseconds) : silenceMs;
     }
 
-    private SeedReportState? GetReportForAgent(Address agent) => _links.TryGetValue(agent, out var link) ? _seeds.GetValueOrDefault(link.Seed) : null;
+    private SeedReportState? GetReportForAgent(Address agent) =>
+        _links.TryGetValue(agent, out var link) ? _seeds.GetValueOrDefault(link.Seed) : null;
 
     private List<Address> GetAgents(Address seed) => [.. _links.Where(l => l.Value.Seed.Equals(seed)).Select(l => l.Key)];
 
@@ -195,7 +197,8 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         }
     }
 
-    private bool IsInGracePeriod(Address agent, SeedReportState report) => report.Gaps.Any(l => IsGapActive(l) && !l.AlreadySilentAgents.Contains(agent));
+    private bool IsInGracePeriod(Address agent, SeedReportState report) =>
+        report.Gaps.Any(l => IsGapActive(l) && !l.AlreadySilentAgents.Contains(agent));
 
     private bool IsRecent(long timestamp) => clock.GetElapsedTime(timestamp) < ReportTimeout + ReconnectGracePeriod;
 
@@ -211,10 +214,12 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         var lastRemoteReportAt = _seeds.Where(s => s.Key.HasGlobalScope).Max(s => (long?)s.Value.ReceivedAt);
         foreach (var (seed, report) in _seeds)
         {
-            if ((seed.HasLocalScope ? lastRemoteReportAt : report.ReceivedAt) is { } lastReportAt && IsLate(lastReportAt) && report.Gaps.All(l => l.LastReportAt != lastReportAt))
+            if ((seed.HasLocalScope ? lastRemoteReportAt : report.ReceivedAt) is { } lastReportAt && IsLate(lastReportAt)
+                && report.Gaps.All(l => l.LastReportAt != lastReportAt))
             {
                 var thresholdMs = (clock.GetElapsedTime(lastReportAt, report.ReceivedAt) + ReportTimeout).TotalMilliseconds;
-                var gap = new ReportGap(lastReportAt, lastReportAt, [.. report.SilentAgents.Where(a => a.Value > thresholdMs).Select(a => a.Key)]);
+                var gap = new ReportGap(
+                    lastReportAt, lastReportAt, [.. report.SilentAgents.Where(a => a.Value > thresholdMs).Select(a => a.Key)]);
                 _seeds[seed] = report with { Gaps = [.. report.Gaps.Where(IsGapActive), gap] };
             }
 
@@ -232,14 +237,17 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
     /// Returns the time since a seed's last report, excluding the grace period that its agents need to reconnect to another seed.
     /// </summary>
     private static long GetEffectiveSilenceMs(TimeSpan silence) =>
-        (long)(silence < ReportTimeout ? silence : silence < ReportTimeout + ReconnectGracePeriod ? ReportTimeout : silence - ReconnectGracePeriod).TotalMilliseconds;
+        (long)(silence < ReportTimeout
+            ? silence
+            : silence < ReportTimeout + ReconnectGracePeriod ? ReportTimeout : silence - ReconnectGracePeriod).TotalMilliseconds;
 
     /// <param name="IsReplaced">Whether the node has since connected from a different address.</param>
     private sealed record AgentLink(string NodeId, Address Seed, bool IsClosed, bool IsReplaced = false);
 
     private sealed record AgentMember(Address Seed, MemberStatus Status, bool IsReachable);
 
-    private sealed record SeedReportState(IActorRef Reporter, string Endpoint, long ReceivedAt, IReadOnlyDictionary<Address, long> SilentAgents)
+    private sealed record SeedReportState(
+        IActorRef Reporter, string Endpoint, long ReceivedAt, IReadOnlyDictionary<Address, long> SilentAgents)
     {
         public required IReadOnlyDictionary<string, ulong> FileHashes { get; init; }
 

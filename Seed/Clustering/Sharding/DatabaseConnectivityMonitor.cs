@@ -23,7 +23,8 @@ internal sealed class DatabaseConnectivityMonitor
     /// <param name="liveSeeds">The seeds that the table lists as alive.</param>
     /// <param name="now">The current time from a monotonic clock.</param>
     /// <returns>The members that should hand over their nodes to the other seeds.</returns>
-    public IReadOnlyList<StoredSeed> FindDisconnectedSeeds(IEnumerable<StoredSeed> members, IReadOnlyList<StoredSeed> liveSeeds, TimeSpan now)
+    public IReadOnlyList<StoredSeed> FindDisconnectedSeeds(
+        IEnumerable<StoredSeed> members, IReadOnlyList<StoredSeed> liveSeeds, TimeSpan now)
     {
         var previous = now - _lastPollTime > MaxPollGap ? [] : _missingSince;
         _lastPollTime = now;

@@ -21,15 +21,18 @@ internal static class NodeMessageMapper
     public static AgentRequest FromProto(string nodeId, NodeOrder order) => order.OrderCase switch
     {
         NodeOrder.OrderOneofCase.Processes => new AgentRequest(nodeId, requestId => new ProcessesWanted { Ask = requestId }),
-        NodeOrder.OrderOneofCase.Workloads => new AgentRequest(nodeId, requestId => new WorkloadsWanted { Ask = requestId, Kind = order.Workloads.Kind })
-        {
-            IsSupported = AgentRequest.SupportsWorkloads,
-        },
+        NodeOrder.OrderOneofCase.Workloads =>
+            new AgentRequest(nodeId, requestId => new WorkloadsWanted { Ask = requestId, Kind = order.Workloads.Kind })
+            {
+                IsSupported = AgentRequest.SupportsWorkloads,
+            },
         NodeOrder.OrderOneofCase.Action => new AgentRequest(nodeId, requestId => new ActionAsked(order.Action) { Ask = requestId })
         {
             IsSupported = AgentRequest.SupportsActions,
         },
-        _ => new AgentRequest(nodeId, requestId => new JobReported { Ask = requestId, Run = order.Job.Run }) { IsSupported = AgentRequest.SupportsWorkloads },
+        _ => new AgentRequest(
+            nodeId, requestId => new JobReported { Ask = requestId, Run = order.Job.Run })
+        { IsSupported = AgentRequest.SupportsWorkloads },
     };
 
     /// <param name="response">The node actor's response to <see cref="GetHistoryContext"/>.</param>

@@ -27,7 +27,8 @@ internal sealed record SeedDiscoveryDependencies(
 /// Discovers the other seeds that share the database and joins their cluster. The first seed forms the cluster. Writes a heartbeat to the
 /// database every second.
 /// </summary>
-internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredSeed self, SeedDiscoveryDependencies dependencies, TimeProvider time)
+internal sealed class SeedDiscovery(
+    ActorSystem system, SeedTable table, StoredSeed self, SeedDiscoveryDependencies dependencies, TimeProvider time)
 {
     /// <summary>
     /// The number of consecutive polls after which a duplicate name is reported. After a crash, the row of this seed's previous process
@@ -105,7 +106,8 @@ internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredS
         {
             _retention = retention;
             system.Log.Info("{Text}", firstSeed is null
-                ? "The first seed has not stored its retention settings; by default, no history is deleted until that seed is upgraded and started"
+                ? "The first seed has not stored its retention settings; by default, "
+                    + "no history is deleted until that seed is upgraded and started"
                 : $"Retention for all seeds: keep-raw {Format(retention.Raw)}, keep-minutes {Format(retention.Minutes)}, "
                     + $"keep-hours {Format(retention.Hours)}");
         }
@@ -173,7 +175,8 @@ internal sealed class SeedDiscovery(ActorSystem system, SeedTable table, StoredS
         // Akka only lets the first node in the list form a cluster, and only if no other node responds.
         var isFirst = addresses.Count > 0 && addresses[0].Equals(_cluster.SelfAddress);
         var joinTargets = isFirst ? addresses : [.. addresses.Where(a => !a.Equals(_cluster.SelfAddress))];
-        if (joinTargets.Count > 0 && _cluster.SelfMember.Status == MemberStatus.Removed && string.Join(' ', joinTargets) is var text && text != _lastJoinTargets)
+        if (joinTargets.Count > 0 && _cluster.SelfMember.Status == MemberStatus.Removed && string.Join(' ', joinTargets) is var text
+            && text != _lastJoinTargets)
         {
             _lastJoinTargets = text;
             _cluster.JoinSeedNodes(joinTargets);

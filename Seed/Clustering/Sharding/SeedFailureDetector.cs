@@ -23,7 +23,8 @@ internal sealed class SeedFailureDetector(Config config, EventStream eventStream
 
     /// <summary>Starts reporting refused connections to the failure detectors of the actor system.</summary>
     public static void SubscribeToConnectionErrors(ActorSystem system) =>
-        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new ConnectionErrorListener()), "refusals"), typeof(AssociationErrorEvent));
+        system.EventStream.Subscribe(
+            system.ActorOf(Props.Create(() => new ConnectionErrorListener()), "refusals"), typeof(AssociationErrorEvent));
 
     /// <inheritdoc/>
     public override void HeartBeat()

@@ -31,7 +31,8 @@ internal sealed class SeedHealth(TimeProvider clock)
 
     private bool IsDatabaseFailing => IsDatabaseDown || SingletonStatus is { JournalFailing: true };
 
-    private SingletonHere? SingletonStatus => _lastReply is { } last && clock.GetElapsedTime(last.Timestamp) < s_singletonTimeout ? last.Status : null;
+    private SingletonHere? SingletonStatus =>
+        _lastReply is { } last && clock.GetElapsedTime(last.Timestamp) < s_singletonTimeout ? last.Status : null;
 
     public void RecordSingletonStatus(SingletonHere status) => _lastReply = new SingletonReply(status, clock.GetTimestamp());
 

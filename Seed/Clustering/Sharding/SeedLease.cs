@@ -35,7 +35,9 @@ internal sealed class SeedLease : Lease
         {
             // The database is unavailable, so fall back to the keep-majority strategy.
             var state = Cluster.Get(_system).State;
-            _system.Log.Warning("Failed to acquire the split brain lease from the database; falling back to the keep-majority strategy: {Error}", e.Message);
+            _system.Log.Warning(
+                "Failed to acquire the split brain lease from the database; falling back to the keep-majority strategy: {Error}",
+                e.Message);
             return (state.Members.Count - state.Unreachable.Count) * 2 > state.Members.Count;
         }
     });

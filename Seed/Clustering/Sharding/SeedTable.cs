@@ -35,7 +35,8 @@ internal sealed class SeedTable(HistoryDatabase database)
           AND datname = current_database() AND usename = current_user AND application_name = current_setting('application_name')
         """;
 
-    private const string IsBlockingCondition = "pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM pg_stat_activity WHERE wait_event_type = 'Lock')";
+    private const string IsBlockingCondition =
+        "pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM pg_stat_activity WHERE wait_event_type = 'Lock')";
 
     private const string LocksSeedTableCondition = "pid IN (SELECT pid FROM pg_locks WHERE relation = to_regclass('seed_member'))";
 
@@ -61,7 +62,8 @@ internal sealed class SeedTable(HistoryDatabase database)
             """);
 
         // Check first, because ALTER TABLE waits for a running pg_dump even with IF NOT EXISTS, which blocks all other seeds.
-        const string DrainedColumnExistsSql = "SELECT COUNT(*) FROM pg_attribute WHERE attrelid = 'seed_member'::regclass AND attname = 'drained'";
+        const string DrainedColumnExistsSql =
+            "SELECT COUNT(*) FROM pg_attribute WHERE attrelid = 'seed_member'::regclass AND attname = 'drained'";
         if (HistoryDatabase.QueryInt64(connection, DrainedColumnExistsSql) == 0)
         {
             HistoryDatabase.Execute(connection, "ALTER TABLE seed_member ADD COLUMN drained BOOLEAN NOT NULL DEFAULT FALSE");
@@ -72,7 +74,8 @@ internal sealed class SeedTable(HistoryDatabase database)
         if (revokedQuery.ExecuteScalar() is not null)
         {
             throw new UserError(
-                $"the certificate of seed {seed.Name} has been revoked; to use this host as a seed again, run Seed join with a new token and "
+                $"the certificate of seed {seed.Name} has been revoked; to use this host as a seed again, "
+                    + $"run Seed join with a new token and "
                     + "an empty data directory")
             {
                 ExitCode = ExitCodes.Usage,
@@ -80,8 +83,10 @@ internal sealed class SeedTable(HistoryDatabase database)
         }
 
         HistoryDatabase.Execute(connection, SqlDocumentStore<IVersionedDocument>.CreateTableSql);
-        ExecuteNonQuery(connection, "DELETE FROM seed_member WHERE address = @address OR heard < clock_timestamp() - interval '1 day'", seed);
-        ExecuteNonQuery(connection, "INSERT INTO seed_member(address, name, uid, heard) VALUES (@address, @name, @uid, clock_timestamp())", seed);
+        ExecuteNonQuery(
+            connection, "DELETE FROM seed_member WHERE address = @address OR heard < clock_timestamp() - interval '1 day'", seed);
+        ExecuteNonQuery(
+            connection, "INSERT INTO seed_member(address, name, uid, heard) VALUES (@address, @name, @uid, clock_timestamp())", seed);
         return true;
     });
 
@@ -123,7 +128,8 @@ internal sealed class SeedTable(HistoryDatabase database)
         AddParameter(insert, "serial", serial);
 
         // Remove the seed only on the first call, because a seed may later rejoin under the same name with a new certificate.
-        return insert.ExecuteNonQuery() > 0 && ExecuteNonQuery(connection, "UPDATE seed_member SET removed = TRUE WHERE name = @name", seed) > 0;
+        return insert.ExecuteNonQuery() > 0
+            && ExecuteNonQuery(connection, "UPDATE seed_member SET removed = TRUE WHERE name = @name", seed) > 0;
     });
 
     /// <summary>Requests that a seed hand over its nodes to the other seeds.</summary>
@@ -136,7 +142,8 @@ internal sealed class SeedTable(HistoryDatabase database)
             $"SELECT string_agg(name, ', ' ORDER BY name) FROM seed_member WHERE {IsAliveCondition} AND NOT removed AND name <> @name",
             seed);
         var others = namesCommand.ExecuteScalar() as string;
-        var isRunning = ExecuteNonQuery(connection, $"UPDATE seed_member SET drained = TRUE WHERE name = @name AND {IsAliveCondition} AND NOT removed", seed) > 0;
+        var isRunning = ExecuteNonQuery(
+            connection, $"UPDATE seed_member SET drained = TRUE WHERE name = @name AND {IsAliveCondition} AND NOT removed", seed) > 0;
         return !isRunning ? throw new UserError($"seed {name} is not running with this database; running seeds: {others ?? "none"}")
             : others is null ? throw new UserError($"cannot drain {name}: it is the only running seed; start another seed first")
             : true;
@@ -145,7 +152,9 @@ internal sealed class SeedTable(HistoryDatabase database)
     public bool IsSeedActive(string name) => RunInTransaction(connection =>
     {
         using var command = CreateCommand(
-            connection, $"SELECT COUNT(*) FROM seed_member WHERE name = @name AND {IsAliveCondition} AND NOT removed", new StoredSeed(name, "", 0));
+            connection,
+            $"SELECT COUNT(*) FROM seed_member WHERE name = @name AND {IsAliveCondition} AND NOT removed",
+            new StoredSeed(name, "", 0));
         return (long)command.ExecuteScalar()! > 0;
     });
 
@@ -155,35 +164,38 @@ internal sealed class SeedTable(HistoryDatabase database)
         && HistoryDatabase.QueryInt64(connection, $"SELECT COUNT(*) FROM seed_member WHERE {IsAliveCondition} AND NOT removed") > 0);
 
     /// <summary>Removes this seed on shutdown so that the other seeds do not wait for its heartbeat to expire.</summary>
-    public void Unregister(StoredSeed self) => RunInTransaction(connection => ExecuteNonQuery(connection, "DELETE FROM seed_member WHERE address = @address", self));
+    public void Unregister(StoredSeed self) =>
+        RunInTransaction(connection => ExecuteNonQuery(connection, "DELETE FROM seed_member WHERE address = @address", self));
 
     /// <summary>
     /// Attempts to acquire the lease for this side of a partition. On success, the unreachable seeds are permanently marked as removed,
     /// which a paused seed detects when it resumes.
     /// </summary>
     /// <param name="unreachableSeeds">The seeds that are unreachable from this side.</param>
-    public bool TryAcquireLease(string leaseName, StoredSeed self, IEnumerable<StoredSeed> unreachableSeeds) => RunInTransaction(connection =>
-    {
-        HistoryDatabase.Execute(connection, "SELECT pg_advisory_xact_lock(4056)");
-        var isAcquired = ExecuteNonQuery(
-            connection,
-            $"""
-            INSERT INTO seed_lease(name, owner) SELECT @lease, @address FROM seed_member WHERE address = @address AND NOT removed
-            ON CONFLICT (name) DO UPDATE SET owner = @address WHERE seed_lease.owner = @address
-              OR NOT EXISTS (SELECT FROM seed_member m WHERE m.address = seed_lease.owner AND NOT m.removed AND m.{IsAliveCondition})
-            """,
-            self,
-            leaseName) > 0;
-        foreach (var other in isAcquired ? unreachableSeeds : [])
+    public bool TryAcquireLease(string leaseName, StoredSeed self, IEnumerable<StoredSeed> unreachableSeeds) =>
+        RunInTransaction(connection =>
         {
-            ExecuteNonQuery(connection, "UPDATE seed_member SET removed = TRUE WHERE address = @address AND uid = @uid", other);
-        }
+            HistoryDatabase.Execute(connection, "SELECT pg_advisory_xact_lock(4056)");
+            var isAcquired = ExecuteNonQuery(
+                connection,
+                $"""
+                INSERT INTO seed_lease(name, owner) SELECT @lease, @address FROM seed_member WHERE address = @address AND NOT removed
+                ON CONFLICT (name) DO UPDATE SET owner = @address WHERE seed_lease.owner = @address
+                  OR NOT EXISTS (SELECT FROM seed_member m WHERE m.address = seed_lease.owner AND NOT m.removed AND m.{IsAliveCondition})
+                """,
+                self,
+                leaseName) > 0;
+            foreach (var other in isAcquired ? unreachableSeeds : [])
+            {
+                ExecuteNonQuery(connection, "UPDATE seed_member SET removed = TRUE WHERE address = @address AND uid = @uid", other);
+            }
 
-        return isAcquired;
-    });
+            return isAcquired;
+        });
 
     public void ReleaseLease(string leaseName, StoredSeed self) =>
-        RunInTransaction(connection => ExecuteNonQuery(connection, "DELETE FROM seed_lease WHERE name = @lease AND owner = @address", self, leaseName));
+        RunInTransaction(
+            connection => ExecuteNonQuery(connection, "DELETE FROM seed_lease WHERE name = @lease AND owner = @address", self, leaseName));
 
     private T RunInTransaction<T>(Func<DbConnection, T> action)
     {

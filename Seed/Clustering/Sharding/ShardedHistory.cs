@@ -14,7 +14,11 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
         inner.ReadAsync(query, cancellationToken);
 
     public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+        IReadOnlyCollection<string> nodeIds,
+        long fromMs,
+        long toMs,
+        Func<NodeHistoryReader, T?> read,
+        CancellationToken cancellationToken = default)
         where T : class => inner.ReadManyAsync(nodeIds, fromMs, toMs, read, cancellationToken);
 
     public async Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
@@ -24,7 +28,8 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
         var request = new InstantWanted { TimeMs = timeMs, NodeIds = { nodeIds } };
         var queries = clusterState.Members.Except(clusterState.Unreachable)
             .Where(seed => seed.Status is MemberStatus.Up or MemberStatus.Leaving)
-            .Select(seed => system.ActorSelection(seed.Address + LocalNodeRegistry.Path).Ask<object>(request, QueryTimeout, cancellationToken));
+            .Select(
+                seed => system.ActorSelection(seed.Address + LocalNodeRegistry.Path).Ask<object>(request, QueryTimeout, cancellationToken));
         var results = new Dictionary<string, NodeAtInstant>(StringComparer.Ordinal);
         foreach (var response in await Task.WhenAll(queries).ConfigureAwait(false))
         {
@@ -35,7 +40,8 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
         }
 
         // Fall back to individual reads for nodes that were moving between seeds.
-        foreach (var (id, node) in await inner.ReadAtAsync([.. nodeIds.Except(results.Keys)], timeMs, cancellationToken).ConfigureAwait(false))
+        foreach (var (id, node) in await inner.ReadAtAsync([.. nodeIds.Except(results.Keys)], timeMs, cancellationToken)
+            .ConfigureAwait(false))
         {
             results[id] = node;
         }

@@ -8,7 +8,8 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <param name="Journal">The journal in the shared database.</param>
 /// <param name="LocalRegistry">The registry of node actors on this seed.</param>
 /// <param name="SampleSender">The actor that sends live samples to the singleton.</param>
-internal sealed record ShardedNodeDependencies(NodesSettings Settings, INodeJournal Journal, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
+internal sealed record ShardedNodeDependencies(
+    NodesSettings Settings, INodeJournal Journal, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
 {
     public SchemaPool Schemas { get; } = new();
 
@@ -30,9 +31,12 @@ internal sealed class ShardedNode : ReceiveActor
     public ShardedNode(string nodeId, ShardedNodeDependencies dependencies, HistoryReader history)
     {
         _dependencies = dependencies;
-        var aggregateDependencies = new NodesDependencies(ActorRefs.Nobody, Self, dependencies.Journal, dependencies.Clock) { Checks = Self };
+        var aggregateDependencies = new NodesDependencies(
+            ActorRefs.Nobody, Self, dependencies.Journal, dependencies.Clock)
+        { Checks = Self };
         _aggregate = Context.Watch(Context.ActorOf(
-            Props.Create(() => new NodeAggregate(nodeId, dependencies.Settings, aggregateDependencies, history, dependencies.Schemas)), "node"));
+            Props.Create(() => new NodeAggregate(nodeId, dependencies.Settings, aggregateDependencies, history, dependencies.Schemas)),
+            "node"));
         dependencies.LocalRegistry.Tell(new NodeStarted(nodeId, _aggregate), Self);
         RegisterAggregateHandlers();
         Receive<NodeOrder>(HandleCommand);
@@ -46,7 +50,8 @@ internal sealed class ShardedNode : ReceiveActor
 
         // Every node measures latency continuously. Without batching, these results would dominate the traffic between seeds.
         Receive<ChecksSeen>(
-            checkResults => (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _registry).Tell(checkResults, Self),
+            checkResults =>
+                (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _registry).Tell(checkResults, Self),
             _ => Sender.Equals(_aggregate));
         Receive<HistoryReadable>(_ =>
         {
@@ -120,6 +125,11 @@ internal sealed class ShardedNode : ReceiveActor
             Sender,
             Self,
             response => new NodeNews { History = NodeMessageMapper.ToProto(request, response) },
-            e => new NodeNews { History = NodeMessageMapper.ToProto(request, new QueryRefused { Text = "history request failed: " + e.Message }) });
+            e =>
+                new NodeNews
+                {
+                    History = NodeMessageMapper.ToProto(
+                    request, new QueryRefused { Text = "history request failed: " + e.Message })
+                });
     }
 }

@@ -41,7 +41,8 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
         Receive<NodeNews>(HandleNodeEvent);
         Receive<ChecksSeen>(checkResults => _consumers.Checks.Tell(checkResults, Self));
         Receive<Terminated>(_ => Context.Stop(Self));
-        Receive<HandshakeTimeout>(timeout => SendHandshake(timeout.Name, timeout.Delay < MaxRetryDelay ? 2 * timeout.Delay : timeout.Delay));
+        Receive<HandshakeTimeout>(
+            timeout => SendHandshake(timeout.Name, timeout.Delay < MaxRetryDelay ? 2 * timeout.Delay : timeout.Delay));
     }
 
     /// <inheritdoc/>
@@ -112,7 +113,8 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
                 Context.Parent.Tell(new NodeFailed(_nodeId, nodeEvent.Trouble.Writing, nodeEvent.Trouble.Why));
                 break;
             case NodeNews.NewsOneofCase.Greeted:
-                Context.Parent.Tell(new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(nodeEvent.Greeted)));
+                Context.Parent.Tell(
+                    new AgentHandshakeCompleted(((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(nodeEvent.Greeted)));
                 break;
             case NodeNews.NewsOneofCase.History:
                 CompleteHistoryRequest(nodeEvent.History);

@@ -7,7 +7,8 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// because the shard coordinator and the singleton both run on the oldest member.
 /// </summary>
 /// <param name="singletonWeight">The load of the singleton, expressed as a number of shards.</param>
-internal sealed class SingletonAwareAllocationStrategy(IShardAllocationStrategy innerStrategy, int singletonWeight) : IActorSystemDependentAllocationStrategy
+internal sealed class SingletonAwareAllocationStrategy(IShardAllocationStrategy innerStrategy, int singletonWeight)
+    : IActorSystemDependentAllocationStrategy
 {
     private readonly string[] _placeholderShards = [.. Enumerable.Range(0, singletonWeight).Select(i => $"singleton-{i}")];
 
@@ -19,7 +20,8 @@ internal sealed class SingletonAwareAllocationStrategy(IShardAllocationStrategy 
 
     public async Task<IImmutableSet<string>> Rebalance(
         IImmutableDictionary<IActorRef, IImmutableList<string>> currentShardAllocations, IImmutableSet<string> rebalanceInProgress) =>
-        (await innerStrategy.Rebalance(AddPlaceholderShards(currentShardAllocations), rebalanceInProgress).ConfigureAwait(false)).Except(_placeholderShards);
+        (await innerStrategy.Rebalance(AddPlaceholderShards(currentShardAllocations), rebalanceInProgress).ConfigureAwait(false)).Except(
+            _placeholderShards);
 
     private ImmutableDictionary<IActorRef, IImmutableList<string>> AddPlaceholderShards(
         IImmutableDictionary<IActorRef, IImmutableList<string>> shards) =>

@@ -1,6 +1,5 @@
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Nodes;
-using ClusterMonitor.Seed.Startup;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
@@ -9,7 +8,8 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <param name="Path">The actor path of the singleton.</param>
 /// <param name="Name">The shared name under which agents address all seeds.</param>
 /// <param name="Region">The shard region that routes messages to node actors.</param>
-internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, string Name, IActorRef Region, ClusterLinkEvidence LinkEvidence)
+internal sealed record SingletonDependencies(
+    IActorRefFactory ActorFactory, string Path, string Name, IActorRef Region, ClusterLinkEvidence LinkEvidence)
 {
     public const string SampleReceiverName = "samples";
 

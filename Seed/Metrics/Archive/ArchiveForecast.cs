@@ -31,7 +31,13 @@ internal static class ArchiveForecast
         var totalBytes = 0.0;
         foreach (var tier in Enum.GetValues<ArchiveTier>().Where(t => t != ArchiveTier.Copies))
         {
-            var retentionPeriod = tier switch { ArchiveTier.Minutes => retention.Minutes, ArchiveTier.Hours => retention.Hours, _ => retention.Raw };
+            var retentionPeriod = tier switch
+            {
+                ArchiveTier.Minutes => retention.Minutes,
+                ArchiveTier.Hours => retention.Hours,
+                _ =>
+                retention.Raw
+            };
             var rowCount = retentionPeriod.TotalMilliseconds / ArchiveTimes.GetRowDurationMs(tier);
             var meanRowBytes = sampledNodeIds.Average(id => EstimateRowBytes(connection, id, tier));
             if (tier == ArchiveTier.RawDetail && meanRowBytes == 0)
@@ -50,7 +56,8 @@ internal static class ArchiveForecast
     {
         using var command = connection.CreateCommand();
         command.CommandText =
-            $"SELECT LENGTH(data) FROM history_row WHERE node_id = @id AND tier = {(int)tier} ORDER BY start_ms DESC LIMIT {SampledRowCount}";
+            $"SELECT LENGTH(data) FROM history_row WHERE node_id = @id AND tier = {(int)tier} ORDER BY start_ms DESC LIMIT "
+                + $"{SampledRowCount}";
         SqlHistory.AddParameter(command, "@id", nodeId);
         using var reader = command.ExecuteReader();
         var sizes = new List<long>();

@@ -51,7 +51,11 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
                 connection,
                 "INSERT INTO history_row(node_id, tier, start_ms, samples, data) VALUES (@a, @b, @c, @d, @e) ON CONFLICT(node_id, tier, "
                     + "start_ms) DO UPDATE SET samples = excluded.samples, data = excluded.data",
-                change.NodeId, (int)tier, start, samples, tier == ArchiveTier.RawSummary ? ((RawHour)row).ToIndexedRow() : row.ToByteArray());
+                change.NodeId,
+                (int)tier,
+                start,
+                samples,
+                tier == ArchiveTier.RawSummary ? ((RawHour)row).ToIndexedRow() : row.ToByteArray());
         }
 
         foreach (var (schema, lastMs) in change.Schemas)

@@ -90,11 +90,14 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private long BoundaryMs => ArchiveTimes.Floor(NowMs - (long)_settings.GracePeriod.TotalMilliseconds, (long)_settings.CompactionInterval.TotalMilliseconds);
+    private long BoundaryMs =>
+        ArchiveTimes.Floor(NowMs - (long)_settings.GracePeriod.TotalMilliseconds, (long)_settings.CompactionInterval.TotalMilliseconds);
 
     /// <inheritdoc/>
     protected override void PreStart() =>
-        Timers.StartPeriodicTimer(nameof(Poll), new Poll(), _settings.PollInterval < InitialPollDelay ? _settings.PollInterval : InitialPollDelay, _settings.PollInterval);
+        Timers.StartPeriodicTimer(nameof(Poll), new Poll(), _settings.PollInterval < InitialPollDelay
+            ? _settings.PollInterval
+            : InitialPollDelay, _settings.PollInterval);
 
     private void ScheduleCompactions(IReadOnlyList<string> ids)
     {
@@ -202,7 +205,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
         _writer.Write(change ?? NodeCompaction.CreateExpirationChange(job.NodeId, _settings.CurrentRetention, nowMs));
         _writer.ReclaimSpace(maxPages: 256);
-        return new CompactionResult(job.NodeId, boundaryMs, change?.CompactedTo ?? previousSequenceNr, hasMore, _clock.GetElapsedTime(startTimestamp), null);
+        return new CompactionResult(
+            job.NodeId, boundaryMs, change?.CompactedTo ?? previousSequenceNr, hasMore, _clock.GetElapsedTime(startTimestamp), null);
     }
 
     private void OnCompactionFinished(CompactionResult result)
@@ -236,7 +240,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
             if (result.ToSequenceNr > 0 && !_removedNodeIds.Contains(result.NodeId))
             {
-                _nodes.Tell(new CompactionCompleted(result.NodeId, result.ToSequenceNr, result.HasMore ? long.MinValue : result.BoundaryMs), Self);
+                _nodes.Tell(
+                    new CompactionCompleted(result.NodeId, result.ToSequenceNr, result.HasMore ? long.MinValue : result.BoundaryMs), Self);
             }
 
             if (result.HasMore)
@@ -300,5 +305,6 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
     private sealed record Resume;
 
-    private sealed record CompactionResult(string NodeId, long BoundaryMs, long ToSequenceNr, bool HasMore, TimeSpan Duration, Exception? Error);
+    private sealed record CompactionResult(
+        string NodeId, long BoundaryMs, long ToSequenceNr, bool HasMore, TimeSpan Duration, Exception? Error);
 }

@@ -12,7 +12,8 @@ internal sealed record ArchiveRetention(TimeSpan Raw, TimeSpan Minutes, TimeSpan
     private static readonly TimeSpan LateArrivalMargin = TimeSpan.FromHours(1);
 
     /// <summary>Returns the time before which raw samples are deleted.</summary>
-    public long GetRawCutoffMs(long nowMs) => ArchiveTimes.Floor(nowMs - (long)(Raw + LateArrivalMargin).TotalMilliseconds, ArchiveTimes.HourMs);
+    public long GetRawCutoffMs(long nowMs) =>
+        ArchiveTimes.Floor(nowMs - (long)(Raw + LateArrivalMargin).TotalMilliseconds, ArchiveTimes.HourMs);
 
     /// <summary>Returns the retention cutoff for a tier. Rows that start before the cutoff are deleted.</summary>
     public long GetCutoffMs(ArchiveTier tier, long nowMs) => tier switch
@@ -77,7 +78,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
             if (hour.Key < rawCutoffMs && IsRolledUpOnly(hour.Key))
             {
                 logWarning(
-                    $"dropping {hour.Sum(run => run.Count)} late sample(s) from node {job.NodeId} because raw data has expired for the hour starting at "
+                    $"dropping {hour.Sum(run => run.Count)} late sample(s) from node {job.NodeId} because raw data has expired for the "
+                        + $"hour starting at "
                         + $"{DateTimeOffset.FromUnixTimeMilliseconds(hour.Key):yyyy-MM-dd HH}:00 UTC");
                 continue;
             }
@@ -121,7 +123,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
 
         try
         {
-            return ReadRow(ArchiveTier.Hours, ArchiveTimes.Floor(hourMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)), RollupRow.Parser) is { } row
+            return ReadRow(ArchiveTier.Hours, ArchiveTimes.Floor(
+                hourMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)), RollupRow.Parser) is { } row
                 && row.Runs.Any(run => SampleBlock.Open(run.Block.Memory).Times.Contains(hourMs));
         }
         catch (InvalidDataException)
@@ -284,7 +287,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         }
         catch (InvalidDataException e)
         {
-            logWarning($"cannot read archived samples for node {job.NodeId} before timestamp {hourMs}; initial rates will be missing: {e.Message}");
+            logWarning($"cannot read archived samples for node {job.NodeId} before timestamp {hourMs}; initial rates will be missing: "
+                + $"{e.Message}");
         }
 
         return lastSamples;

@@ -51,7 +51,8 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
     /// <param name="parseBlock">
     /// Parses a block from its persistence ID, sequence number and payload. Returns null if the block is corrupt.
     /// </param>
-    public void Prefetch(IReadOnlyList<HistoryContext> nodes, QueryExecutor executeQuery, Func<string, long, ReadOnlyMemory<byte>, StoredBlock?> parseBlock)
+    public void Prefetch(
+        IReadOnlyList<HistoryContext> nodes, QueryExecutor executeQuery, Func<string, long, ReadOnlyMemory<byte>, StoredBlock?> parseBlock)
     {
         FetchBlocks(nodes, executeQuery, parseBlock);
         var slices = FetchRowHeaders(nodes, executeQuery);
@@ -107,7 +108,8 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
         // The inner session is owned by the caller.
     }
 
-    private void FetchBlocks(IReadOnlyList<HistoryContext> nodes, QueryExecutor executeQuery, Func<string, long, ReadOnlyMemory<byte>, StoredBlock?> parseBlock)
+    private void FetchBlocks(
+        IReadOnlyList<HistoryContext> nodes, QueryExecutor executeQuery, Func<string, long, ReadOnlyMemory<byte>, StoredBlock?> parseBlock)
     {
         foreach (var node in nodes)
         {
@@ -153,7 +155,8 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
             var tier = (ArchiveTier)reader.GetInt32(1);
             var hourMs = reader.GetInt64(2);
             _rows[(nodeId, tier, hourMs)] =
-                tier == ArchiveTier.RawSummary && RawHour.Locate(reader.GetFieldValue<byte[]>(3), fromMs, toMs) is var (header, offset, length)
+                tier == ArchiveTier.RawSummary
+                    && RawHour.Locate(reader.GetFieldValue<byte[]>(3), fromMs, toMs) is var (header, offset, length)
                     ? new RowSlice(nodeId, hourMs, header, offset, length)
                     : null;
         }

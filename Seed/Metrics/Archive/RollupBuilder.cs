@@ -27,7 +27,8 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
             _previousSamples[run.Incarnation] = PreviousSample.FromLastSample(run);
         }
 
-        return [.. parts.GroupBy(p => p.Run.Schema.Hash).Select(schemaGroup => RollUp(getLayout(schemaGroup.First().Run.Schema), [.. schemaGroup]))];
+        return [.. parts.GroupBy(p => p.Run.Schema.Hash)
+            .Select(schemaGroup => RollUp(getLayout(schemaGroup.First().Run.Schema), [.. schemaGroup]))];
     }
 
     private static RollupSeries RollUp(RollupLayout layout, IReadOnlyList<(SampleRun Run, PreviousSample Previous)> parts)

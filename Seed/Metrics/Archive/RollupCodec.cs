@@ -27,8 +27,14 @@ internal static class RollupCodec
             EncodeSeries(series.Buckets[s], IsCounter(series.Layout, s), columns.AsSpan(s * ColumnsPerSeries, ColumnsPerSeries));
         }
 
-        var block = DenseBlock.Encode(series.Layout.Schema.Hash, new SampleColumns(series.Times, columns, [], []), neighbours: ColumnsPerSeries);
-        var run = new RollupRun { SchemaHash = series.Layout.Schema.Hash, Form = FormatVersion, Block = UnsafeByteOperations.UnsafeWrap(block) };
+        var block = DenseBlock.Encode(
+            series.Layout.Schema.Hash, new SampleColumns(series.Times, columns, [], []), neighbours: ColumnsPerSeries);
+        var run = new RollupRun
+        {
+            SchemaHash = series.Layout.Schema.Hash,
+            Form = FormatVersion,
+            Block = UnsafeByteOperations.UnsafeWrap(block),
+        };
         foreach (var sum in series.Layout.Sums)
         {
             run.Sums.Add(new SumOfColumns { Columns = { sum } });
@@ -63,7 +69,9 @@ internal static class RollupCodec
             destination[0][i] = bucket.Count;
             destination[1][i] = hasValues ? bucket.Min : MetricValue.Missing;
             destination[2][i] = hasValues ? unchecked(bucket.Max - bucket.Min) : MetricValue.Missing;
-            destination[3][i] = hasValues ? unchecked((long)bucket.Sum - PredictSum(FormatVersion, isCounter, bucket, previousLast)) : MetricValue.Missing;
+            destination[3][i] = hasValues
+                ? unchecked((long)bucket.Sum - PredictSum(FormatVersion, isCounter, bucket, previousLast))
+                : MetricValue.Missing;
             destination[4][i] = bucket.Last == MetricValue.Missing ? MetricValue.Missing
                 : isCounter ? bucket.Last
                 : unchecked(bucket.Last - bucket.Min);
@@ -83,15 +91,18 @@ internal sealed class RollupRunReader
     /// <exception cref="InvalidDataException">The run is malformed.</exception>
     public RollupRunReader(RollupRun run, MetricSchema schema, RollupLayout? cachedLayout = null)
     {
-        Layout = cachedLayout is not null && cachedLayout.Schema.Hash == schema.Hash && cachedLayout.Sums.Count == run.Sums.Count && AreSumsEqual(cachedLayout.Sums, run.Sums)
+        Layout = cachedLayout is not null && cachedLayout.Schema.Hash == schema.Hash && cachedLayout.Sums.Count == run.Sums.Count
+            && AreSumsEqual(cachedLayout.Sums, run.Sums)
             ? cachedLayout
             : new RollupLayout(schema, [.. run.Sums.Select(s => s.Columns.ToArray())]);
         _block = SampleBlock.Open(run.Block.Memory);
         _formatVersion = run.Form;
         if (_block.Columns != Layout.Count * RollupCodec.ColumnsPerSeries
-            || Layout.Sums.Any(s => s.Length == 0 || s.Any(c => c < 0 || c >= schema.Count)) || _formatVersion is < 0 or > RollupCodec.FormatVersion)
+            || Layout.Sums.Any(s => s.Length == 0 || s.Any(c => c < 0 || c >= schema.Count))
+            || _formatVersion is < 0 or > RollupCodec.FormatVersion)
         {
-            throw new InvalidDataException($"invalid rollup run: format version {_formatVersion}, {_block.Columns} columns, {Layout.Count} series");
+            throw new InvalidDataException(
+                $"invalid rollup run: format version {_formatVersion}, {_block.Columns} columns, {Layout.Count} series");
         }
     }
 

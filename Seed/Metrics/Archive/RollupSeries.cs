@@ -27,7 +27,8 @@ internal sealed class RollupLayout
 
     /// <summary>Returns the indexes of the sums that include a column.</summary>
     public IEnumerable<int> GetSumsContaining(int column) =>
-        (_sumsByColumn ??= Sums.SelectMany((columns, sum) => columns.Select(c => (Column: c, Sum: sum))).ToLookup(p => p.Column, p => p.Sum))
+        (_sumsByColumn ??= Sums.SelectMany((columns, sum) => columns.Select(c => (Column: c, Sum: sum)))
+            .ToLookup(p => p.Column, p => p.Sum))
             [column];
 
     /// <summary>The schema whose columns form the leading series of the layout.</summary>

@@ -1,7 +1,9 @@
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
 /// <summary>A chronological sequence of samples with the same incarnation and schema.</summary>
-/// <param name="IsSealedBySeed">Whether the seed built the run from live samples. Agent blocks take precedence for the same timestamps.</param>
+/// <param name="IsSealedBySeed">
+/// Whether the seed built the run from live samples. Agent blocks take precedence for the same timestamps.
+/// </param>
 /// <param name="Samples">The samples. Never empty.</param>
 /// <param name="Columns">The decoded column indexes in ascending order, or null if all columns were decoded.</param>
 internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricSchema Schema, SampleColumns Samples, int[]? Columns = null)
@@ -37,7 +39,8 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
         var runs = existingRuns.Concat(blocks).Where(r => !r.IsSealedBySeed).ToList();
         foreach (var incarnationRuns in existingRuns.Concat(blocks).Where(r => r.IsSealedBySeed).GroupBy(r => r.Incarnation))
         {
-            var seenTimes = existingRuns.Where(r => r.Incarnation == incarnationRuns.Key && !r.IsSealedBySeed).SelectMany(r => r.Samples.Times).ToHashSet();
+            var seenTimes = existingRuns.Where(r => r.Incarnation == incarnationRuns.Key && !r.IsSealedBySeed)
+                .SelectMany(r => r.Samples.Times).ToHashSet();
             var agentBlocks = blocks.Where(b => b.Incarnation == incarnationRuns.Key && !b.IsSealedBySeed).ToList();
             runs.AddRange(incarnationRuns
                 .Select(run => run.Where(time => !agentBlocks.Exists(s => time >= s.FirstMs && time <= s.LastMs) && seenTimes.Add(time)))

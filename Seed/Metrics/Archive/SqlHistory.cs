@@ -216,7 +216,8 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> logWar
             }
 
             var hashes = new List<ulong>();
-            using (var reader = GetCommand("SELECT hash FROM history_node_schema WHERE node_id = @id ORDER BY last_ms DESC", ("@id", nodeId))
+            using (var reader = GetCommand(
+                "SELECT hash FROM history_node_schema WHERE node_id = @id ORDER BY last_ms DESC", ("@id", nodeId))
                 .ExecuteReader())
             {
                 while (reader.Read())

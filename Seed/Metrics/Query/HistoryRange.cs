@@ -55,7 +55,8 @@ internal readonly record struct HistoryRange(long FromMs, long ToMs, long StepMs
             var minStepSeconds = (long)Math.Ceiling((alignedToMs - alignedFromMs) * (double)query.Selectors.Count / maxPoints / 1000);
             throw QueryRefusedException.Create(
                 QueryRefusal.TooLarge,
-                $"query would return {points:0} points, exceeding the limit of {maxPoints}; use a step of at least {minStepSeconds}s or a shorter range");
+                $"query would return {points:0} points, exceeding the limit of {maxPoints}; "
+                    + $"use a step of at least {minStepSeconds}s or a shorter range");
         }
 
         return new HistoryRange(alignedFromMs, alignedToMs, step);

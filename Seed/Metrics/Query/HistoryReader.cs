@@ -48,8 +48,9 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
 
     /// <summary>Streams the result as one or more chunks in chronological order.</summary>
     /// <exception cref="QueryRefusedException">The query is invalid or the history cannot be read.</exception>
-    public IAsyncEnumerable<HistoryAnswer> StreamAsync(HistoryQuery query, HistoryContext context, CancellationToken cancellationToken = default) =>
-        ReadChunksAsync(query, context, long.MaxValue, cancellationToken);
+    public IAsyncEnumerable<HistoryAnswer> StreamAsync(
+        HistoryQuery query, HistoryContext context, CancellationToken cancellationToken = default) =>
+            ReadChunksAsync(query, context, long.MaxValue, cancellationToken);
 
     private async IAsyncEnumerable<HistoryAnswer> ReadChunksAsync(
         HistoryQuery query, HistoryContext context, long maxPoints, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -69,7 +70,12 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
             plan ??= CreatePlan(session, query, context, maxPoints);
             var range = plan.Range with { FromMs = fromMs ?? plan.Range.FromMs };
             var steps = Math.Min(Math.Max(1, MaxPointsPerChunk / query.Selectors.Count), (range.ToMs - range.FromMs) / range.StepMs);
-            return ReadChunk(session, query, context, plan with { Range = range with { ToMs = range.FromMs + (steps * range.StepMs) } }, cancellationToken);
+            return ReadChunk(
+                session,
+                query,
+                context,
+                plan with { Range = range with { ToMs = range.FromMs + (steps * range.StepMs) } },
+                cancellationToken);
         }
     }
 
@@ -108,7 +114,8 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         var newestMs = Math.Max(context.NewestMs, rawRange is { } r ? r.Last + ArchiveTimes.HourMs : long.MinValue);
         var adjustedQuery = query.Clone();
         adjustedQuery.StepMs = choice.StepMs;
-        var range = HistoryRange.FromQuery(adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestMs, context.NowMs)), context.NowMs, maxPoints);
+        var range = HistoryRange.FromQuery(
+            adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestMs, context.NowMs)), context.NowMs, maxPoints);
 
         var schemas = new NodeHistoryReader(session, context, logWarning).Schemas;
         var metrics = query.Selectors.Select(s => SelectorResolver.GetFirstMatch(schemas, s)).ToList();

@@ -27,7 +27,11 @@ internal interface INodeHistory
     /// <param name="toMs">The exclusive end of the time range.</param>
     /// <param name="read">Reads the result for one node. Called concurrently from multiple threads.</param>
     Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+        IReadOnlyCollection<string> nodeIds,
+        long fromMs,
+        long toMs,
+        Func<NodeHistoryReader, T?> read,
+        CancellationToken cancellationToken = default)
         where T : class;
 }
 

@@ -42,7 +42,9 @@ internal sealed class InstantReader(Action<string> logWarning)
         }
 
         var schema = found.Run.Schema;
-        var previous = secondLatest is { } candidate && candidate.Run.Incarnation == found.Run.Incarnation ? GetSample(candidate.Run, candidate.At, schema) : null;
+        var previous = secondLatest is { } candidate && candidate.Run.Incarnation == found.Run.Incarnation
+            ? GetSample(candidate.Run, candidate.At, schema)
+            : null;
         return new NodeAtInstant(VitalsReader.ForSchema(schema).Read(GetSample(found.Run, found.At, schema), previous), trail.ToArray());
 
         // Compare by timestamp, because runs can overlap when a schema changes and later changes back within an archived hour.

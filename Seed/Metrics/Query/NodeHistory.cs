@@ -25,9 +25,11 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     private delegate Func<HistoryContext, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<HistoryAnswer> ReadAsync(
+        HistoryQuery query, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var context = await GetContextAsync(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancellationToken).ConfigureAwait(false);
+        var context = await GetContextAsync(new GetHistoryContext(query.Node, query.FromMs, query.ToMs), cancellationToken)
+            .ConfigureAwait(false);
         await foreach (var chunk in _reader.StreamAsync(query, context, cancellationToken).ConfigureAwait(false))
         {
             yield return chunk;
@@ -51,8 +53,13 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
 
     /// <inheritdoc/>
     public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
-        where T : class => ReadManyAsync<T>(nodeIds, fromMs, toMs, (session, _) => node => read(new NodeHistoryReader(session, node, logWarning)), cancellationToken);
+        IReadOnlyCollection<string> nodeIds,
+        long fromMs,
+        long toMs,
+        Func<NodeHistoryReader, T?> read,
+        CancellationToken cancellationToken = default)
+        where T : class => ReadManyAsync<T>(
+            nodeIds, fromMs, toMs, (session, _) => node => read(new NodeHistoryReader(session, node, logWarning)), cancellationToken);
 
     private async Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
         IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, NodeReaderFactory<T> read, CancellationToken cancellationToken)
@@ -64,13 +71,16 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         foreach (var ids in nodeIds.Chunk(MaxConcurrentContextRequests))
         {
             // Query the aggregates before the database, so that blocks stored in between are deduplicated rather than missed.
-            var contexts = await Task.WhenAll(ids.Select(id => TryGetContextAsync(new GetHistoryContext(id, fromMs, toMs), cancellationToken))).ConfigureAwait(false);
+            var contexts = await Task.WhenAll(
+                ids.Select(id => TryGetContextAsync(new GetHistoryContext(id, fromMs, toMs), cancellationToken))).ConfigureAwait(false);
             var availableContexts = contexts.OfType<HistoryContext>().ToArray();
             var batches = new ConcurrentQueue<HistoryContext[]>(
-                availableContexts.Chunk(Math.Clamp((availableContexts.Length + MaxConcurrency - 1) / MaxConcurrency, 1, MaxNodesPerSession)));
+                availableContexts.Chunk(
+                    Math.Clamp((availableContexts.Length + MaxConcurrency - 1) / MaxConcurrency, 1, MaxNodesPerSession)));
 
             // Reads are blocking, so running them on the thread pool would starve the actors and delay seed heartbeats.
-            var readers = Enumerable.Range(0, Math.Min(MaxConcurrency, batches.Count)).Select(_ => DedicatedThread.Run(() => DrainBatches(batches)));
+            var readers = Enumerable.Range(0, Math.Min(MaxConcurrency, batches.Count))
+                .Select(_ => DedicatedThread.Run(() => DrainBatches(batches)));
             await Task.WhenAll(readers).ConfigureAwait(false);
         }
 
@@ -86,7 +96,11 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     }
 
     /// <summary>Reads multiple nodes in one session, because opening a session costs more than reading a node.</summary>
-    private void ReadBatch<T>(HistoryContext[] contexts, NodeReaderFactory<T> readerFactory, ConcurrentDictionary<string, T> results, CancellationToken cancellationToken)
+    private void ReadBatch<T>(
+        HistoryContext[] contexts,
+        NodeReaderFactory<T> readerFactory,
+        ConcurrentDictionary<string, T> results,
+        CancellationToken cancellationToken)
         where T : class
     {
         try

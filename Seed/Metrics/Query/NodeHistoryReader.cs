@@ -38,7 +38,8 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
             .DistinctBy(s => s.Hash)];
 
     /// <summary>Returns the hours that are not fully archived. These are always read from raw samples, regardless of the step.</summary>
-    public IReadOnlySet<long> GetUnarchivedHours(long fromMs, long toMs) => new SeriesReader(session, context, logWarning).GetUnarchivedHours(fromMs, toMs);
+    public IReadOnlySet<long> GetUnarchivedHours(long fromMs, long toMs) =>
+        new SeriesReader(session, context, logWarning).GetUnarchivedHours(fromMs, toMs);
 
     /// <summary>
     /// Returns the top processes from the latest sample at or before the specified time, or null if there is no sample within
@@ -47,7 +48,8 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
     public ProcessList? GetProcessesAt(long timeMs, CancellationToken cancellationToken)
     {
         var sampleReader = new SampleReader(session, context, logWarning, _ => [], withProcesses: true);
-        if (sampleReader.Read(timeMs - InstantReader.MaxSampleAgeMs + 1, timeMs + 1, cancellationToken).MaxBy(run => run.LastMs) is not { } latest)
+        if (sampleReader.Read(timeMs - InstantReader.MaxSampleAgeMs + 1, timeMs + 1, cancellationToken)
+            .MaxBy(run => run.LastMs) is not { } latest)
         {
             return null;
         }

@@ -8,7 +8,11 @@ namespace ClusterMonitor.Seed.Metrics.Query;
 /// <param name="selectColumns">Returns the column indexes to read from a schema, in ascending order.</param>
 /// <param name="withProcesses">Whether to include the top processes.</param>
 internal sealed class SampleReader(
-    IHistorySession session, HistoryContext context, Action<string> logWarning, Func<MetricSchema, int[]> selectColumns, bool withProcesses = false)
+    IHistorySession session,
+    HistoryContext context,
+    Action<string> logWarning,
+    Func<MetricSchema, int[]> selectColumns,
+    bool withProcesses = false)
 {
     private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
     private SampleBlockReader? _reader;
@@ -17,7 +21,9 @@ internal sealed class SampleReader(
     public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
     {
         // For short ranges, reading the data is as fast as checking whether it exists.
-        var archivedRange = toMs - fromMs < ArchiveTimes.HourMs ? (fromMs, toMs) : session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
+        var archivedRange = toMs - fromMs < ArchiveTimes.HourMs
+            ? (fromMs, toMs)
+            : session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
         for (var from = fromMs; from < toMs;)
         {
             // Align the windows to hour boundaries to match the archive rows.
@@ -111,7 +117,8 @@ internal sealed class SampleReader(
         }
         catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
         {
-            var formattedHour = DateTimeOffset.FromUnixTimeMilliseconds(hour).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+            var formattedHour = DateTimeOffset.FromUnixTimeMilliseconds(hour)
+                .ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
             logWarning($"skipping unreadable archived hour {formattedHour} for node {context.NodeId}: {e.Message}");
         }
 

@@ -62,7 +62,9 @@ internal static class SelectorResolver
 
         if (schema.Descriptors[matches[0]].Name == CpuMetricName)
         {
-            matches = isOmitted("cpu") && matches.Any(i => GetAttribute(i, "cpu") is null) ? [.. matches.Where(i => GetAttribute(i, "cpu") is null)] : matches;
+            matches = isOmitted("cpu") && matches.Any(i => GetAttribute(i, "cpu") is null)
+                ? [.. matches.Where(i => GetAttribute(i, "cpu") is null)]
+                : matches;
             if (!isOmitted("state") || matches.Select(i => GetAttribute(i, "cpu")).Distinct().Count() != 1)
             {
                 return matches.Count == 1;
@@ -105,14 +107,16 @@ internal static class SelectorResolver
         var sameName = descriptors.Where(d => d.Name == selector.Metric).Distinct().ToList();
         if (sameName.Count > 0)
         {
-            var refusal = CreateError(QueryRefusal.UnknownMetric, $"no {selector.Metric} series with {FormatAttributes(selector)} found on this node", sameName);
+            var refusal = CreateError(
+                QueryRefusal.UnknownMetric, $"no {selector.Metric} series with {FormatAttributes(selector)} found on this node", sameName);
             throw new QueryRefusedException(refusal);
         }
 
         var suggestions = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !s.Rates.IsRate(column)))
             .Select(d => d.Name).Distinct().Where(n => IsSimilar(n, selector.Metric)).Order(StringComparer.Ordinal).Take(5).ToList();
         var hint = suggestions.Count > 0 ? $"; similar metrics: {string.Join(", ", suggestions)}" : "";
-        throw QueryRefusedException.Create(QueryRefusal.UnknownMetric, $"metric '{Sanitize(selector.Metric)}' not found on this node{hint}");
+        throw QueryRefusedException.Create(
+            QueryRefusal.UnknownMetric, $"metric '{Sanitize(selector.Metric)}' not found on this node{hint}");
     }
 
     private static QueryRefusedException CreateAmbiguityException(MetricSchema schema, MetricSelector selector, List<int> matches)

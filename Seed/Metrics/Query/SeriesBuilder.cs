@@ -27,8 +27,9 @@ internal sealed class SeriesBuilder : IDisposable
     /// combined.
     /// </param>
     public SeriesBuilder(MetricSelector selector, MetricDescriptor metric, HistoryRange range)
-        : this(schema => [.. SelectorResolver.ResolveColumns(schema, selector).Where(c => schema.Descriptors[c].Kind == metric.Kind)], metric, range) =>
-        Selector = selector;
+        : this(schema =>
+            [.. SelectorResolver.ResolveColumns(schema, selector).Where(c => schema.Descriptors[c].Kind == metric.Kind)], metric, range) =>
+            Selector = selector;
 
     /// <summary>Creates a builder for an explicit set of columns.</summary>
     /// <param name="columns">Returns the column indexes to sum for a schema, in ascending order.</param>
@@ -70,7 +71,8 @@ internal sealed class SeriesBuilder : IDisposable
         GetColumns(schema).Concat(GetColumns(schema).Select(schema.Rates.Of).Where(rate => rate >= 0));
 
     /// <summary>Returns the columns to read from rollups. For infrequently sampled counters, these are the rate columns.</summary>
-    public int[] GetRollupColumns(MetricSchema schema) => (_last is null ? schema.Rates.OfAll(GetColumns(schema)) : null) ?? GetColumns(schema);
+    public int[] GetRollupColumns(MetricSchema schema) =>
+        (_last is null ? schema.Rates.OfAll(GetColumns(schema)) : null) ?? GetColumns(schema);
 
     /// <summary>The selector, or null if the builder was created from explicit columns.</summary>
     public MetricSelector? Selector { get; }
@@ -190,7 +192,8 @@ internal sealed class SeriesBuilder : IDisposable
                 {
                     rates.Add(storedRates[c] is { } storedRate
                         ? run.Schema.Descriptors[rateColumns[c]].ToDouble(storedRate[i])
-                        : CounterRate.PerSecond(run.Schema.Descriptors[columns[c]], previous.Values[c], currentValue, timeMs - previous.TimeMs));
+                        : CounterRate.PerSecond(
+                            run.Schema.Descriptors[columns[c]], previous.Values[c], currentValue, timeMs - previous.TimeMs));
                 }
 
                 previous.Values[c] = currentValue;

@@ -36,8 +36,11 @@ internal readonly record struct TierChoice(ArchiveTier Tier, long StepMs)
             : new TierChoice(tier, RoundUpToBucket(step, ArchiveTimes.GetBucketDurationMs(tier)));
     }
 
-    private static bool HasOlderData(long finerFromMs, long coarserFromMs, long rowDurationMs) => coarserFromMs < long.MaxValue - rowDurationMs && coarserFromMs + rowDurationMs <= finerFromMs;
+    private static bool HasOlderData(long finerFromMs, long coarserFromMs, long rowDurationMs) =>
+        coarserFromMs < long.MaxValue - rowDurationMs && coarserFromMs + rowDurationMs <= finerFromMs;
 
     private static long RoundUpToBucket(long step, long bucketDurationMs) =>
-        step > long.MaxValue / 4 ? long.MaxValue / 4 / bucketDurationMs * bucketDurationMs : Math.Max(1, (step + bucketDurationMs - 1) / bucketDurationMs) * bucketDurationMs;
+        step > long.MaxValue / 4
+            ? long.MaxValue / 4 / bucketDurationMs * bucketDurationMs
+            : Math.Max(1, (step + bucketDurationMs - 1) / bucketDurationMs) * bucketDurationMs;
 }

@@ -79,7 +79,8 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
     private byte[] Render(Notification notification, ExistingFeed existing)
     {
         // Feeds created by earlier releases have no random ID suffix and use the legacy entry ID prefix.
-        var entry = CreateEntry(existing.Id[FeedIdPrefix.Length..].Contains(':', StringComparison.Ordinal) ? existing.Id : "urn:clustermonitor", notification);
+        var entry = CreateEntry(
+            existing.Id[FeedIdPrefix.Length..].Contains(':', StringComparison.Ordinal) ? existing.Id : "urn:clustermonitor", notification);
         var id = entry.Element(AtomFeed.Atom + "id")!.Value;
         var entries = existing.Entries.Where(e => e.Element(AtomFeed.Atom + "id")?.Value != id).Prepend(entry).Take(MaxEntries);
         return AtomFeed.Write(existing.Id, Title, notification.Timestamp, entries);

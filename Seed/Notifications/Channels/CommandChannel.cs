@@ -29,7 +29,8 @@ internal sealed record CommandChannel(
         var command = fields.GetRequiredStrings("command");
         if (!Path.IsPathFullyQualified(command[0]))
         {
-            throw fields.InvalidValueError("command", "a list that starts with an absolute executable path, such as [\"/usr/local/bin/notify\", \"--verbose\"]");
+            throw fields.InvalidValueError(
+                "command", "a list that starts with an absolute executable path, such as [\"/usr/local/bin/notify\", \"--verbose\"]");
         }
 
         return new CommandChannel(command, [.. fields.GetPairs("environment")], dependencies);
@@ -42,7 +43,8 @@ internal sealed record CommandChannel(
         process.Start();
         try
         {
-            var outputTask = Task.WhenAll(ReadTailAsync(process.StandardOutput, cancellationToken), ReadTailAsync(process.StandardError, cancellationToken));
+            var outputTask = Task.WhenAll(
+                ReadTailAsync(process.StandardOutput, cancellationToken), ReadTailAsync(process.StandardError, cancellationToken));
             await WriteInputAsync(process, NotificationJson.Serialize(notification), cancellationToken).ConfigureAwait(false);
             await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
             var output = await DrainOutputAsync(outputTask, cancellationToken).ConfigureAwait(false);

@@ -35,7 +35,8 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
         var separator = webhook.Query.Length == 0 ? "?" : "&";
         if (notification is { Kind: NotificationKind.Resolved, FirstMessageId.Length: > 0 })
         {
-            var firstMessageUrl = $"{webhook.GetLeftPart(UriPartial.Path)}/messages/{Uri.EscapeDataString(notification.FirstMessageId)}{webhook.Query}";
+            var firstMessageUrl =
+                $"{webhook.GetLeftPart(UriPartial.Path)}/messages/{Uri.EscapeDataString(notification.FirstMessageId)}{webhook.Query}";
             var resolvedEmbed = new JsonObject
             {
                 ["title"] = Markdown.Escape(TextSanitizer.Truncate(NotificationText.FormatSubject(notification), MaxTitleLength / 2)),

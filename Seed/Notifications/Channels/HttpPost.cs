@@ -51,7 +51,12 @@ internal static class HttpPost
     /// </summary>
     /// <param name="redactor">Redacts secrets from error messages, which may contain the URL.</param>
     public static async Task<DeliveryResult> SendAsync(
-        HttpRequestMessage request, HttpService service, TlsTrust tls, ChannelDependencies dependencies, SecretRedactor redactor, CancellationToken cancellationToken)
+        HttpRequestMessage request,
+        HttpService service,
+        TlsTrust tls,
+        ChannelDependencies dependencies,
+        SecretRedactor redactor,
+        CancellationToken cancellationToken)
     {
         var proxies = new WebProxies(dependencies.GetEnvironmentVariable);
         using var handler = new SocketsHttpHandler
@@ -67,16 +72,20 @@ internal static class HttpPost
         }
 
         using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
+        using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
+            .ConfigureAwait(false);
         if (response.IsSuccessStatusCode)
         {
             var successBody = service.AllowsHtmlResponse ? "" : await TryReadBodyAsync(response, cancellationToken).ConfigureAwait(false);
             return successBody.StartsWith('<')
                 ? DeliveryResult.Retry(
-                    $"unexpected HTML response from {service.Name}; check the url setting, and whether a proxy or login page is intercepting requests")
+                    $"unexpected HTML response from {service.Name}; check the url setting, "
+                        + $"and whether a proxy or login page is intercepting requests")
                 : DeliveryResult.Delivered() with
                 {
-                    MessageId = HttpService.GetJsonValue(successBody, service.MessageIdPath) is { Length: <= MaxMessageIdLength } id ? id : "",
+                    MessageId = HttpService.GetJsonValue(successBody, service.MessageIdPath) is { Length: <= MaxMessageIdLength } id
+                        ? id
+                        : "",
                 };
         }
 
@@ -84,27 +93,35 @@ internal static class HttpPost
         var responseBody = body.Length == 0 ? response.ReasonPhrase ?? "" : body;
         var delivery = (int)response.StatusCode is >= 300 and < 400
             ? DeliveryResult.Retry(FormatRedirectError(response, request.RequestUri))
-            : ClassifyError(response.StatusCode, GetRetryAfter(response.Headers, dependencies.Clock) ?? GetRetryAfter(responseBody), responseBody, service);
-        return delivery with { Reason = redactor.Scrub(delivery.Reason), RestrictedReason = $"server returned HTTP {(int)response.StatusCode}" };
+            : ClassifyError(response.StatusCode, GetRetryAfter(response.Headers, dependencies.Clock)
+                ?? GetRetryAfter(responseBody), responseBody, service);
+        return delivery with
+        {
+            Reason = redactor.Scrub(delivery.Reason),
+            RestrictedReason = $"server returned HTTP {(int)response.StatusCode}",
+        };
     }
 
     /// <summary>
     /// Enforces the egress policy at connect time. When a proxy is used, the host is checked in advance instead, provided that it resolves
     /// locally.
     /// </summary>
-    private static async Task ApplyEgressPolicyAsync(SocketsHttpHandler handler, Uri uri, WebProxies proxies, EgressPolicy egressPolicy, CancellationToken cancellationToken)
+    private static async Task ApplyEgressPolicyAsync(
+        SocketsHttpHandler handler, Uri uri, WebProxies proxies, EgressPolicy egressPolicy, CancellationToken cancellationToken)
     {
         if (proxies.GetProxy(uri) is null)
         {
             handler.ConnectCallback = async (context, connectToken) => new NetworkStream(
-                await RestrictedConnector.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, egressPolicy, connectToken).ConfigureAwait(false),
+                await RestrictedConnector.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, egressPolicy, connectToken)
+                    .ConfigureAwait(false),
                 ownsSocket: true);
             return;
         }
 
         try
         {
-            await RestrictedConnector.ResolveAllowedAddressesAsync(uri.IdnHost, uri.Port, egressPolicy, cancellationToken).ConfigureAwait(false);
+            await RestrictedConnector.ResolveAllowedAddressesAsync(uri.IdnHost, uri.Port, egressPolicy, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (SocketException)
         {
@@ -116,10 +133,12 @@ internal static class HttpPost
     /// Classifies an error response. Only errors caused by the message itself are permanent. Server errors and configuration errors (401,
     /// 403, 404) are retried because they can be fixed.
     /// </summary>
-    public static DeliveryResult ClassifyError(HttpStatusCode status, TimeSpan? retryAfter, string responseBody, HttpService? service = null)
+    public static DeliveryResult ClassifyError(
+        HttpStatusCode status, TimeSpan? retryAfter, string responseBody, HttpService? service = null)
     {
         service ??= HttpService.Generic;
-        var reason = $"server returned HTTP {(int)status}: {HttpService.GetJsonValue(responseBody, service.ErrorMessagePath) ?? responseBody}";
+        var reason =
+            $"server returned HTTP {(int)status}: {HttpService.GetJsonValue(responseBody, service.ErrorMessagePath) ?? responseBody}";
 
         if (status == HttpStatusCode.NotFound && service.BacksOffOnNotFound)
         {
@@ -174,7 +193,8 @@ internal static class HttpPost
         return ReadSeconds("parameters.retry_after") ?? ReadSeconds("retry_after") ?? ReadSeconds("retry_after_ms") / 1000;
 
         TimeSpan? ReadSeconds(string path) =>
-            double.TryParse(HttpService.GetJsonValue(responseBody, path), CultureInfo.InvariantCulture, out var number) && number is >= 0 and < int.MaxValue
+            double.TryParse(HttpService.GetJsonValue(responseBody, path), CultureInfo.InvariantCulture, out var number)
+                && number is >= 0 and < int.MaxValue
                 ? TimeSpan.FromSeconds(number)
                 : null;
     }
@@ -199,7 +219,8 @@ internal static class HttpPost
     {
         var buffer = new byte[MaxResponseBytes];
         using var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        var length = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
+        var length = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken)
+            .ConfigureAwait(false);
         return Encoding.UTF8.GetString(buffer, 0, length).Trim('\ufeff', ' ', '\t', '\r', '\n');
     }
 }

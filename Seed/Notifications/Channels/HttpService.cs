@@ -32,7 +32,8 @@ internal sealed record HttpService(string Name, Func<HttpStatusCode, string, boo
     };
 
     /// <summary>Returns true if the JSON response has a value at the given path that satisfies the predicate.</summary>
-    public static bool JsonValueMatches(string responseBody, string path, Func<string, bool> predicate) => GetJsonValue(responseBody, path) is { } value && predicate(value);
+    public static bool JsonValueMatches(string responseBody, string path, Func<string, bool> predicate) =>
+        GetJsonValue(responseBody, path) is { } value && predicate(value);
 
     /// <summary>Returns a value from a JSON response, or null if the value is missing or the body is not JSON.</summary>
     /// <param name="path">The dot-separated property path.</param>
@@ -57,5 +58,6 @@ internal sealed record HttpService(string Name, Func<HttpStatusCode, string, boo
     /// message.
     /// </summary>
     private static bool IsHttpsRequiredError(string responseBody) =>
-        responseBody.Contains("HTTP request", StringComparison.OrdinalIgnoreCase) && responseBody.Contains("HTTPS", StringComparison.OrdinalIgnoreCase);
+        responseBody.Contains("HTTP request", StringComparison.OrdinalIgnoreCase)
+            && responseBody.Contains("HTTPS", StringComparison.OrdinalIgnoreCase);
 }

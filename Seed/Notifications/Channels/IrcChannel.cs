@@ -33,7 +33,8 @@ internal sealed partial record IrcChannel(
         var trust = fields.ReadTlsTrust();
         var nick = fields.GetOptionalString("nick") is null
             ? "monitor"
-            : fields.GetValidatedString("nick", n => NicknameRegex().IsMatch(n) ? null : "must be a letter followed by up to 15 letters, digits, - or _");
+            : fields.GetValidatedString(
+                "nick", n => NicknameRegex().IsMatch(n) ? null : "must be a letter followed by up to 15 letters, digits, - or _");
         var user = fields.GetOptionalString("sasl-user");
         var saslPassword = user is null ? fields.GetOptionalSecret("sasl-password") : fields.GetSecret("sasl-password");
         if (saslPassword is not null && !useTls)
@@ -45,14 +46,16 @@ internal sealed partial record IrcChannel(
             fields.GetEndpoint("server", useTls ? 6697 : 6667),
             useTls ? trust : null,
             nick,
-            fields.GetValidatedString("to", t => ChannelNameRegex().IsMatch(t) || NicknameRegex().IsMatch(t) ? null : "must be a channel such as #ops, or a nickname"),
+            fields.GetValidatedString("to", t =>
+                ChannelNameRegex().IsMatch(t) || NicknameRegex().IsMatch(t) ? null : "must be a channel such as #ops, or a nickname"),
             fields.GetOptionalSecret("password"),
             user ?? nick,
             saslPassword,
             fields.GetOptionalSecret("nickserv-password"),
             fields.GetOptionalSecret("channel-key"),
             fields.GetInt32("lines", 8, 1, 30),
-            new IrcConnectionCache(fields.GetDuration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
+            new IrcConnectionCache(
+                fields.GetDuration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
             dependencies.Clock);
     }
 
@@ -61,7 +64,9 @@ internal sealed partial record IrcChannel(
         try
         {
             await ConnectionCache.SendAsync(
-                () => ConnectAsync(redactor, cancellationToken), session => session.SendLinesAsync(Target, FormatLines(notification), "said", cancellationToken), cancellationToken)
+                () => ConnectAsync(redactor, cancellationToken),
+                session => session.SendLinesAsync(Target, FormatLines(notification), "said", cancellationToken),
+                cancellationToken)
                     .ConfigureAwait(false);
             return DeliveryResult.Delivered();
         }

@@ -21,8 +21,9 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     /// </summary>
     private Task<IrcLine>? _pendingRead;
 
-    public static async Task<IrcSession> OpenAsync(HostPort server, TlsTrust? tls, TimeProvider clock, CancellationToken cancellationToken) =>
-        new(await LineConnection.OpenAsync(server, tls, cancellationToken).ConfigureAwait(false), clock);
+    public static async Task<IrcSession> OpenAsync(
+        HostPort server, TlsTrust? tls, TimeProvider clock, CancellationToken cancellationToken) =>
+            new(await LineConnection.OpenAsync(server, tls, cancellationToken).ConfigureAwait(false), clock);
 
     /// <summary>Registers the connection. Underscores are appended to the nickname if it is already in use.</summary>
     /// <param name="credentials">
@@ -72,7 +73,8 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
                     await connection.WriteLineAsync($"NICK {nick}{new string('_', attempts++)}", cancellationToken).ConfigureAwait(false);
                     break;
                 case "ERROR" or "431" or "432" or "433" or "436" or "437" or "461" or "463" or "464" or "465":
-                    throw CreateRegistrationError(lastError.Length > 0 && message.Command == "ERROR" ? $"{lastError} ({message.Text})" : message.Text);
+                    throw CreateRegistrationError(
+                        lastError.Length > 0 && message.Command == "ERROR" ? $"{lastError} ({message.Text})" : message.Text);
                 case var error when IsError(error):
                     // Some servers send 439 ("please wait") and then continue, so only report this error if the connection closes.
                     lastError = message.Text;
@@ -82,7 +84,8 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     }
 
     /// <summary>Encodes the credentials as a Base64 SASL PLAIN message (RFC 4616).</summary>
-    public static string EncodeSaslPlain(string user, string password) => Convert.ToBase64String(Encoding.UTF8.GetBytes($"\0{user}\0{password}"));
+    public static string EncodeSaslPlain(string user, string password) =>
+        Convert.ToBase64String(Encoding.UTF8.GetBytes($"\0{user}\0{password}"));
 
     /// <summary>Identifies to NickServ. Replies are not standardized, so any reply or a timeout is treated as success.</summary>
     public async Task IdentifyAsync(string password, CancellationToken cancellationToken)
@@ -104,7 +107,8 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
 
     public async Task JoinAsync(string channel, string? key, CancellationToken cancellationToken)
     {
-        await connection.WriteLineAsync(key is null ? $"JOIN {channel}" : $"JOIN {channel} {ValidateSecret(key)}", cancellationToken).ConfigureAwait(false);
+        await connection.WriteLineAsync(key is null ? $"JOIN {channel}" : $"JOIN {channel} {ValidateSecret(key)}", cancellationToken)
+            .ConfigureAwait(false);
         await WaitForReplyAsync(reply => reply.Command == "366", channel, cancellationToken).ConfigureAwait(false);
     }
 
@@ -124,7 +128,8 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
         }
 
         await connection.WriteLineAsync($"PING :{pingToken}", cancellationToken).ConfigureAwait(false);
-        await WaitForReplyAsync(reply => reply.Command == "PONG" && reply.Text == pingToken, target, cancellationToken).ConfigureAwait(false);
+        await WaitForReplyAsync(reply => reply.Command == "PONG" && reply.Text == pingToken, target, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Responds to pings until the wake signal completes.</summary>
@@ -224,8 +229,9 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
             && number is >= 400 and < 600 and not 422);
 
     /// <summary>Returns true if an error refers to a channel other than the target. The first parameter is the client's nickname.</summary>
-    private static bool IsForOtherChannel(IrcLine message, string target) => message.Parameters is [_, [('#' or '&' or '+' or '!'), ..] channel, _, ..]
-        && !channel.Equals(target, StringComparison.OrdinalIgnoreCase);
+    private static bool IsForOtherChannel(IrcLine message, string target) =>
+        message.Parameters is [_, [('#' or '&' or '+' or '!'), ..] channel, _, ..]
+            && !channel.Equals(target, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Secrets are sent as a single command parameter, so spaces and control characters are not allowed.</summary>
     private static string ValidateSecret(string secret) => secret.Any(c => char.IsControl(c) || c == ' ')

@@ -62,7 +62,8 @@ internal sealed class LineConnection : IDisposable
 
             if (result.IsCompleted || result.Buffer.Length > MaxLineBytes)
             {
-                throw new IOException(result.IsCompleted ? $"connection closed by {_server}" : $"line from {_server} exceeds the maximum length");
+                throw new IOException(
+                    result.IsCompleted ? $"connection closed by {_server}" : $"line from {_server} exceeds the maximum length");
             }
 
             _reader.AdvanceTo(result.Buffer.Start, result.Buffer.End);

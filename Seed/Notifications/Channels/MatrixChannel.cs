@@ -8,14 +8,16 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Sends notifications to a Matrix room (spec.matrix.org, client-server API, "Sending events to a room"). The notification key is used as
 /// the transaction ID, so retries are idempotent. Follow-ups are sent as replies to the alert group's first message.
 /// </summary>
-internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Room, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Room, TlsTrust Tls, ChannelDependencies Dependencies)
+    : IChannel
 {
     /// <summary>Events are limited to 65,536 bytes and contain the text twice, as plain text and as HTML.</summary>
     private const int MaxMessageLength = 4_000;
 
     private static readonly HttpService Service = new("Matrix", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "errcode", code => code is "M_BAD_JSON" or "M_NOT_JSON")))
+        || (status == HttpStatusCode.BadRequest
+            && HttpService.JsonValueMatches(responseBody, "errcode", code => code is "M_BAD_JSON" or "M_NOT_JSON")))
     {
         MessageIdPath = "event_id",
         ErrorMessagePath = "error",
@@ -26,7 +28,8 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new MatrixChannel(
         fields.GetUrl("url"),
         fields.GetSecret("token"),
-        fields.GetValidatedString("room", r => r.StartsWith('!') ? null : "must be a room ID from the room settings, such as !abc:example.org"),
+        fields.GetValidatedString(
+            "room", r => r.StartsWith('!') ? null : "must be a room ID from the room settings, such as !abc:example.org"),
         fields.ReadTlsTrust(),
         dependencies);
 
@@ -52,7 +55,9 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
             ["msgtype"] = "m.text",
             ["body"] = notification.Link.Length == 0 ? text : $"{text}\n{notification.Link}",
             ["format"] = "org.matrix.custom.html",
-            ["formatted_body"] = link.Length == 0 ? html : $"{html}<br><a href=\"{link}\">{NotificationText.GetLinkLabel(notification)}</a>",
+            ["formatted_body"] = link.Length == 0
+                ? html
+                : $"{html}<br><a href=\"{link}\">{NotificationText.GetLinkLabel(notification)}</a>",
 
             // An empty m.mentions object disables legacy mention matching in the message text.
             ["m.mentions"] = new JsonObject(),

@@ -31,7 +31,8 @@ internal sealed partial record NtfyChannel(
     /// </summary>
     private static readonly HttpService Service = new("ntfy", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "code", code => code is not ("40009" or "40010"))));
+        || (status == HttpStatusCode.BadRequest
+            && HttpService.JsonValueMatches(responseBody, "code", code => code is not ("40009" or "40010"))));
 
     public string Destination => $"ntfy topic {Topic} at {Server.DisplayText}";
 
@@ -71,7 +72,8 @@ internal sealed partial record NtfyChannel(
     {
         json.WriteString("topic", Topic);
         json.WriteString("title", TextSanitizer.TruncateUtf8(NotificationText.FormatSubject(notification), MaxTitleBytes));
-        json.WriteString("message", TextSanitizer.TruncateUtf8(NotificationText.FormatBody(notification, MaxListedAlerts), maxMessageBytes));
+        json.WriteString(
+            "message", TextSanitizer.TruncateUtf8(NotificationText.FormatBody(notification, MaxListedAlerts), maxMessageBytes));
         json.WriteNumber("priority", GetPriority(notification));
         if (notification.Link.Length > 0)
         {

@@ -8,7 +8,8 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Pushover or the alerts resolve.
 /// </summary>
 internal sealed record PushoverChannel(
-    WebAddress Server, Secret Token, Secret User, string? Device, bool UseEmergencyPriority, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+    WebAddress Server, Secret Token, Secret User, string? Device, bool UseEmergencyPriority, TlsTrust Tls, ChannelDependencies Dependencies)
+        : IChannel
 {
     private const int MaxMessageLength = 1_024;
     private const int MaxTitleLength = 250;

@@ -42,13 +42,19 @@ internal sealed partial class SmtpSession : SmtpClient
 
     /// <summary>Connects, authenticates and sends the message.</summary>
     public async Task<DeliveryResult> DeliverAsync(
-        EmailChannel channel, string? password, MimeMessage mail, IEnumerable<string> recipients, SecretRedactor redactor, CancellationToken cancellationToken)
+        EmailChannel channel,
+        string? password,
+        MimeMessage mail,
+        IEnumerable<string> recipients,
+        SecretRedactor redactor,
+        CancellationToken cancellationToken)
     {
         var failureDescription = "refused the SMTP session";
         try
         {
             var socket = await OpenSocketAsync(channel.Server, channel.EgressPolicy, cancellationToken).ConfigureAwait(false);
-            await ConnectAsync(socket, channel.Server.Host, channel.Server.Port, ToSocketOptions(channel.Tls), cancellationToken).ConfigureAwait(false);
+            await ConnectAsync(socket, channel.Server.Host, channel.Server.Port, ToSocketOptions(channel.Tls), cancellationToken)
+                .ConfigureAwait(false);
             _isConnected = true;
             if (channel.User is not null)
             {
@@ -68,7 +74,8 @@ internal sealed partial class SmtpSession : SmtpClient
             var reason = $"{(int)e.StatusCode} {e.Message}";
             // A rejected sender is a configuration error, so retry.
             return e.ErrorCode == SmtpErrorCode.SenderNotAccepted ? DeliveryResult.Retry($"server rejected sender {channel.From}: {reason}")
-                : failureDescription == "refused the message" && IsPermanentFailure(e.StatusCode, e.Message) ? DeliveryResult.Rejected($"server {failureDescription}: {reason}")
+                : failureDescription == "refused the message" && IsPermanentFailure(e.StatusCode, e.Message)
+                    ? DeliveryResult.Rejected($"server {failureDescription}: {reason}")
                 : DeliveryResult.Retry($"server {failureDescription}: {reason}");
         }
         catch (ProtocolException e)
@@ -87,7 +94,8 @@ internal sealed partial class SmtpSession : SmtpClient
         {
             // Only suggest tls = none here, because it is not valid with authentication or on an implicit TLS port.
             return DeliveryResult.Retry(
-                $"{_certificateError}; for a local relay with a self-signed certificate, set tls = none or pass --tls none to Seed notify add");
+                $"{_certificateError}; for a local relay with a self-signed certificate, "
+                    + $"set tls = none or pass --tls none to Seed notify add");
         }
         catch (SslHandshakeException e)
         {
@@ -99,7 +107,8 @@ internal sealed partial class SmtpSession : SmtpClient
         {
             // Never fall back to plaintext, because a man-in-the-middle could have stripped the STARTTLS capability.
             return DeliveryResult.Retry(
-                "server does not support STARTTLS; for a local relay without encryption, set tls = none or pass --tls none to Seed notify add");
+                "server does not support STARTTLS; for a local relay without encryption, "
+                    + "set tls = none or pass --tls none to Seed notify add");
         }
 
         return GetDeliveryResult();
@@ -197,11 +206,12 @@ internal sealed partial class SmtpSession : SmtpClient
     /// full mailbox (X.2.2), the mail system (X.3, except X.3.4, message too big) or the network (X.4). For servers without enhanced codes,
     /// such as Exim, relay and authentication errors are detected from the text.
     /// </summary>
-    private static bool IsPermanentFailure(SmtpStatusCode status, string responseText) => (int)status >= 500 && EnhancedStatusCodeRegex().Match(responseText) switch
-    {
-        { Success: false } => !RelayOrAuthErrorRegex().IsMatch(responseText),
-        { Groups: var code } => (code[1].Value, code[2].Value) is not (("7" or "4", _) or ("2", "2") or ("3", not "4")),
-    };
+    private static bool IsPermanentFailure(SmtpStatusCode status, string responseText) =>
+        (int)status >= 500 && EnhancedStatusCodeRegex().Match(responseText) switch
+        {
+            { Success: false } => !RelayOrAuthErrorRegex().IsMatch(responseText),
+            { Groups: var code } => (code[1].Value, code[2].Value) is not (("7" or "4", _) or ("2", "2") or ("3", not "4")),
+        };
 
     /// <summary>
     /// Retries if any recipient failed temporarily. Permanent failures are reported, but only reject the notification if no recipient
@@ -216,7 +226,8 @@ internal sealed partial class SmtpSession : SmtpClient
 
         var reason = string.Join("; ", _rejected.Select(r => $"{r.Recipient}: {(int)r.Reply.StatusCode} {r.Reply.Response}"));
         return _rejected.Any(r => !IsPermanentFailure(r.Reply.StatusCode, r.Reply.Response))
-            ? DeliveryResult.Retry($"server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} recipient {reason}")
+            ? DeliveryResult.Retry(
+                $"server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} recipient {reason}")
             : _accepted.Count > 0 ? DeliveryResult.Delivered($"not delivered to {reason}")
             : DeliveryResult.Rejected($"server rejected recipient {reason}");
     }

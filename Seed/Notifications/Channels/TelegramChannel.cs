@@ -35,7 +35,8 @@ internal sealed partial record TelegramChannel(
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new TelegramChannel(
         fields.GetUrl("url", DefaultApiUrl),
         fields.GetSecret("token"),
-        fields.GetValidatedString("chat", c => ChatIdRegex().IsMatch(c) ? null : "must be a numeric chat ID such as -1001234567890, or a channel @username"),
+        fields.GetValidatedString(
+            "chat", c => ChatIdRegex().IsMatch(c) ? null : "must be a numeric chat ID such as -1001234567890, or a channel @username"),
         fields.GetInt32("topic", 0, 0, int.MaxValue),
         fields.ReadTlsTrust(),
         dependencies);
@@ -43,7 +44,8 @@ internal sealed partial record TelegramChannel(
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpPost.CreateRequest(Server.Resolve(redactor, $"bot{redactor.Resolve(Token)}/sendMessage"), notification, content);
+        using var request = HttpPost.CreateRequest(
+            Server.Resolve(redactor, $"bot{redactor.Resolve(Token)}/sendMessage"), notification, content);
         return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
     }
 

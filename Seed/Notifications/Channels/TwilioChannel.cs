@@ -35,7 +35,8 @@ internal sealed partial record TwilioChannel(
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
     {
-        var account = fields.GetValidatedString("account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID (AC followed by 32 hexadecimal digits)");
+        var account = fields.GetValidatedString(
+            "account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID (AC followed by 32 hexadecimal digits)");
         return new TwilioChannel(
             fields.GetUrl("url", "https://api.twilio.com"),
             account,
@@ -45,7 +46,8 @@ internal sealed partial record TwilioChannel(
                 "from",
                 f => SenderRegex().IsMatch(f)
                     ? null
-                    : "must be a phone number such as +4930123456, an alphanumeric sender ID of up to 11 characters, or a messaging service SID"),
+                    : "must be a phone number such as +4930123456, an alphanumeric sender ID of up to 11 characters, "
+                        + "or a messaging service SID"),
             new Recipients(fields.GetValidatedStrings(
                 "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a phone number in international format, such as +4930123456")),
             fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),

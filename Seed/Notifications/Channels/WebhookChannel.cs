@@ -28,7 +28,8 @@ internal sealed record WebhookChannel(
     private static readonly HttpService SlackService = new("Slack", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest
-            && (responseBody.StartsWith("invalid_payload", StringComparison.Ordinal) || responseBody.StartsWith("no_text", StringComparison.Ordinal))));
+            && (responseBody.StartsWith("invalid_payload", StringComparison.Ordinal)
+                || responseBody.StartsWith("no_text", StringComparison.Ordinal))));
 
     /// <summary>
     /// Mattermost also returns 400 for a deleted webhook. Only the listed error IDs indicate an invalid message (see HandleIncomingWebhook
@@ -37,8 +38,9 @@ internal sealed record WebhookChannel(
     private static readonly HttpService MattermostService = new("Mattermost", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest
-            && HttpService.JsonValueMatches(responseBody, "id", id => id is "web.incoming_webhook.parse.app_error" or "web.incoming_webhook.decode.app_error"
-                or "web.incoming_webhook.text.app_error")));
+            && HttpService.JsonValueMatches(
+                responseBody, "id", id => id is "web.incoming_webhook.parse.app_error" or "web.incoming_webhook.decode.app_error"
+                    or "web.incoming_webhook.text.app_error")));
 
     private HttpService Service => Format switch { Slack => SlackService, Mattermost => MattermostService, _ => HttpService.Generic };
 
@@ -60,7 +62,8 @@ internal sealed record WebhookChannel(
         using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
         if (Authorization is not null && !request.Headers.TryAddWithoutValidation("Authorization", redactor.Resolve(Authorization)))
         {
-            return DeliveryResult.Retry($"{Authorization.Reference} does not contain a valid Authorization header value, such as \"Bearer TOKEN\"");
+            return DeliveryResult.Retry(
+                $"{Authorization.Reference} does not contain a valid Authorization header value, such as \"Bearer TOKEN\"");
         }
 
         return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);

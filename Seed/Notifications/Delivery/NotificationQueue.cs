@@ -42,7 +42,10 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         else if (_pendingKeys.Add(notification.Key) && GetOrCreateQueue(notification.Receiver).Add(notification, now) is { } oldest)
         {
             Complete(new NotificationEnded(
-                oldest.Key, oldest.Receiver, false, $"queue for receiver {oldest.Receiver} is full (max {ReceiverQueue.MaxPendingNotifications} notifications)"));
+                oldest.Key,
+                oldest.Receiver,
+                false,
+                $"queue for receiver {oldest.Receiver} is full (max {ReceiverQueue.MaxPendingNotifications} notifications)"));
         }
     }
 
@@ -84,7 +87,9 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         return dropped.Count;
     }
 
-    /// <summary>Returns the attempts that are due. Each attempt remains in progress until <see cref="CompleteAttempt"/> is called.</summary>
+    /// <summary>
+    /// Returns the attempts that are due. Each attempt remains in progress until <see cref="CompleteAttempt"/> is called.
+    /// </summary>
     public IReadOnlyList<Attempt> StartDueAttempts(TimeSpan now)
     {
         var attempts = new List<Attempt>();
@@ -136,7 +141,8 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         _events.Add(completion);
         _completed[completion.Key] = completion;
         _completionOrder.Enqueue(completion.Key);
-        _ = completion.MessageId.Length > 0 && _firstMessageIdsByThread.TryAdd(Notification.GetThreadId(completion.Key), completion.MessageId);
+        _ = completion.MessageId.Length > 0
+            && _firstMessageIdsByThread.TryAdd(Notification.GetThreadId(completion.Key), completion.MessageId);
         if (_completionOrder.Count > MaxCompletedEntries)
         {
             var oldest = _completionOrder.Dequeue();

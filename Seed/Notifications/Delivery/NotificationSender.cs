@@ -106,7 +106,11 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         }
         else if (deliveryEvent is NotificationEnded { Detail.Length: > 0 } delivered)
         {
-            _log.Warning("Delivered notification {Key} to {Receiver} with a warning: {Warning}", delivered.Key, delivered.Receiver, delivered.Detail);
+            _log.Warning(
+                "Delivered notification {Key} to {Receiver} with a warning: {Warning}",
+                delivered.Key,
+                delivered.Receiver,
+                delivered.Detail);
         }
     }
 

@@ -47,8 +47,8 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     }
 
     /// <summary>
-    /// Returns the next notification that is due, or null if there is none. The notification is in flight until <see cref="CompleteAttempt"/> is
-    /// called.
+    /// Returns the next notification that is due, or null if there is none. The notification is in flight until
+    /// <see cref="CompleteAttempt"/> is called.
     /// </summary>
     public Notification? StartNextAttempt(TimeSpan now)
     {
@@ -83,12 +83,14 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
             // The failure is specific to this notification, so the next one is attempted without a delay.
             _notifications.RemoveAt(index);
             var reason = isExpired ? $"retry timeout exceeded: {delivery.Reason}" : delivery.Reason;
-            return new AttemptResult(pending.Notification, false, reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: true));
+            return new AttemptResult(
+                pending.Notification, false, reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: true));
         }
 
         var delay = retryPolicy.GetDelay(_consecutiveFailures, jitter);
         _notBefore = isStale ? TimeSpan.MinValue : now + (delivery.RetryAfter is { } retryAfter && retryAfter > delay ? retryAfter : delay);
-        return new AttemptResult(null, false, delivery.Reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: delivery.IsConfigError));
+        return new AttemptResult(
+            null, false, delivery.Reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: delivery.IsConfigError));
     }
 
     /// <summary>Clears the failure state of a receiver that was removed from the configuration.</summary>
@@ -97,7 +99,8 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     /// <summary>Removes and returns all notifications that are not in flight.</summary>
     public IReadOnlyList<Notification> Clear()
     {
-        var removed = _notifications.Where(entry => !ReferenceEquals(entry.Notification, InFlight)).Select(entry => entry.Notification).ToList();
+        var removed = _notifications.Where(entry => !ReferenceEquals(entry.Notification, InFlight)).Select(entry => entry.Notification)
+            .ToList();
         _notifications.RemoveAll(entry => !ReferenceEquals(entry.Notification, InFlight));
         return removed;
     }

@@ -19,5 +19,6 @@ internal sealed record RetryPolicy(TimeSpan InitialDelay, TimeSpan MaxDelay, int
 
     /// <summary>Returns a delay that doubles with each failure, with 20% jitter to prevent senders from retrying simultaneously.</summary>
     /// <param name="jitter">A random number between 0 and 1.</param>
-    public TimeSpan GetDelay(int failures, double jitter) => new ExponentialBackoff(InitialDelay, MaxDelay).GetDelay(failures) * (1 + (JitterFactor * ((2 * jitter) - 1)));
+    public TimeSpan GetDelay(int failures, double jitter) =>
+        new ExponentialBackoff(InitialDelay, MaxDelay).GetDelay(failures) * (1 + (JitterFactor * ((2 * jitter) - 1)));
 }

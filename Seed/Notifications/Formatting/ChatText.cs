@@ -18,12 +18,15 @@ internal static class ChatText
     {
         escape ??= line => line;
         var subject = $"{boldMarker}{escape(NotificationText.FormatSubject(notification))}{boldMarker}";
-        return subject + FormatBody(notification, maxLength - subject.Length, escape, NotificationText.SubjectContainsAlertText(notification) ? 1 : 0);
+        return subject
+            + FormatBody(notification, maxLength - subject.Length, escape, NotificationText.SubjectContainsAlertText(notification) ? 1 : 0);
     }
 
     /// <summary>Formats a notification for services that display the subject as a separate title. The result is never empty.</summary>
     public static string FormatWithoutSubject(Notification notification, int maxLength) =>
-        FormatBody(notification, maxLength, line => line, listedCount: 0) is { Length: > 0 } text ? text[1..] : NotificationText.FormatTitle(notification);
+        FormatBody(notification, maxLength, line => line, listedCount: 0) is { Length: > 0 } text
+            ? text[1..]
+            : NotificationText.FormatTitle(notification);
 
     private static string FormatBody(Notification notification, int maxLength, Func<string, string> escape, int listedCount)
     {
@@ -44,6 +47,8 @@ internal static class ChatText
             listedCount++;
         }
 
-        return text.Append(NotificationText.FormatOmittedCount(notification, listedCount) is { } overflowLine ? $"\n{escape(overflowLine)}" : "").Append(footer).ToString();
+        return text.Append(NotificationText.FormatOmittedCount(notification, listedCount) is { } overflowLine
+            ? $"\n{escape(overflowLine)}"
+            : "").Append(footer).ToString();
     }
 }

@@ -17,7 +17,8 @@ internal static class MailMessage
     /// <summary>The maximum number of alerts listed in an email. Additional alerts are reported only as a count.</summary>
     private const int MaxListedAlerts = 500;
 
-    public static MimeMessage Create(Notification notification, string from, IEnumerable<string> to, MailSubject subject = MailSubject.Title)
+    public static MimeMessage Create(
+        Notification notification, string from, IEnumerable<string> to, MailSubject subject = MailSubject.Title)
     {
         if (notification.Report is { } report)
         {
@@ -88,13 +89,17 @@ internal static class MailMessage
     private static string EscapeEncodedWords(string subject) => subject.Replace("=?", "=\u200b?", StringComparison.Ordinal);
 
     private static string GetAlertGroupId(Notification notification) =>
-        notification.GroupId.Length > 0 ? notification.GroupId : notification.Alerts is [var firstAlert, ..] ? firstAlert.Id : notification.Key;
+        notification.GroupId.Length > 0
+            ? notification.GroupId
+            : notification.Alerts is [var firstAlert, ..] ? firstAlert.Id : notification.Key;
 
     /// <summary>
     /// Derives the thread ID from the notification key, because alert group IDs are reused after the data directory is recreated.
     /// </summary>
     private static string GetThreadId(Notification notification) =>
-        notification.Key.IndexOf('/', StringComparison.Ordinal) is > 0 and var end ? notification.Key[..end] : GetAlertGroupId(notification);
+        notification.Key.IndexOf('/', StringComparison.Ordinal) is > 0 and var end
+            ? notification.Key[..end]
+            : GetAlertGroupId(notification);
 
     private static TextPart CreateTextPart(string subtype, string text) =>
         new(subtype) { Text = text, ContentTransferEncoding = ContentEncoding.QuotedPrintable };

@@ -21,7 +21,8 @@ internal static class Markdown
         {
             // A backslash before a letter or digit is already literal.
             var next = i + 1 < text.Length ? text[i + 1] : ' ';
-            var shouldEscape = EscapableChars.Contains(text[i], StringComparison.Ordinal) && !(text[i] == '\\' && char.IsAsciiLetterOrDigit(next));
+            var shouldEscape = EscapableChars.Contains(text[i], StringComparison.Ordinal)
+                && !(text[i] == '\\' && char.IsAsciiLetterOrDigit(next));
             _ = shouldEscape ? builder.Append('\\') : builder;
             builder.Append(text[i]);
             if (PrefixChars.Contains(text[i], StringComparison.Ordinal) && next != ' ')

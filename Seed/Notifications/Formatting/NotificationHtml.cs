@@ -11,12 +11,15 @@ internal static class NotificationHtml
         var html = new StringBuilder();
         html.Append("<!DOCTYPE html>\n<html><head><meta charset=\"utf-8\"></head>\n<body style=\"font-family:sans-serif;color:#222\">\n");
         html.Append("<p style=\"border-left:6px solid ").Append(GetColor(notification)).Append(";padding:6px 10px;font-size:115%\"><b>")
-            .Append(Encode(NotificationText.FormatPrefix(notification))).Append("</b> ").Append(Encode(NotificationText.FormatTitle(notification)))
-            .Append("<br><span style=\"font-size:85%\">").Append(NotificationText.FormatTime(notification.Timestamp)).Append("</span></p>\n");
+            .Append(Encode(NotificationText.FormatPrefix(notification))).Append("</b> ")
+            .Append(Encode(NotificationText.FormatTitle(notification)))
+            .Append("<br><span style=\"font-size:85%\">").Append(NotificationText.FormatTime(notification.Timestamp))
+            .Append("</span></p>\n");
         html.Append("<table cellpadding=\"4\" style=\"border-collapse:collapse;font-size:95%\">\n");
         foreach (var alert in notification.Alerts.Take(maxAlerts))
         {
-            html.Append("<tr style=\"border-top:1px solid #ddd;vertical-align:top\"><td><b>").Append(Encode(NotificationText.FormatNodeName(alert)))
+            html.Append("<tr style=\"border-top:1px solid #ddd;vertical-align:top\"><td><b>")
+                .Append(Encode(NotificationText.FormatNodeName(alert)))
                 .Append("</b></td><td>").Append(Encode(NotificationText.FormatAlertLine(alert)))
                 .Append("<br><span style=\"color:#777;font-size:85%\">").Append(Encode(NotificationText.FormatAlertDetails(alert)))
                 .Append("</span></td></tr>\n");

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Evaluation;
-
 namespace ClusterMonitor.Seed.Notifications.Formatting;
 
 /// <summary>Formats notifications as plain text. The text is sanitized here, so channels only need to escape their own markup.</summary>
@@ -17,11 +15,13 @@ internal static class NotificationText
     /// Formats a one-line summary such as <c>CRITICAL: web-1: /var is 93% full</c>. Delayed notifications include the event time.
     /// </summary>
     public static string FormatSubject(Notification notification) =>
-        $"{FormatPrefix(notification)}: {FormatTitle(notification)}{(notification.IsLate ? $" ({FormatTime(notification.Timestamp)})" : "")}";
+        $"{FormatPrefix(notification)}: "
+            + $"{FormatTitle(notification)}{(notification.IsLate ? $" ({FormatTime(notification.Timestamp)})" : "")}";
 
     /// <summary>Returns true if the notification has a single alert and the subject already contains the alert text.</summary>
     public static bool SubjectContainsAlertText(Notification notification) =>
-        notification is { TruncatedAlerts: 0, Alerts: [var alert] } && FormatTitle(notification).Contains(TextSanitizer.ToSingleLine(alert.Text), StringComparison.Ordinal);
+        notification is { TruncatedAlerts: 0, Alerts: [var alert] }
+            && FormatTitle(notification).Contains(TextSanitizer.ToSingleLine(alert.Text), StringComparison.Ordinal);
 
     /// <summary>Returns the title without the severity or status prefix.</summary>
     public static string FormatTitle(Notification notification)
@@ -122,13 +122,15 @@ internal static class NotificationText
     public static string? FormatAcknowledgeHint(Notification notification) =>
         FormatAcknowledgeCommand(notification) is { } command ? $"Acknowledge: {command}" : null;
 
-    public static string? FormatLinkLine(Notification notification) => notification.Link.Length == 0 ? null : $"Details: {notification.Link}";
+    public static string? FormatLinkLine(Notification notification) =>
+        notification.Link.Length == 0 ? null : $"Details: {notification.Link}";
 
     /// <summary>Returns the label for a button or link that opens the alerts in the web UI.</summary>
     public static string GetLinkLabel(Notification notification) =>
         FormatAcknowledgeCommand(notification) is null ? "View in browser" : "View or acknowledge";
 
-    public static string FormatNodeName(AlertInfo alert) => alert.NodeId == AlertKey.SeedNode ? "" : TextSanitizer.ToSingleLine(alert.Node, MaxNameLength);
+    public static string FormatNodeName(AlertInfo alert) =>
+        alert.NodeId == AlertKey.SeedNode ? "" : TextSanitizer.ToSingleLine(alert.Node, MaxNameLength);
 
     /// <summary>Returns the state name, such as <c>firing</c> or <c>resolved</c>, or <c>test</c> for a test notification.</summary>
     public static string FormatState(AlertInfo alert) => alert.State == AlertState.Unspecified ? "test" : alert.State.Word();

@@ -23,7 +23,9 @@ internal static class SmsFormatter
     public static string Format(Notification notification, int maxLength)
     {
         var text = BuildText(notification, maxLength, CountSeptets);
-        return IsGsm(text) ? text : BuildText(notification, maxLength <= 160 ? 70 : (maxLength + GsmSegmentLength - 1) / GsmSegmentLength * UnicodeSegmentLength, t => t.Length);
+        return IsGsm(text) ? text : BuildText(notification, maxLength <= 160
+            ? 70
+            : (maxLength + GsmSegmentLength - 1) / GsmSegmentLength * UnicodeSegmentLength, t => t.Length);
     }
 
     private static string BuildText(Notification notification, int maxLength, Func<string, int> measure)

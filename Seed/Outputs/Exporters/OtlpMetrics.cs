@@ -49,7 +49,8 @@ internal static class OtlpMetrics
                     CreateStringAttribute("host.name", node.Name),
                     CreateStringAttribute("host.id", sample.Latest.NodeId),
                     CreateStringAttribute("os.description", node.Os),
-                    node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => CreateStringAttribute("clustermonitor.label." + l.Key, l.Value)),
+                    node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)
+                        .Select(l => CreateStringAttribute("clustermonitor.label." + l.Key, l.Value)),
                 },
             },
             ScopeMetrics = { scope },
@@ -68,7 +69,8 @@ internal static class OtlpMetrics
         for (var i = 0; i < descriptors.Length; i++)
         {
             var descriptor = descriptors[i];
-            if (values[i] == MetricValue.Missing || rates.IsRate(i) || (hasPerCoreSeries && descriptor.Name == CpuMetricName && !IsPerCoreSeries(descriptor)))
+            if (values[i] == MetricValue.Missing || rates.IsRate(i)
+                || (hasPerCoreSeries && descriptor.Name == CpuMetricName && !IsPerCoreSeries(descriptor)))
             {
                 continue;
             }
@@ -92,7 +94,8 @@ internal static class OtlpMetrics
 
     private const string CpuMetricName = "system.cpu.utilization";
 
-    private static bool IsPerCoreSeries(MetricDescriptor descriptor) => descriptor.Name == CpuMetricName && descriptor.Attribute("cpu") is not null;
+    private static bool IsPerCoreSeries(MetricDescriptor descriptor) =>
+        descriptor.Name == CpuMetricName && descriptor.Attribute("cpu") is not null;
 
     private static Metric CreateMetric(MetricDescriptor descriptor)
     {
@@ -138,7 +141,8 @@ internal static class OtlpMetrics
         return point;
     }
 
-    private static KeyValue CreateStringAttribute(string key, string value) => new() { Key = key, Value = new AnyValue { StringValue = value } };
+    private static KeyValue CreateStringAttribute(string key, string value) =>
+        new() { Key = key, Value = new AnyValue { StringValue = value } };
 
     private static ulong ToNanoseconds(long ms) => (ulong)Math.Max(0, ms) * 1_000_000;
 }

@@ -83,7 +83,8 @@ internal static class OtlpNames
     public static string MapAttributeName(string metric, string key) => FindMapping(s_attributeNames, metric, key) ?? key;
 
     /// <summary>Maps the CPU mode <c>irq</c> to its name in the semantic conventions. Other values are returned unchanged.</summary>
-    public static string MapAttributeValue(string attribute, string value) => (attribute, value) == ("cpu.mode", "irq") ? "interrupt" : value;
+    public static string MapAttributeValue(string attribute, string value) =>
+        (attribute, value) == ("cpu.mode", "irq") ? "interrupt" : value;
 
     private static string? FindMapping((string Metrics, string Key, string Name)[] table, string metric, string key)
     {

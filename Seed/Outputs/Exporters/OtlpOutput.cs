@@ -44,7 +44,8 @@ internal sealed record OtlpOutput(
             fields.GetUrl("url"),
             headers,
             fields.ReadTlsTrust(),
-            SampleIntervalSetting.Read(fields) ?? throw fields.InvalidValueError("samples", "an interval such as 10s (OTLP outputs only send samples)"),
+            SampleIntervalSetting.Read(fields)
+                ?? throw fields.InvalidValueError("samples", "an interval such as 10s (OTLP outputs only send samples)"),
             dependencies);
     }
 
@@ -97,7 +98,8 @@ internal sealed record OtlpOutput(
         using var response = await PostAsync(http, body, compress, run.Redactor, cancellationToken).ConfigureAwait(false);
         if (response.IsSuccessStatusCode)
         {
-            return (await ReadPartialSuccessAsync(response, cancellationToken).ConfigureAwait(false), compress ? GzipSupport.Supported : gzip);
+            return (await ReadPartialSuccessAsync(response, cancellationToken).ConfigureAwait(false),
+                compress ? GzipSupport.Supported : gzip);
         }
 
         var errorMessage = await FormatErrorAsync(response, cancellationToken).ConfigureAwait(false);
@@ -107,7 +109,8 @@ internal sealed record OtlpOutput(
             if (HttpPost.GetRetryAfter(response.Headers, run.Time) is { } retryAfter)
             {
                 run.ReportError($"{Description}: {errorMessage}; server requested a retry after {retryAfter.TotalSeconds:0}s");
-                await Task.Delay(retryAfter < s_maxRetryAfter ? retryAfter : s_maxRetryAfter, run.Time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(retryAfter < s_maxRetryAfter ? retryAfter : s_maxRetryAfter, run.Time, cancellationToken)
+                    .ConfigureAwait(false);
             }
 
             throw new OutputException(errorMessage);
@@ -117,17 +120,20 @@ internal sealed record OtlpOutput(
         {
             // OTLP forbids retrying any other status code, but receivers without gzip support return a variety of errors, so retry once
             // without compression.
-            using var uncompressedResponse = await PostAsync(http, body, compress: false, run.Redactor, cancellationToken).ConfigureAwait(false);
+            using var uncompressedResponse = await PostAsync(http, body, compress: false, run.Redactor, cancellationToken)
+                .ConfigureAwait(false);
             if (uncompressedResponse.IsSuccessStatusCode)
             {
-                return (await ReadPartialSuccessAsync(uncompressedResponse, cancellationToken).ConfigureAwait(false), GzipSupport.Unsupported);
+                return (await ReadPartialSuccessAsync(uncompressedResponse, cancellationToken).ConfigureAwait(false),
+                    GzipSupport.Unsupported);
             }
         }
 
         return ($"{Description}: {errorMessage}", gzip);
     }
 
-    private async Task<HttpResponseMessage> PostAsync(HttpClient http, byte[] body, bool compress, SecretRedactor redactor, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> PostAsync(
+        HttpClient http, byte[] body, bool compress, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var uri = Address.Resolve(redactor);
         using var content = new ByteArrayContent(compress ? Compress(body) : body);
@@ -182,9 +188,12 @@ internal sealed record OtlpOutput(
     /// <summary>Returns a message that describes the rejected data points, or an empty string if all were accepted.</summary>
     private async Task<string> ReadPartialSuccessAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        var partialSuccess = ParseOrDefault(ExportMetricsServiceResponse.Parser, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
+        var partialSuccess = ParseOrDefault(
+            ExportMetricsServiceResponse.Parser, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
             ?.PartialSuccess;
-        return partialSuccess is { RejectedDataPoints: > 0 } ? $"{Description}: server rejected {partialSuccess.RejectedDataPoints} data point(s): {partialSuccess.ErrorMessage}" : "";
+        return partialSuccess is { RejectedDataPoints: > 0 }
+            ? $"{Description}: server rejected {partialSuccess.RejectedDataPoints} data point(s): {partialSuccess.ErrorMessage}"
+            : "";
     }
 
     private static async Task<string> FormatErrorAsync(HttpResponseMessage response, CancellationToken cancellationToken)

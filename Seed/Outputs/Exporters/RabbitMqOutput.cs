@@ -53,7 +53,12 @@ internal sealed record RabbitMqOutput(
         session.OnBlocked = reason => run.ReportError($"{Description}: publishing is blocked by the broker: {reason}");
         await SendTestAsync(session, cancellationToken).ConfigureAwait(false);
         run.ReportSuccess();
-        Task[] loops = [session.WaitForShutdownAsync(linkedSource.Token), SendEventsAsync(run, session, linkedSource.Token), SendSamplesAsync(run, session, linkedSource.Token)];
+        Task[] loops =
+        [
+            session.WaitForShutdownAsync(linkedSource.Token),
+            SendEventsAsync(run, session, linkedSource.Token),
+            SendSamplesAsync(run, session, linkedSource.Token),
+        ];
         var rpcTask = IsRpcEnabled ? StartRpcConsumerAsync(run, session, linkedSource.Token) : Task.CompletedTask;
         try
         {
@@ -86,7 +91,8 @@ internal sealed record RabbitMqOutput(
         {
             try
             {
-                await session.StartConsumerAsync(request => RpcRequestHandler.HandleAsync(request, run, cancellationToken), cancellationToken).ConfigureAwait(false);
+                await session.StartConsumerAsync(
+                    request => RpcRequestHandler.HandleAsync(request, run, cancellationToken), cancellationToken).ConfigureAwait(false);
                 run.SetDegraded("");
                 return;
             }

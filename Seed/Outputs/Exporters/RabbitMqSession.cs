@@ -123,7 +123,8 @@ internal sealed class RabbitMqSession : IAsyncDisposable
 
     /// <summary>Publishes a message and waits for the publisher confirmation.</summary>
     /// <param name="isPersistent">Whether the message survives a broker restart in durable queues.</param>
-    public async Task SendAsync(ImmutableArray<string> topic, string id, byte[] json, bool isPersistent, CancellationToken cancellationToken)
+    public async Task SendAsync(
+        ImmutableArray<string> topic, string id, byte[] json, bool isPersistent, CancellationToken cancellationToken)
     {
         // Dots separate the segments of a routing key, so they are only allowed in the last segment, which is a name.
         var segments = topic.Select((segment, i) => i == topic.Length - 1 ? segment : segment.Replace('.', '-'));
@@ -147,7 +148,9 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         catch (TimeoutException e)
         {
             throw new OutputException(
-                _blockedReason is { } reason ? $"publishing is blocked by the broker: {reason}" : $"timed out after {s_confirmTimeout.TotalSeconds}s waiting for a publisher confirmation", e);
+                _blockedReason is { } reason
+                    ? $"publishing is blocked by the broker: {reason}"
+                    : $"timed out after {s_confirmTimeout.TotalSeconds}s waiting for a publisher confirmation", e);
         }
         catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
@@ -164,16 +167,23 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     {
         try
         {
-            if (await ExistsAsync(c => c.QueueDeclarePassiveAsync(RequestQueueName, cancellationToken), cancellationToken).ConfigureAwait(false))
+            if (await ExistsAsync(c => c.QueueDeclarePassiveAsync(RequestQueueName, cancellationToken), cancellationToken)
+                .ConfigureAwait(false))
             {
                 return;
             }
 
             // RabbitMQ 4.3 rejects queues that are neither durable nor exclusive. x-expires removes the queue if it never gets a consumer.
-            var queueArguments = new Dictionary<string, object?> { ["x-message-ttl"] = 5_000, ["x-max-length"] = 1_000, ["x-expires"] = 60_000 };
+            var queueArguments = new Dictionary<string, object?>
+            {
+                ["x-message-ttl"] = 5_000,
+                ["x-max-length"] = 1_000,
+                ["x-expires"] = 60_000,
+            };
             await using var channel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
             await channel.QueueDeclareAsync(
-                RequestQueueName, durable: true, exclusive: false, autoDelete: true, queueArguments, cancellationToken: cancellationToken).ConfigureAwait(false);
+                RequestQueueName, durable: true, exclusive: false, autoDelete: true, queueArguments, cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {
@@ -203,7 +213,8 @@ internal sealed class RabbitMqSession : IAsyncDisposable
                         AppId = "clustermonitor",
                     };
                     await channel.BasicPublishAsync(
-                        "", replyTo, mandatory: false, properties, await handler(body).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+                        "", replyTo, mandatory: false, properties, await handler(body).ConfigureAwait(false), cancellationToken)
+                        .ConfigureAwait(false);
                 }
 
                 await channel.BasicAckAsync(delivery.DeliveryTag, multiple: false, cancellationToken).ConfigureAwait(false);
@@ -240,8 +251,10 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         // Check passively first, so that a user without configure permission can use an exchange created by an administrator.
         if (!await ExistsAsync(c => c.ExchangeDeclarePassiveAsync(_exchange, cancellationToken), cancellationToken).ConfigureAwait(false))
         {
-            await using var declareChannel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-            await declareChannel.ExchangeDeclareAsync(_exchange, ExchangeType.Topic, durable: true, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await using var declareChannel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
+            await declareChannel.ExchangeDeclareAsync(_exchange, ExchangeType.Topic, durable: true, cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
         }
 
         var channelOptions = new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
@@ -267,7 +280,8 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     private static string? GetErrorMessage(Exception e) => e switch
     {
         AuthenticationFailureException => $"authentication failed ({e.Message})",
-        PossibleAuthenticationFailureException => "the broker closed the connection during login; check that the user has access to the vhost",
+        PossibleAuthenticationFailureException =>
+            "the broker closed the connection during login; check that the user has access to the vhost",
         OperationInterruptedException { ShutdownReason.ReplyText: { Length: > 0 } text } => text,
         PublishException => "the broker rejected a message",
         BrokerUnreachableException { InnerException: AggregateException { InnerExceptions: [var first, ..] } } =>

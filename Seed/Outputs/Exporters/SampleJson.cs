@@ -14,7 +14,8 @@ internal static class SampleJson
             writer.WriteStartObject();
             writer.WriteString(
                 "time",
-                TimestampFormat.ToDateTimeOffset(sample.Latest.Sample.TimeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
+                TimestampFormat.ToDateTimeOffset(sample.Latest.Sample.TimeMs)
+                    .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
             writer.WriteString("node", sample.Node.Name);
             writer.WriteString("id", sample.Latest.NodeId);
             writer.WriteStartArray("metrics");

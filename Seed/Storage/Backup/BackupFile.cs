@@ -59,7 +59,8 @@ internal static class BackupFile
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"failed to back up {database ?? folder.Path} to {file}: {e.Message}; free up disk space or choose a different path", e);
+            throw new UserError(
+                $"failed to back up {database ?? folder.Path} to {file}: {e.Message}; free up disk space or choose a different path", e);
         }
         finally
         {
@@ -163,12 +164,15 @@ internal static class BackupFile
                 $"Restored the keys and settings in {folder.Path}",
                 hasHistory
                     ? "The history was not restored because this seed uses PostgreSQL. Use pg_restore to restore the database"
-                    : "This backup does not include the history, which is stored in PostgreSQL. Configure the seed to use that database before starting it",
+                    : "This backup does not include the history, which is stored in PostgreSQL. "
+                        + "Configure the seed to use that database before starting it",
             ];
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)
         {
-            throw new UserError($"failed to restore {target} from {file}: {e.Message}; the previous database is unchanged or was renamed in the same directory", e);
+            throw new UserError(
+                $"failed to restore {target} from {file}: {e.Message}; "
+                    + $"the previous database is unchanged or was renamed in the same directory", e);
         }
         finally
         {
@@ -247,7 +251,8 @@ internal static class BackupFile
         HistoryDatabase.Execute(connection, "PRAGMA journal_mode = DELETE");
         using var transaction = connection.BeginTransaction();
         HistoryDatabase.Execute(
-            connection, $"CREATE TABLE {FilesTable}(path TEXT NOT NULL PRIMARY KEY, mode INTEGER NOT NULL, data BLOB NOT NULL, sha256 BLOB)");
+            connection,
+            $"CREATE TABLE {FilesTable}(path TEXT NOT NULL PRIMARY KEY, mode INTEGER NOT NULL, data BLOB NOT NULL, sha256 BLOB)");
         foreach (var file in files)
         {
             using var insert = connection.CreateCommand();

@@ -21,10 +21,12 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
         _folder = folder;
         _fleet = fleet;
         Receive<Poll>(_ => OnPoll(pollInterval));
-        Receive<BackupSucceeded>(saved => ReportDatabaseLoss($"a backup was saved to {saved.File}. Stop the seed, {FormatRestoreHint(folder, saved.File)}"));
+        Receive<BackupSucceeded>(
+            saved => ReportDatabaseLoss($"a backup was saved to {saved.File}. Stop the seed, {FormatRestoreHint(folder, saved.File)}"));
         Receive<BackupFailed>(failed =>
         {
-            ReportDatabaseLoss($"{failed.Error}. Free up disk space or grant write permission; otherwise, all data will be lost when the seed stops");
+            ReportDatabaseLoss(
+                $"{failed.Error}. Free up disk space or grant write permission; otherwise, all data will be lost when the seed stops");
             SchedulePoll(pollInterval);
         });
     }
@@ -61,7 +63,8 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
         catch (UnauthorizedAccessException e) when (!_hasLoggedUnreadableFiles)
         {
             _hasLoggedUnreadableFiles = true;
-            _log.Warning("Failed to read {Folder}; its keys cannot be recovered if the directory is deleted: {Error}", _folder.Path, e.Message);
+            _log.Warning(
+                "Failed to read {Folder}; its keys cannot be recovered if the directory is deleted: {Error}", _folder.Path, e.Message);
         }
         catch (UnauthorizedAccessException)
         {
@@ -75,7 +78,8 @@ internal sealed class DatabaseWatch : ReceiveActor, IWithTimers
     {
         _log.Error("Database {File} was deleted or moved while the seed was running: {Detail}", _recovery.FilePath, detail);
         _fleet.Tell(
-            new WarningRaised(WarningSource, $"database {_recovery.FilePath} was deleted or moved while the seed was running: {detail}"), Self);
+            new WarningRaised(WarningSource, $"database {_recovery.FilePath} was deleted or moved while the seed was running: {detail}"),
+            Self);
     }
 
     private readonly record struct Poll;

@@ -32,7 +32,8 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
     public string FilePath { get; }
     public string? BackupPath { get; private set; }
 
-    public bool IsDeletedOrMoved => FileControl(_connection.Handle!.DangerousGetHandle(), "main", FileHasMoved, out var moved) == 0 && moved != 0;
+    public bool IsDeletedOrMoved =>
+        FileControl(_connection.Handle!.DangerousGetHandle(), "main", FileHasMoved, out var moved) == 0 && moved != 0;
 
     /// <summary>Caches the other files that a backup requires, such as keys and rules, in case they are also deleted.</summary>
     /// <exception cref="UnauthorizedAccessException">A file cannot be read.</exception>
@@ -53,7 +54,8 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
     public string SaveBackup()
     {
         var file = BackupPath
-            ?? Path.Combine(_folder.Path, $"saved-{_timeProvider.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.backup");
+            ?? Path.Combine(
+                _folder.Path, $"saved-{_timeProvider.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.backup");
         try
         {
             _folder.Create(_folder.SeedDirectory);
@@ -79,7 +81,9 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
             // The first column is 1 if another connection blocked the checkpoint. See
             // https://www.sqlite.org/pragma.html#pragma_wal_checkpoint.
             _ = BackupFile.QueryScalar(_connection, "PRAGMA busy_timeout = 5000");
-            return BackupFile.QueryScalar(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0" ? null : "the database is in use by another process";
+            return BackupFile.QueryScalar(_connection, "PRAGMA wal_checkpoint(TRUNCATE)") == "0"
+                ? null
+                : "the database is in use by another process";
         }
         catch (SqliteException e)
         {

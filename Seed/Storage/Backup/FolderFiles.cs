@@ -91,7 +91,8 @@ internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyLi
         foreach (var child in Directory.GetDirectories(path))
         {
             var name = Path.GetFileName(child);
-            if (name == "lost+found" || (depth == 0 && name.StartsWith(PreRestorePrefix, StringComparison.Ordinal)) || IsLinkToParent(child))
+            if (name == "lost+found" || (depth == 0 && name.StartsWith(PreRestorePrefix, StringComparison.Ordinal))
+                || IsLinkToParent(child))
             {
                 continue;
             }
@@ -120,7 +121,8 @@ internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyLi
 
     /// <summary>Returns true for files managed by the application, which are exempt from the size limits.</summary>
     private static bool IsManagedFile(DataFolder folder, string path) => path == folder.RulesFile || path == folder.ChecksFile
-        || new[] { folder.CaDirectory, folder.SeedDirectory, folder.AgentsDirectory, folder.DashboardDirectory }.Any(f => IsInside(f, path));
+        || new[] { folder.CaDirectory, folder.SeedDirectory, folder.AgentsDirectory, folder.DashboardDirectory }.Any(
+            f => IsInside(f, path));
 
     private static bool IsDatabaseFile(string database, string path) =>
         path == database || path.StartsWith(database + "-", StringComparison.Ordinal);

@@ -27,7 +27,12 @@ internal sealed partial class FolderRestore
 
         // Backups from earlier versions contain lock files.
         _files = files.Where(f => FolderFiles.ShouldInclude(GetFullPath(f))).ToDictionary(GetFullPath, StringComparer.Ordinal);
-        _identityFiles = [Path.Combine(folder.CaDirectory, "ca.key"), Path.Combine(folder.CaDirectory, "ca.crt"), folder.SeedCertificate.CaCertificate];
+        _identityFiles =
+        [
+            Path.Combine(folder.CaDirectory, "ca.key"),
+            Path.Combine(folder.CaDirectory, "ca.crt"),
+            folder.SeedCertificate.CaCertificate,
+        ];
         var comparable = _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path)).ToList();
         IsOtherInstallation = comparable.Count > 0 && comparable.TrueForAll(DiffersFromBackup);
     }
@@ -47,7 +52,8 @@ internal sealed partial class FolderRestore
             if (!File.Exists(path))
             {
                 _folder.Create(Path.GetDirectoryName(path)!);
-                FileModes.WriteAtomically(path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
+                FileModes.WriteAtomically(
+                    path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
             }
             else if (DiffersFromBackup(path))
             {

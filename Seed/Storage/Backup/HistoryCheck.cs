@@ -130,13 +130,16 @@ internal sealed class HistoryCheck(SqliteConnection connection)
                 {
                     AddMessage(
                         _problems,
-                        $"availability history of {changed.NodeId}: transition at {changed.TimeMs} starts from {changed.From.Word()}, but the previous state was "
+                        $"availability history of {changed.NodeId}: transition at {changed.TimeMs} starts from {changed.From.Word()}, "
+                            + $"but the previous state was "
                             + $"{previous.To.Word()}");
                 }
 
                 if (previous is not null && changed.TimeMs < previous.TimeMs)
                 {
-                    AddMessage(_problems, $"availability history of {changed.NodeId}: out-of-order timestamp {changed.TimeMs} after {previous.TimeMs}");
+                    AddMessage(
+                        _problems,
+                        $"availability history of {changed.NodeId}: out-of-order timestamp {changed.TimeMs} after {previous.TimeMs}");
                 }
 
                 _lastStateChanges[changed.NodeId] = changed;

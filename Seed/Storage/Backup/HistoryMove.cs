@@ -2,7 +2,6 @@ using System.Data.Common;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Certificates;
-using Microsoft.Data.Sqlite;
 using Npgsql;
 using NpgsqlTypes;
 
@@ -53,7 +52,8 @@ internal sealed class HistoryMove(HistoryDatabase sourceDatabase, HistoryDatabas
         using var transaction = target.BeginTransaction();
         if (!targetDatabase.IsEmpty())
         {
-            throw new UserError("the target PostgreSQL database already contains history; specify an empty database (no changes were made)");
+            throw new UserError(
+                "the target PostgreSQL database already contains history; specify an empty database (no changes were made)");
         }
 
         var totalRows = Tables.Sum(t => HistoryDatabase.QueryInt64(source, $"SELECT COUNT(*) FROM {t.Table}"));
@@ -97,7 +97,8 @@ internal sealed class HistoryMove(HistoryDatabase sourceDatabase, HistoryDatabas
         // Read the name from the certificate, because the seed may have been named with a command-line option.
         using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
         var otherSeeds = seeds.Where(s => s.Name != CertificateNames.GetName(certificate)).Select(s => $"{s.Name} at {s.Addresses[^1]}");
-        return $"The following seeds still use a local database: {string.Join(", ", otherSeeds)}. Set the same {SeedStorage.StoreKey} on each seed and "
+        return $"The following seeds still use a local database: {string.Join(", ", otherSeeds)}. "
+            + $"Set the same {SeedStorage.StoreKey} on each seed and "
             + "restart it, or remove it with `Seed cert revoke NAME`. Until then, these seeds exit with code 2 or, if they run an older "
             + "release, send duplicate notifications";
     }

@@ -62,7 +62,8 @@ internal sealed class ProgressLine : IDisposable
             var filledWidth = (int)(fraction * BarWidth);
             var elapsed = _context.Time.GetElapsedTime(_startTimestamp);
             _context.Error.Write(
-                $"\r{_label} [{new string('#', filledWidth)}{new string('-', BarWidth - filledWidth)}] {fraction * 100,3:0}% {elapsed.TotalSeconds:0}s");
+                $"\r{_label} [{new string('#', filledWidth)}{new string('-', BarWidth - filledWidth)}] {fraction * 100,3:0}% "
+                    + $"{elapsed.TotalSeconds:0}s");
             _isDrawn = true;
         }
     }

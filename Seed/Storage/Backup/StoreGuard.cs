@@ -71,14 +71,17 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
 
         if (metadata.GetOrAdd(StoreMetadata.CaFingerprintKey, fingerprint) is var storedFingerprint && storedFingerprint != fingerprint)
         {
-            metadata.Set(StoreMetadata.CaFingerprintKey, CanReplaceCa(storedFingerprint, database) ? fingerprint : throw CreateClusterMismatchError());
+            metadata.Set(StoreMetadata.CaFingerprintKey, CanReplaceCa(storedFingerprint, database)
+                ? fingerprint
+                : throw CreateClusterMismatchError());
         }
 
         try
         {
             if (ReadMarker() != fingerprint)
             {
-                var text = $"# This seed stores its history in the database configured in {SeedStorage.StoreKey}. CA fingerprint:\n{fingerprint}\n";
+                var text = $"# This seed stores its history in the database configured in {SeedStorage.StoreKey}. "
+                    + $"CA fingerprint:\n{fingerprint}\n";
                 FileModes.WriteAtomically(folder.StoreMarkerFile, Encoding.UTF8.GetBytes(text), FileModes.OwnerFile);
             }
         }
@@ -111,8 +114,9 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         !SeedTrust.IsJoinedSeed(folder) && ReadMarker() == storedFingerprint && !new SeedTable(database).IsInUse();
 
     /// <summary>Checks ownership of a database from an earlier release, which stores a name but no fingerprint.</summary>
-    private bool BelongsToCluster(string clusterName, string seedName) => File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (seedName == clusterName
-        || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));
+    private bool BelongsToCluster(string clusterName, string seedName) =>
+        File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (seedName == clusterName
+            || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));
 
     private UserError CreateClusterMismatchError() => new(
         $"the PostgreSQL database belongs to another cluster (its CA differs from the CA in {folder.Path}). To add this seed to that "

@@ -80,7 +80,8 @@ internal sealed class EventWriter<TState> : ReceivePersistentActor
             }
             else
             {
-                _log.Warning("Failed to save a snapshot for {PersistenceId}; will retry: {Error}", PersistenceId, DatabaseErrors.Describe(f.Cause));
+                _log.Warning(
+                    "Failed to save a snapshot for {PersistenceId}; will retry: {Error}", PersistenceId, DatabaseErrors.Describe(f.Cause));
             }
         });
         Command<DeleteMessagesFailure>(f => _log.Warning(

@@ -22,7 +22,8 @@ internal sealed record LegacyComponentHistory(long UntilMs, IReadOnlyDictionary<
             using var document = JsonDocument.Parse(File.ReadAllBytes(path));
             return new LegacyComponentHistory(
                 GetInt64(document.RootElement, "until_ms"),
-                document.RootElement.GetProperty("services").EnumerateArray().ToDictionary(s => s.GetProperty("name").GetString()!, ParseHistory));
+                document.RootElement.GetProperty("services").EnumerateArray()
+                    .ToDictionary(s => s.GetProperty("name").GetString()!, ParseHistory));
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or ArgumentException)
         {

@@ -71,7 +71,8 @@ internal sealed class LegacyNotifications : ReceivePersistentActor
     {
         if (error is not null)
         {
-            _log.Warning("Failed to delete the notification journal from version 0.1.0; will retry on the next start: {Error}", error.Message);
+            _log.Warning(
+                "Failed to delete the notification journal from version 0.1.0; will retry on the next start: {Error}", error.Message);
         }
 
         Context.Parent.Tell(new LegacyNotificationsDeleted(), Self);

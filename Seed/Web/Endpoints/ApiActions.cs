@@ -13,12 +13,19 @@ internal static class ApiActions
             async request => new ActionsDto(await QueryAsOperatorAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
                 .ConfigureAwait(false)));
         routes.Post<RunActionRequest, OutputDto>(
-            "/nodes/{name}/actions", "Start an action or read a log. Requires a ticket from the action list. Tickets expire after 30 seconds", StartActionAsync);
+            "/nodes/{name}/actions",
+            "Start an action or read a log. Requires a ticket from the action list. Tickets expire after 30 seconds",
+            StartActionAsync);
         routes.Get(
             "/nodes/{name}/actions/{id}",
             "Get new output and the result of an action. Waits up to 2 seconds for output",
             async request => new OutputDto(await QueryAsOperatorAsync<ActionOutput>(
-                request, new ActionNext { Node = request.Name, Id = ParseUInt64OrZero(request.Id), After = (long)ParseUInt64OrZero(request.GetQueryValue("after")) })
+                request, new ActionNext
+                {
+                    Node = request.Name,
+                    Id = ParseUInt64OrZero(request.Id),
+                    After = (long)ParseUInt64OrZero(request.GetQueryValue("after")),
+                })
                 .ConfigureAwait(false)),
             ("after", "The value of \"next\" from the previous response"));
     }

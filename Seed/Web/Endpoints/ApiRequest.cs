@@ -50,7 +50,8 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
     /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
     public Task<T> AskAsync<T>(object query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
-        ? throw new BadHttpRequestException("this seed is draining or shutting down; use another seed", StatusCodes.Status503ServiceUnavailable)
+        ? throw new BadHttpRequestException(
+            "this seed is draining or shutting down; use another seed", StatusCodes.Status503ServiceUnavailable)
         : router.AskAsync<T>(query, RequestAborted, timeout);
 
     /// <summary>Deserializes the body as JSON regardless of the Content-Type header.</summary>
@@ -86,18 +87,19 @@ internal static class SeedApiExtensions
     }
 
     /// <exception cref="BadHttpRequestException">The seed rejected the query.</exception>
-    public static async Task<T> AskAsync<T>(this IActorRef router, object query, CancellationToken cancellationToken, TimeSpan? timeout = null) =>
-        await router.Ask<object>(query, timeout ?? s_defaultTimeout, cancellationToken).ConfigureAwait(false) switch
-        {
-            T response => response,
-            QueryRefused refusal => throw new BadHttpRequestException(
-                refusal.Text,
-                refusal.Reason switch
-                {
-                    QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric => StatusCodes.Status404NotFound,
-                    QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
-                    _ => StatusCodes.Status400BadRequest,
-                }),
-            var other => throw new InvalidOperationException($"unexpected response {other.GetType().Name} to {query.GetType().Name}"),
-        };
+    public static async Task<T> AskAsync<T>(
+        this IActorRef router, object query, CancellationToken cancellationToken, TimeSpan? timeout = null) =>
+            await router.Ask<object>(query, timeout ?? s_defaultTimeout, cancellationToken).ConfigureAwait(false) switch
+            {
+                T response => response,
+                QueryRefused refusal => throw new BadHttpRequestException(
+                    refusal.Text,
+                    refusal.Reason switch
+                    {
+                        QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric => StatusCodes.Status404NotFound,
+                        QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
+                        _ => StatusCodes.Status400BadRequest,
+                    }),
+                var other => throw new InvalidOperationException($"unexpected response {other.GetType().Name} to {query.GetType().Name}"),
+            };
 }

@@ -6,7 +6,13 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <param name="QueryParameters">The query parameters and their descriptions.</param>
 /// <param name="RequestBodyType">The type of the request body, or null if the request has no body.</param>
-internal sealed record ApiRoute(string Method, string Path, string Summary, (string Name, string Description)[] QueryParameters, Type ResponseType, Type? RequestBodyType);
+internal sealed record ApiRoute(
+    string Method,
+    string Path,
+    string Summary,
+    (string Name, string Description)[] QueryParameters,
+    Type ResponseType,
+    Type? RequestBodyType);
 
 /// <summary>Registers API routes whose handler results are serialized as JSON.</summary>
 internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvider time)
@@ -15,8 +21,9 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
 
     private readonly List<ApiRoute> _routes = [];
 
-    public void Get<T>(string path, string summary, Func<ApiRequest, Task<T>> handler, params (string Name, string Description)[] queryParameters) =>
-        MapRoute(new ApiRoute(HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
+    public void Get<T>(
+        string path, string summary, Func<ApiRequest, Task<T>> handler, params (string Name, string Description)[] queryParameters) =>
+            MapRoute(new ApiRoute(HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
 
     public void Post<TBody, T>(string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) => MapRoute(
         new ApiRoute(HttpMethods.Post, RoutePrefix + path, summary, [], typeof(T), typeof(TBody)),
@@ -27,7 +34,8 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
     {
         // Add the base path explicitly because a reverse proxy may have stripped it from the request.
         var serverUrl = new Uri(new Uri($"{context.Request.Scheme}://{context.Request.Host}"), basePath).ToString().TrimEnd('/');
-        return new CompressedResponse(CompressedResponse.JsonContentType, JsonSerializer.SerializeToUtf8Bytes(OpenApiDocumentBuilder.Build(_routes, serverUrl))).SendAsync(context);
+        return new CompressedResponse(CompressedResponse.JsonContentType, JsonSerializer.SerializeToUtf8Bytes(
+            OpenApiDocumentBuilder.Build(_routes, serverUrl))).SendAsync(context);
     });
 
     private void MapRoute<T>(ApiRoute route, Func<ApiRequest, Task<T>> handler)
@@ -37,7 +45,8 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
         {
             try
             {
-                await CompressedResponse.FromJson(await handler(new ApiRequest(context, router, time)).ConfigureAwait(false)).SendAsync(context).ConfigureAwait(false);
+                await CompressedResponse.FromJson(await handler(new ApiRequest(context, router, time)).ConfigureAwait(false))
+                    .SendAsync(context).ConfigureAwait(false);
             }
             catch (UserError e) when (e is UsageError || route.RequestBodyType is not null)
             {

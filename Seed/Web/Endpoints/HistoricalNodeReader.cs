@@ -16,7 +16,9 @@ internal static class HistoricalNodeReader
         var responses = new List<object>();
         foreach (var batch in metrics.Chunk(HistoryRequests.MaxSeriesPerQuery))
         {
-            responses.Add(await router.AskAsync<object>(HistoryRequests.CreateValuesQuery(detail.Node.NodeId, batch, atMs), cancellationToken).ConfigureAwait(false));
+            responses.Add(
+                await router.AskAsync<object>(HistoryRequests.CreateValuesQuery(detail.Node.NodeId, batch, atMs), cancellationToken)
+                    .ConfigureAwait(false));
         }
 
         var result = HistoryRequests.CreateNodeDetail(metrics, responses);

@@ -44,7 +44,8 @@ internal sealed class HistoryEndpoints
     public async Task<TopDto> GetTopNodesAsync(ApiRequest request)
     {
         var count = 10;
-        if (TopAggregations.Find(request.GetQueryValue("by") is { Length: > 0 } aggregationName ? aggregationName : "mean") is not { } aggregation
+        if (TopAggregations.Find(
+            request.GetQueryValue("by") is { Length: > 0 } aggregationName ? aggregationName : "mean") is not { } aggregation
             || (request.GetQueryValue("count") is { Length: > 0 } text && !(int.TryParse(text, out count) && count is >= 1 and <= 1_000)))
         {
             throw new UsageError("\"by\" must be mean, max, min or last, and \"count\" must be between 1 and 1000");
@@ -81,7 +82,8 @@ internal sealed class HistoryEndpoints
         var (response, next) = await EventPager.ReadAsync(page => request.AskAsync<EventsAnswer>(page), query).ConfigureAwait(false);
         if (next is { } end)
         {
-            request.SetNextLink("events" + QueryString.Create("since", FormatTimestamp(from)).Add("until", FormatTimestamp(end - 1)).Add("node", query.Node));
+            request.SetNextLink("events"
+                + QueryString.Create("since", FormatTimestamp(from)).Add("until", FormatTimestamp(end - 1)).Add("node", query.Node));
         }
 
         return new EventLog().Append(response).Where(l => !l.IsRejected).Select(l => new EventDto(l));

@@ -41,7 +41,8 @@ internal static class OpenApiDocumentBuilder
                 },
             },
             ["paths"] = ToJsonObject(routes.GroupBy(r => r.Path), path => path.Key, path =>
-                ToJsonObject(path, route => route.Method.ToLowerInvariant(), route => Build(route, examples[$"{route.Method} {route.Path}"]))),
+                ToJsonObject(
+                    path, route => route.Method.ToLowerInvariant(), route => Build(route, examples[$"{route.Method} {route.Path}"]))),
         };
     }
 
@@ -53,7 +54,8 @@ internal static class OpenApiDocumentBuilder
             ["summary"] = route.Summary,
             ["parameters"] = new JsonArray(
             [
-                .. route.Path.Split('/').Where(part => part.StartsWith('{')).Select(part => CreateParameter("path", part.Trim('{', '}'), null)),
+                .. route.Path.Split('/').Where(part => part.StartsWith('{'))
+                    .Select(part => CreateParameter("path", part.Trim('{', '}'), null)),
                 .. route.QueryParameters.Select(parameter => CreateParameter("query", parameter.Name, parameter.Description)),
             ]),
             ["responses"] = new JsonObject
@@ -83,7 +85,14 @@ internal static class OpenApiDocumentBuilder
     private static JsonObject CreateContent(string description, Type type, JsonNode? example) => new()
     {
         ["description"] = description,
-        ["content"] = new JsonObject { [CompressedResponse.JsonContentType] = new JsonObject { ["schema"] = CreateSchema(type, false), ["example"] = example } },
+        ["content"] = new JsonObject
+        {
+            [CompressedResponse.JsonContentType] = new JsonObject
+            {
+                ["schema"] = CreateSchema(type, false),
+                ["example"] = example,
+            }
+        },
     };
 
     private static JsonObject CreateSchema(Type type, bool isNullable)
@@ -123,7 +132,8 @@ internal static class OpenApiDocumentBuilder
         {
             var parts = request.Split(' ', 3);
             examples.TryAdd(
-                $"{parts[0]} {parts[1].Split('?')[0]}", (parts.Length > 2 ? JsonNode.Parse(parts[2]) : null, JsonNode.Parse(response[4..])));
+                $"{parts[0]} {parts[1].Split('?')[0]}",
+                (parts.Length > 2 ? JsonNode.Parse(parts[2]) : null, JsonNode.Parse(response[4..])));
         }
 
         return examples;

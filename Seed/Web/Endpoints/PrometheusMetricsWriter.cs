@@ -19,7 +19,10 @@ internal sealed class PrometheusMetricsWriter
     {
         var writer = new PrometheusMetricsWriter();
         writer.WriteSeedMetrics(fleet.Seed);
-        writer.WriteMetadata("clustermonitor_token_expiry_time_seconds", "seconds", "Expiration time of the token used for this request since unix epoch in seconds.");
+        writer.WriteMetadata(
+            "clustermonitor_token_expiry_time_seconds",
+            "seconds",
+            "Expiration time of the token used for this request since unix epoch in seconds.");
         writer.WriteSample("clustermonitor_token_expiry_time_seconds", user.Until.ToUnixTimeSeconds(), ("name", user.Name));
         var rows = fleet.Rows.OrderBy(r => r.Name, StringComparer.Ordinal).ToList();
         writer.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
@@ -31,7 +34,11 @@ internal sealed class PrometheusMetricsWriter
 
     private void WriteSeedMetrics(SeedInfo seed)
     {
-        WriteGauge("clustermonitor_seed_start_time_seconds", "seconds", "Start time of the seed since unix epoch in seconds.", seed.StartedMs / 1000.0);
+        WriteGauge(
+            "clustermonitor_seed_start_time_seconds",
+            "seconds",
+            "Start time of the seed since unix epoch in seconds.",
+            seed.StartedMs / 1000.0);
         WriteGauge("clustermonitor_seed_agents", "", "Number of connected agents.", seed.AgentsConnected);
         WriteGauge("clustermonitor_seed_dashboards", "", "Number of connected dashboards.", seed.DashboardsConnected);
         if (seed.HistoryBytes > 0)
@@ -67,7 +74,8 @@ internal sealed class PrometheusMetricsWriter
         {
             foreach (var candidate in States)
             {
-                WriteSample(stateMetric, target.State.Word() == candidate.Word() ? 1 : 0, (labelName, target.Name), ("state", candidate.Word()));
+                WriteSample(
+                    stateMetric, target.State.Word() == candidate.Word() ? 1 : 0, (labelName, target.Name), ("state", candidate.Word()));
             }
         }
     }

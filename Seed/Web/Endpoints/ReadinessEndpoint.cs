@@ -11,7 +11,8 @@ internal sealed class ReadinessEndpoint(ICanTell router)
     /// <summary>
     /// Maps the endpoint without authentication or TLS, which probes may not support. The response contains no sensitive data.
     /// </summary>
-    public void Map(WebApplication app) => app.MapGet("/ready", HandleAsync).WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true });
+    public void Map(WebApplication app) =>
+        app.MapGet("/ready", HandleAsync).WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true });
 
     private async Task HandleAsync(HttpContext context)
     {

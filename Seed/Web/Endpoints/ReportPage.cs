@@ -28,7 +28,8 @@ internal sealed class ReportPage(IActorRef router, TimeProvider time)
         context.Response.Headers.ContentSecurityPolicy = ContentSecurityPolicy;
         await new CompressedResponse(
             "text/html; charset=utf-8",
-            Encoding.UTF8.GetBytes(ReportMail.RenderHtml(report, time.LocalTimeZone, RenderNavigation(period)))).SendAsync(context).ConfigureAwait(false);
+            Encoding.UTF8.GetBytes(ReportMail.RenderHtml(report, time.LocalTimeZone, RenderNavigation(period)))).SendAsync(context)
+            .ConfigureAwait(false);
     }
 
     private async Task HandleCsvAsync(HttpContext context)
@@ -51,7 +52,8 @@ internal sealed class ReportPage(IActorRef router, TimeProvider time)
     {
         var period = context.Request.Query["period"].ToString();
         var zone = context.Request.Query["zone"].ToString();
-        var previousMonth = ReportPeriod.FromTimestamp(ReportLength.Month, time.LocalTimeZone, time.GetUtcNow().ToUnixTimeMilliseconds()).Previous;
+        var previousMonth = ReportPeriod.FromTimestamp(ReportLength.Month, time.LocalTimeZone, time.GetUtcNow().ToUnixTimeMilliseconds())
+            .Previous;
         var query = new ReportQuery { Period = period.Length > 0 ? period : previousMonth.Id, Zone = zone };
         return router.AskAsync<ReportAnswer>(query, context.RequestAborted, QueryTimeout);
     }

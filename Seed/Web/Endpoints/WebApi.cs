@@ -47,7 +47,12 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             until,
             ("node", "Filter by node or check"));
         routes.Get(
-            "/deeds", "List audit log entries for operator and rule actions in chronological order", history.GetAuditLogAsync, since, until, ("node", "Filter by node"));
+            "/deeds",
+            "List audit log entries for operator and rule actions in chronological order",
+            history.GetAuditLogAsync,
+            since,
+            until,
+            ("node", "Filter by node"));
         routes.Get("/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
             new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
         routes.Get("/checks", "List checks with their state, reason and results per location", async request =>
@@ -63,7 +68,8 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
                 Node = body.Node ?? "",
                 Job = name,
                 Started = body.Started ?? false,
-                ExitCode = body.ExitCode ?? (body.Started is true ? 0 : throw new UserError("either \"exit_code\" or \"started\": true is required")),
+                ExitCode = body.ExitCode
+                    ?? (body.Started is true ? 0 : throw new UserError("either \"exit_code\" or \"started\": true is required")),
                 DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs(body.Duration),
                 Output = body.Output ?? "",
             });
@@ -72,7 +78,8 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
         MapCommand<DurationRequest>(
             "/nodes/{name}/maintenance",
             "Start maintenance on a node. A duration of 0s ends maintenance",
-            (name, body, userName) => new SetMaintenance { Node = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
+            (name, body, userName) =>
+                new SetMaintenance { Node = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
         routes.Get("/maintenance", "List recurring maintenance schedules and their next windows", async request =>
             (await request.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false)).Plans
                 .Select(p => new MaintenanceDto(p)));
@@ -86,7 +93,9 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             return draft.ToCommand(body.Name ?? "", userName, out var error) ?? throw new UserError(error!);
         });
         MapCommand<EmptyRequest>(
-            "/maintenance/{name}/end", "Remove a recurring maintenance schedule", (name, _, userName) => new KeepMaintenance { Name = name, Who = userName });
+            "/maintenance/{name}/end",
+            "Remove a recurring maintenance schedule",
+            (name, _, userName) => new KeepMaintenance { Name = name, Who = userName });
         MapCommand<ReasonRequest>(
             "/alerts/{name}/acknowledge",
             "Acknowledge an alert",
@@ -98,8 +107,10 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
         MapCommand<DurationRequest>(
             "/alerts/{name}/silence",
             "Silence an alert for a duration",
-            (name, body, userName) => new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
-        MapCommand<EmptyRequest>("/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
+            (name, body, userName) =>
+                new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
+        MapCommand<EmptyRequest>(
+            "/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
         ApiActions.Map(routes);
         var incidents = new ApiIncidents(statusPage, time);
         routes.Get("/incidents", "List status page incidents, newest first", incidents.ListAsync);
@@ -132,6 +143,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             ? "application/openmetrics-text; version=1.0.0"
             : "text/plain; version=0.0.4";
         var text = PrometheusMetricsWriter.Write(FleetState.From(nodes), checks?.Services ?? [], request.User);
-        await new CompressedResponse($"{contentType}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(context).ConfigureAwait(false);
+        await new CompressedResponse($"{contentType}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(context)
+            .ConfigureAwait(false);
     }
 }

@@ -15,11 +15,13 @@ internal sealed class FleetColumns
     [
         CreateTextColumn("name", r => r.Name),
         CreateTextColumn("rack", r => r.Identity.Labels.GetValueOrDefault("rack") ?? ""),
-        new Column<NodeIdentity>("labels", r => r.Identity, (writer, node) => writer.WriteStringValue(MetricSelectors.FormatPairs(node.Labels))),
+        new Column<NodeIdentity>(
+            "labels", r => r.Identity, (writer, node) => writer.WriteStringValue(MetricSelectors.FormatPairs(node.Labels))),
         new Column<NodeIdentity>(
             "label_map",
             r => r.Identity,
-            (writer, node) => JsonSerializer.Serialize(writer, Json.ToSortedMap(node.Labels), Json.GetTypeInfo<SortedList<string, string>>())),
+            (writer, node) =>
+                JsonSerializer.Serialize(writer, Json.ToSortedMap(node.Labels), Json.GetTypeInfo<SortedList<string, string>>())),
         CreateTextColumn("address", r => r.Identity.Address),
         CreateTextColumn("os", r => r.Identity.Os),
         CreateTextColumn("state", r => r.State.Word()),
@@ -132,7 +134,8 @@ internal sealed class FleetColumns
     private static double RoundForDisplay(double value, string unit) => unit switch
     {
         "1" => Math.Round(value * 100),
-        "By/s" when value >= 1_000 && Math.Pow(10, Math.Floor(Math.Log10(value)) - 2) is var precision => Math.Round(value / precision) * precision,
+        "By/s" when value >= 1_000 && Math.Pow(10, Math.Floor(Math.Log10(value)) - 2) is var precision =>
+            Math.Round(value / precision) * precision,
         "By/s" => Math.Round(value),
         _ => Math.Round(value, 1),
     };

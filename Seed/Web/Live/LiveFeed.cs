@@ -35,7 +35,9 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     /// <summary>Returns the latest frame, waiting for a new one if the caller already has it.</summary>
     /// <exception cref="AskTimeoutException">The seed did not respond in time.</exception>
     public async Task<LiveFrame> GetNextFrameAsync(LiveFrame? lastFrame, CancellationToken cancellationToken) =>
-        IsActive && _latestFrame is { } latest && latest != lastFrame ? latest : await GetOrStartPoll().WaitAsync(cancellationToken).ConfigureAwait(false);
+        IsActive && _latestFrame is { } latest && latest != lastFrame
+            ? latest
+            : await GetOrStartPoll().WaitAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Returns the fleet changes since the specified frame as a gzip-compressed message.</summary>
     /// <param name="sinceFrame">The last frame that the client received, or 0 if none.</param>
@@ -46,7 +48,8 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
         {
             return _messageCache.TryGetValue((sinceFrame, includeExtraColumns), out var cached)
                 ? cached
-                : _messageCache[(sinceFrame, includeExtraColumns)] = CompressedResponse.CreateLiveMessage(writer => _columns.Write(writer, sinceFrame, includeExtraColumns));
+                : _messageCache[(sinceFrame, includeExtraColumns)] = CompressedResponse.CreateLiveMessage(
+                    writer => _columns.Write(writer, sinceFrame, includeExtraColumns));
         }
     }
 
@@ -86,7 +89,8 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     {
         lock (_stateLock)
         {
-            return CompressedResponse.CreateLiveMessage(new NodeDetailDto(detail, _alerts.State.IsLoaded ? AlertFormatter.CountFiring(_alerts.State.Counts) : null));
+            return CompressedResponse.CreateLiveMessage(
+                new NodeDetailDto(detail, _alerts.State.IsLoaded ? AlertFormatter.CountFiring(_alerts.State.Counts) : null));
         }
     }
 
@@ -106,7 +110,8 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
         {
             if (pull is null)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(PollIntervalMs - ((NowMs - PollOffsetMs) % PollIntervalMs)), time).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromMilliseconds(PollIntervalMs - ((NowMs - PollOffsetMs) % PollIntervalMs)), time)
+                    .ConfigureAwait(false);
             }
 
             pull ??= new FleetPull { SeedIncarnation = _fleet.SeedIncarnation, KnownVersion = _fleet.Version };

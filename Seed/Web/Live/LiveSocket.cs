@@ -102,7 +102,8 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
     /// <summary>
     /// Waits for any change for fleet requests, the next sample for node requests, or the next second for all other requests.
     /// </summary>
-    private async Task<LiveFrame> WaitForUpdateAsync(string command, string argument, LiveFrame? lastFrame, CancellationToken cancellationToken)
+    private async Task<LiveFrame> WaitForUpdateAsync(
+        string command, string argument, LiveFrame? lastFrame, CancellationToken cancellationToken)
     {
         var frame = await feed.GetNextFrameAsync(lastFrame, cancellationToken).ConfigureAwait(false);
         while (lastFrame is not null && !HasUpdate())
@@ -133,14 +134,17 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
                 case "numbers":
                     return feed.GetFleetMessage(ParseInt64OrZero(argument), includeExtraColumns: true);
                 case "past":
-                    var snapshot = await router.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = ParseInt64OrZero(argument) }, cancellationToken).ConfigureAwait(false);
+                    var snapshot = await router.AskAsync<FleetAt>(
+                        new FleetAtQuery { TimeMs = ParseInt64OrZero(argument) }, cancellationToken).ConfigureAwait(false);
                     return CompressedResponse.CreateLiveMessage(writer => WriteSnapshot(writer, snapshot));
                 case "node":
-                    return feed.GetNodeMessage(await router.AskAsync<NodeDetail>(new NodeQuery { Node = argument }, cancellationToken).ConfigureAwait(false));
+                    return feed.GetNodeMessage(
+                        await router.AskAsync<NodeDetail>(new NodeQuery { Node = argument }, cancellationToken).ConfigureAwait(false));
                 case "node-at":
                     var (at, name) = SplitFirstWord(argument);
                     return CompressedResponse.CreateLiveMessage(
-                        new NodeDetailDto(await HistoricalNodeReader.ReadAsync(router, name, ParseInt64OrZero(at), cancellationToken).ConfigureAwait(false)));
+                        new NodeDetailDto(await HistoricalNodeReader.ReadAsync(router, name, ParseInt64OrZero(at), cancellationToken)
+                            .ConfigureAwait(false)));
                 case "alerts":
                     return feed.GetAlertsMessage(ParseInt64OrZero(argument));
                 default:

@@ -25,7 +25,9 @@ internal static class Badge
     /// <param name="component">The component, or null for the overall status.</param>
     public static byte[] RenderState(StatusPageSnapshot state, StatusComponent? component)
     {
-        var (currentState, text) = component is null ? state.GetShortSummary() : (state.GetState(component), StatusPageSnapshot.GetDisplayInfo(state.GetState(component)).Label);
+        var (currentState, text) = component is null
+            ? state.GetShortSummary()
+            : (state.GetState(component), StatusPageSnapshot.GetDisplayInfo(state.GetState(component)).Label);
         return RenderSvg(component?.Name ?? state.Settings.Title, text, s_colors[StatusPageSnapshot.GetDisplayInfo(currentState).CssClass]);
     }
 

@@ -70,7 +70,11 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     public static StatusIncidents Empty { get; } = new(0, []);
 
     public static JsonFileStore<StatusIncidents> OpenStore(DataFolder folder) =>
-        new(Path.Combine(folder.SeedDirectory, "incidents.json"), IncidentsJsonContext.Default.StatusIncidents, Empty, "remove the file and post the incidents again");
+        new(
+            Path.Combine(folder.SeedDirectory, "incidents.json"),
+            IncidentsJsonContext.Default.StatusIncidents,
+            Empty,
+            "remove the file and post the incidents again");
 
     /// <summary>Adds an incident and assigns its ID.</summary>
     public (StatusIncidents Document, Incident Opened) Open(Incident incident, DateTimeOffset now)
@@ -122,11 +126,12 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
         return ModifyActive(id, update.Time, incident => incident with { Updates = incident.Updates.Add(normalized) });
     }
 
-    public (StatusIncidents Document, Incident Changed) Resolve(int id, IncidentUpdate update) => ModifyActive(id, update.Time, incident => incident with
-    {
-        Ended = update.Time,
-        Updates = update.Text.Length > 0 ? incident.Updates.Add(Normalize(update)) : incident.Updates,
-    });
+    public (StatusIncidents Document, Incident Changed) Resolve(int id, IncidentUpdate update) =>
+        ModifyActive(id, update.Time, incident => incident with
+        {
+            Ended = update.Time,
+            Updates = update.Text.Length > 0 ? incident.Updates.Add(Normalize(update)) : incident.Updates,
+        });
 
     private (StatusIncidents Document, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
     {
@@ -143,7 +148,8 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     private static string Normalize(string text, string name, int maxLength)
     {
         var normalized = text.Replace('\t', ' ');
-        return normalized.Trim().Length == 0 || normalized.Length > maxLength ? throw new UserError($"the {name} must be 1 to {maxLength} characters long")
+        return normalized.Trim().Length == 0 || normalized.Length > maxLength
+            ? throw new UserError($"the {name} must be 1 to {maxLength} characters long")
             : normalized.Any(c => char.IsControl(c) && c != '\n') ? throw new UserError($"the {name} must not contain control characters")
             : normalized;
     }

@@ -10,7 +10,10 @@ internal static class StatusPageFeed
         var incidents = state.Incidents.Incidents;
         var lastUpdated = incidents.SelectMany(i => i.Updates).Select(u => u.Time).DefaultIfEmpty(DateTimeOffset.UnixEpoch).Max();
         return AtomFeed.Write(
-            $"urn:clustermonitor:feed:incidents:{feed.Id}", state.Settings.Title, lastUpdated, incidents.Reverse().Select(i => CreateEntry(feed, i)));
+            $"urn:clustermonitor:feed:incidents:{feed.Id}",
+            state.Settings.Title,
+            lastUpdated,
+            incidents.Reverse().Select(i => CreateEntry(feed, i)));
     }
 
     private static XElement CreateEntry(FeedName feed, Incident incident) => AtomFeed.CreateEntry(

@@ -34,6 +34,7 @@ internal static class StatusPageMapper
                 .Where(s => s.State is ServiceState.Down or ServiceState.Limited or ServiceState.Maintenance
                     && (s.ToMs == 0 || s.ToMs > state.Days[0].FromMs))
                 .TakeLast(MaxOutages)
-                .Select(s => new StatusPageOutageDto(PublicStateNames.GetName(s.State), Json.ToTimestamp(s.FromMs), Json.ToTimestamp(s.ToMs))));
+                .Select(
+                    s => new StatusPageOutageDto(PublicStateNames.GetName(s.State), Json.ToTimestamp(s.FromMs), Json.ToTimestamp(s.ToMs))));
     }
 }

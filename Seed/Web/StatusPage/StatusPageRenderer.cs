@@ -78,7 +78,9 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
         var (availability, (label, _, cssClass)) = (state.GetAvailability(history), StatusPageSnapshot.GetDisplayInfo(current));
         var days = state.Days.Select(d => SummarizeDay(history, d.Day, d.FromMs, d.ToMs)).ToList();
         var disruptions = string.Join("; ", days.Where(d => d.IsDisrupted).Select(d => $"{d.Date} {d.Text}"));
-        var summary = disruptions.Length > 0 ? disruptions : days.TrueForAll(d => d.CssClass == "unknown") ? "no data" : "no outages in the last 90 days";
+        var summary = disruptions.Length > 0
+            ? disruptions
+            : days.TrueForAll(d => d.CssClass == "unknown") ? "no data" : "no outages in the last 90 days";
         return $"""
                   <div class="span service">
                     <div class="line">
@@ -94,7 +96,8 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
     }
 
     /// <summary>Returns the CSS class and text for one day of the uptime bar, based on the worst state of that day.</summary>
-    private static (string Date, string CssClass, string Text, bool IsDisrupted) SummarizeDay(ServicePast history, DateOnly day, long from, long to)
+    private static (string Date, string CssClass, string Text, bool IsDisrupted) SummarizeDay(
+        ServicePast history, DateOnly day, long from, long to)
     {
         var date = $"{day:d MMM}";
         var startMs = Math.Max(from, history.SinceMs);
@@ -162,7 +165,8 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
         _ => $"{(int)time.TotalDays} d {time.Hours} h",
     };
 
-    private string RenderTime(DateTimeOffset time) => $"<time datetime=\"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm'Z'}\">{FormatLocalTime(time)}</time>";
+    private string RenderTime(DateTimeOffset time) =>
+        $"<time datetime=\"{time.UtcDateTime:yyyy-MM-dd'T'HH:mm'Z'}\">{FormatLocalTime(time)}</time>";
 
     private string FormatLocalTime(DateTimeOffset time)
     {

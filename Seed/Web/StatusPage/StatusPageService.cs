@@ -46,7 +46,8 @@ internal sealed class StatusPageService : IAsyncDisposable
         _time = time;
         _logWarning = logWarning;
         _startedAt = time.GetTimestamp();
-        _legacyHistory = new Lazy<LegacyComponentHistory>(() => LegacyComponentHistory.Read(folder.SeedDirectory), LazyThreadSafetyMode.PublicationOnly);
+        _legacyHistory = new Lazy<LegacyComponentHistory>(
+            () => LegacyComponentHistory.Read(folder.SeedDirectory), LazyThreadSafetyMode.PublicationOnly);
         Incidents = StatusIncidents.OpenStore(folder);
         _responses = Render(StatusIncidents.Empty);
         _refreshTask = RunAsync();
@@ -116,7 +117,8 @@ internal sealed class StatusPageService : IAsyncDisposable
     {
         var theme = request.Query["theme"].ToString();
         return theme is "" or "light" or "dark"
-            ? _responses.GetOrAdd($"embedded {theme}", state => new CompressedResponse("text/html; charset=utf-8", EmbeddedStatus.Render(state, theme)))
+            ? _responses.GetOrAdd(
+                $"embedded {theme}", state => new CompressedResponse("text/html; charset=utf-8", EmbeddedStatus.Render(state, theme)))
             : throw new BadHttpRequestException("theme must be light or dark");
     }
 
@@ -155,13 +157,16 @@ internal sealed class StatusPageService : IAsyncDisposable
         {
             var query = new ServicesQuery { Services = { Settings.Components.Select(s => s.Selector) } };
             var histories = await AskAsync<ServicesPast>(query).ConfigureAwait(false);
-            _histories = Settings.ComponentNames.Zip(histories.Services, (name, history) => (name, _legacyHistory.Value.MergeWith(name, history)))
+            _histories = Settings.ComponentNames.Zip(
+                histories.Services, (name, history) => (name, _legacyHistory.Value.MergeWith(name, history)))
                 .ToDictionary(StringComparer.Ordinal);
             Incidents.Update(document => (
-                document.EnsureFeedId(RandomNumberGenerator.GetHexString(32, lowercase: true)).WithPageInfo(new(Settings.ComponentNames, _time.LocalTimeZone.Id)),
+                document.EnsureFeedId(RandomNumberGenerator.GetHexString(32, lowercase: true))
+                    .WithPageInfo(new(Settings.ComponentNames, _time.LocalTimeZone.Id)),
                 true));
             _lastRefreshMs = now;
-            _warnings = [.. histories.Unmatched.OrderBy(u => u.Key).Select(u => $"status page component {Settings.ComponentNames[u.Key]}: {u.Value}")];
+            _warnings = [.. histories.Unmatched.OrderBy(u => u.Key)
+                .Select(u => $"status page component {Settings.ComponentNames[u.Key]}: {u.Value}")];
             PublishWarnings();
         }
 
@@ -198,7 +203,8 @@ internal sealed class StatusPageService : IAsyncDisposable
             var response = await AskAsync<object>(new AlertsQuery { Id = incident.Alert, ToMs = NowMs }).ConfigureAwait(false);
             if (response is AlertsAnswer { Alerts: [{ State: AlertState.Resolved }] })
             {
-                Incidents.Update(document => document.Resolve(incident.Id, new IncidentUpdate(now, "This incident has been resolved.", "")));
+                Incidents.Update(
+                    document => document.Resolve(incident.Id, new IncidentUpdate(now, "This incident has been resolved.", "")));
             }
         }
     }
@@ -213,11 +219,13 @@ internal sealed class StatusPageService : IAsyncDisposable
             new CompressedResponse("application/atom+xml; charset=utf-8", StatusPageFeed.Write(state)));
     }
 
-    private sealed record CachedResponses(StatusPageSnapshot State, CompressedResponse Html, CompressedResponse Json, CompressedResponse Feed)
+    private sealed record CachedResponses(
+        StatusPageSnapshot State, CompressedResponse Html, CompressedResponse Json, CompressedResponse Feed)
     {
         private readonly ConcurrentDictionary<string, CompressedResponse> _cache = new(StringComparer.Ordinal);
 
         /// <summary>Returns a rarely requested response, rendering it on first use.</summary>
-        public CompressedResponse GetOrAdd(string key, Func<StatusPageSnapshot, CompressedResponse> factory) => _cache.GetOrAdd(key, _ => factory(State));
+        public CompressedResponse GetOrAdd(string key, Func<StatusPageSnapshot, CompressedResponse> factory) =>
+            _cache.GetOrAdd(key, _ => factory(State));
     }
 }

@@ -26,7 +26,9 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         var groups = settings.GetObject(GroupsKey).Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(g.Key, g.Value))).ToList();
         var page = new StatusPageSettings(settings.GetString("monitor.seed.web.public.title"), groups);
         return page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate
-            ? throw new UserError($"duplicate component \"{duplicate.Key}\" in {GroupsKey}; component names must be unique") { ExitCode = ExitCodes.Usage }
+            ? throw new UserError(
+                $"duplicate component \"{duplicate.Key}\" in {GroupsKey}; component names must be unique")
+            { ExitCode = ExitCodes.Usage }
             : page;
     }
 
@@ -46,7 +48,8 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
             throw CreateConfigError(
                 value,
                 name,
-                "a node filter such as \"role=web\", or an object such as { nodes = \"role=web\", min-up = 2 }, { node = web-1 } or { check = shop }");
+                "a node filter such as \"role=web\", or an object such as { nodes = \"role=web\", min-up = 2 }, "
+                    + "{ node = web-1 } or { check = shop }");
         }
 
         var minUp = 1;
@@ -65,7 +68,8 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 
     private static UserError CreateConfigError(HoconValue value, string name, string expected) =>
         new(
-            $"{value.Origin}: invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for \"{name}\" in {GroupsKey}; expected "
+            $"{value.Origin}: invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for \"{name}\" in {GroupsKey}; "
+                + $"expected "
                 + $"{expected}")
         {
             ExitCode = ExitCodes.Usage,

@@ -23,7 +23,8 @@ internal sealed record StatusPageSnapshot(
 
     /// <summary>Returns the availability as a ratio from 0 to 1, or NaN if there is no data.</summary>
     /// <param name="days">The number of most recent days to include, counting today.</param>
-    public double GetAvailability(ServicePast history, int days = HistoryDays) => history.GetAvailability(Days[^days].FromMs, Days[^1].ToMs);
+    public double GetAvailability(ServicePast history, int days = HistoryDays) =>
+        history.GetAvailability(Days[^days].FromMs, Days[^1].ToMs);
 
     public ServicePast GetHistory(StatusComponent component) =>
         Histories.GetValueOrDefault(component.Name) ?? ComponentUptime.CreateUnknownHistory(Now.ToUnixTimeMilliseconds());
@@ -61,7 +62,9 @@ internal sealed record StatusPageSnapshot(
             ? "No components configured"
             : $"{subject} {(names.Count == 1 ? "is" : "are")} {GetDisplayInfo(worstState).Label}";
         var otherComponents = components.Where(s => s.State != worstState).ToList();
-        return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works) ? $"{text}. All other systems operational" : text);
+        return (worstState, otherComponents.Count > 0 && otherComponents.All(s => s.State == ServiceState.Works)
+            ? $"{text}. All other systems operational"
+            : text);
     }
 
     /// <summary>Returns a short summary such as <c>2 of 7 down</c>.</summary>

@@ -34,7 +34,10 @@ internal sealed class ActionsView : IView
                 new("TARGET", 16, 32, 60, 0),
                 (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.Target : action.State, cell.DefaultStyle)
             },
-            { new("STATE", 8, 24, 80, 1), (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.State : "", cell.MutedStyle) },
+            {
+                new("STATE", 8, 24, 80, 1),
+                (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.State : "", cell.MutedStyle)
+            },
         };
     }
 
@@ -46,7 +49,8 @@ internal sealed class ActionsView : IView
 
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
     public string? ApplyArgument(AppState state, string argument)
     {

@@ -63,7 +63,8 @@ internal sealed class OutputView : IView
     {
         if (_session is not { } session || _target is not { } target)
         {
-            Panel.DrawMessage(screen, Panel.Draw(screen, area, theme, Name), "no output; press x to run an action on the selected item", theme);
+            Panel.DrawMessage(
+                screen, Panel.Draw(screen, area, theme, Name), "no output; press x to run an action on the selected item", theme);
             return;
         }
 
@@ -112,7 +113,8 @@ internal sealed class OutputView : IView
         }
 
         var succeeded = result.ExitCode == 0;
-        yield return (succeeded ? $"succeeded: {result.Text}" : $"failed with exit code {result.ExitCode}: {result.Text}", succeeded ? theme.Good : theme.Bad);
+        yield return (succeeded ? $"succeeded: {result.Text}" : $"failed with exit code {result.ExitCode}: {result.Text}",
+            succeeded ? theme.Good : theme.Bad);
         if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == session.Command.Alert) is { } alert)
         {
             yield return alert.State == AlertState.Resolved
@@ -160,7 +162,9 @@ internal sealed class OutputView : IView
     {
         if (_session?.Command is { Verb: LogCommand } action)
         {
-            var prompt = new Prompt("filter", "show only lines that contain this text") { OnSubmit = text => ApplyFilter(state, action, text) };
+            var prompt = new Prompt(
+                "filter", "show only lines that contain this text")
+            { OnSubmit = text => ApplyFilter(state, action, text) };
             state.ShowPrompt(prompt, action.Filter);
         }
     }

@@ -19,5 +19,7 @@ internal static class AlertColors
 
     /// <summary>Returns the color of an alert in a list. Only firing alerts are highlighted.</summary>
     public static uint GetColor(AlertInfo alert, Theme theme) =>
-        alert.State == AlertState.Firing && AlertListState.GetCategory(alert) == AlertCategory.Firing ? GetColor(alert.Severity, theme) : theme.Muted;
+        alert.State == AlertState.Firing && AlertListState.GetCategory(alert) == AlertCategory.Firing
+            ? GetColor(alert.Severity, theme)
+            : theme.Muted;
 }

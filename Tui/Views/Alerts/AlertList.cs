@@ -50,7 +50,9 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
         }
 
         _cacheKey = (alertState.Version, Category, Order, Filter);
-        var all = Category == AlertCategory.History && alertState.IsHistoryLoaded ? alertState.History : (IEnumerable<AlertInfo>)alertState.Alerts;
+        var all = Category == AlertCategory.History && alertState.IsHistoryLoaded
+            ? alertState.History
+            : (IEnumerable<AlertInfo>)alertState.Alerts;
         var rows = all.Where(a => (Category == AlertCategory.History || AlertListState.GetCategory(a) == Category) && Matches(a)).ToList();
         if (Category == AlertCategory.History && !alertState.IsHistoryLoaded)
         {
@@ -62,7 +64,8 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
     }
 
     private bool Matches(AlertInfo alert) => Filter.Length == 0
-        || ContainsFilter(alert.Node) || ContainsFilter(alert.Rule) || ContainsFilter(alert.Text) || ContainsFilter(alert.Id) || ContainsFilter(alert.Severity.Word()) || ContainsFilter(alert.State.Word())
+        || ContainsFilter(alert.Node) || ContainsFilter(alert.Rule) || ContainsFilter(alert.Text) || ContainsFilter(alert.Id)
+        || ContainsFilter(alert.Severity.Word()) || ContainsFilter(alert.State.Word())
         || alert.Labels.Any(l => ContainsFilter($"{l.Key}={l.Value}")) || alert.Attributes.Any(l => ContainsFilter($"{l.Key}={l.Value}"));
 
     private bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);
@@ -70,7 +73,8 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
     private int Compare(AlertInfo a, AlertInfo b)
     {
         var byTime = GetStartMs(b).CompareTo(GetStartMs(a));
-        var bySeverity = (b.State != AlertState.Pending ? (int)b.Severity : 0).CompareTo(a.State != AlertState.Pending ? (int)a.Severity : 0);
+        var bySeverity = (b.State != AlertState.Pending ? (int)b.Severity : 0).CompareTo(
+            a.State != AlertState.Pending ? (int)a.Severity : 0);
         var byNode = NaturalOrder.Compare(a.Node, b.Node);
         var primary = Order switch
         {
@@ -80,7 +84,9 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
             _ => string.CompareOrdinal(a.Rule, b.Rule),
         };
         var secondary = Order switch { AlertOrder.Severity => byTime, AlertOrder.Node => bySeverity, _ => byNode };
-        return primary != 0 ? primary : secondary != 0 ? secondary : string.CompareOrdinal(AlertListState.GetKey(a), AlertListState.GetKey(b));
+        return primary != 0
+            ? primary
+            : secondary != 0 ? secondary : string.CompareOrdinal(AlertListState.GetKey(a), AlertListState.GetKey(b));
     }
 
     /// <summary>

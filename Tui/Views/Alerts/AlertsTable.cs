@@ -11,7 +11,10 @@ internal sealed class AlertsTable
     {
         { new("", 1, 1, 1, 0), DrawSeverityGlyph },
         { new("ID", 4, 5, 8, 3), (cell, alert, _) => cell.DrawText(alert.Id, cell.MutedStyle) },
-        { new("SINCE", 8, 8, 15, 2), (cell, alert, state) => cell.DrawText(FormatStartTime(cell, AlertList.GetStartMs(alert), state.Clock), cell.MutedStyle) },
+        {
+            new("SINCE", 8, 8, 15, 2),
+            (cell, alert, state) => cell.DrawText(FormatStartTime(cell, AlertList.GetStartMs(alert), state.Clock), cell.MutedStyle)
+        },
         { new("NODE", 8, 14, 26, 0), (cell, alert, _) => cell.DrawText(alert.Node, cell.NameStyle) },
         {
             new("SUMMARY", 20, 70, 400, 1),

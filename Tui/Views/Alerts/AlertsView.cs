@@ -55,7 +55,11 @@ internal sealed class AlertsView : IView
                 new(Key.Enter, "node", 5, state => OpenNode(state, atAlertTime: false)),
                 new('t', "node history", 9, state => OpenNode(state, atAlertTime: true))
             },
-            { "change the sort order; filter alerts", new('s', "sort", 11, _ => _list.CycleSortOrder()), new('/', "filter", 10, BeginFilter) },
+            {
+                "change the sort order; filter alerts",
+                new('s', "sort", 11, _ => _list.CycleSortOrder()),
+                new('/', "filter", 10, BeginFilter)
+            },
             { "", new ViewKey('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
             { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
             { "", CommonKeys.Help.WithPosition(6), CommonKeys.Quit.WithPosition(7), ViewKey.ForRowSelection(_ => _list) },
@@ -163,7 +167,12 @@ internal sealed class AlertsView : IView
     {
         if (GetActiveSelection(state, "silence") is { } target)
         {
-            state.ShowPrompt(new Prompt("silence for", "duration and reason, such as \"2h rack maintenance\"") { OnSubmit = text => Silence(state, target.Id, text) });
+            state.ShowPrompt(
+                new Prompt("silence for", "duration and reason, such as \"2h rack maintenance\"")
+                {
+                    OnSubmit = text =>
+                    Silence(state, target.Id, text)
+                });
         }
     }
 
@@ -181,12 +190,14 @@ internal sealed class AlertsView : IView
             return $"duration {parts[0]} {unitError}";
         }
 
-        state.SendCommand(new SetSilence { AlertId = alertId, ForMs = (long)duration.TotalMilliseconds, Why = parts.ElementAtOrDefault(1) ?? "" });
+        state.SendCommand(
+            new SetSilence { AlertId = alertId, ForMs = (long)duration.TotalMilliseconds, Why = parts.ElementAtOrDefault(1) ?? "" });
         return null;
     }
 
     private void BeginFilter(AppState state) => state.ShowPrompt(
-        new Prompt("filter", "search by node, rule, text or label (rack=a7)") { OnTextChanged = text => _list.Filter = text }, _list.Filter);
+        new Prompt("filter", "search by node, rule, text or label (rack=a7)") { OnTextChanged = text => _list.Filter = text },
+        _list.Filter);
 
     /// <summary>Toggles the acknowledgment of the selected alert or of its entire alert group.</summary>
     private void Acknowledge(AppState state, bool includeGroup)
@@ -281,7 +292,9 @@ internal sealed class AlertsView : IView
         foreach (var category in Enum.GetValues<AlertCategory>())
         {
             var isActive = category == _list.Category;
-            var style = isActive ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes) : new Style(theme.Muted);
+            var style = isActive
+                ? new Style(theme.Text, theme.Selection, TextStyle.Bold | theme.SelectionAttributes)
+                : new Style(theme.Muted);
             var name = line.Width < 60 && !isActive ? AlertFormatter.Format(category)[..3] : AlertFormatter.Format(category);
             var count = GetCount(category, state.Alerts);
             x = screen.DrawText(x, line.Y, count > 0 ? $" {name} {count} " : $" {name} ", style) + 1;
@@ -309,11 +322,13 @@ internal sealed class AlertsView : IView
         {
             _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.IsSuccess ? theme.Good : theme.Warn),
             { RulesError.Length: > 0 } => ($"failed to load rules: {alertState.RulesError}", theme.Warn),
-            { ReceiverErrors.Count: > 0 } => ($"receiver {alertState.ReceiverErrors[0].Receiver} is unreachable: {alertState.ReceiverErrors[0].Error}", theme.Warn),
+            { ReceiverErrors.Count: > 0 } =>
+                ($"receiver {alertState.ReceiverErrors[0].Receiver} is unreachable: {alertState.ReceiverErrors[0].Error}", theme.Warn),
 
             // List the silences here, because a silence that matches no current alert has no row in the table.
             { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (
-                $"silences (remove with :unsilence): {string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
+                $"silences (remove with :unsilence): "
+                    + $"{string.Join(", ", alertState.Silences.Take(5).Select(s => $"{s.Id} {AlertFormatter.Format(s)}"))}",
                 theme.Muted),
             _ => ("", 0u),
         };

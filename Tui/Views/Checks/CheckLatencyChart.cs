@@ -26,7 +26,8 @@ internal sealed class CheckLatencyChart
 
     public void CyclePhase(int offset) => _phaseIndex = (_phaseIndex + offset + Phases.Length) % Phases.Length;
 
-    public bool IsReady(ServiceInfo check) => _history.Name == check.Name && GetChartedLocations(check).All(p => GetOrAddSeries(check, p).IsLoaded);
+    public bool IsReady(ServiceInfo check) =>
+        _history.Name == check.Name && GetChartedLocations(check).All(p => GetOrAddSeries(check, p).IsLoaded);
 
     public IEnumerable<SeedRequest> GetRequests(ServiceInfo check, AppState state)
     {
@@ -51,7 +52,9 @@ internal sealed class CheckLatencyChart
             var values = new double[AreaChart.GetColumnCount(area.Width)];
             GetOrAddSeries(check, location).Sample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
             lines.Add(new ChartLine(
-                state.IsStale ? theme.Muted : CompareView.GetLineColor(i, theme), CompareView.GetLineLabel(i), Array.ConvertAll(values, v => v * 1000)));
+                state.IsStale ? theme.Muted : CompareView.GetLineColor(i, theme),
+                CompareView.GetLineLabel(i),
+                Array.ConvertAll(values, v => v * 1000)));
         }
 
         Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
@@ -86,8 +89,9 @@ internal sealed class CheckLatencyChart
 
     private void DrawOutages(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
     {
-        var (spanMs, endMs, columns) = ((long)state.Node.Range.Span.TotalMilliseconds, state.Clock.ViewTimeMs, AreaChart.GetColumnCount(area.Width)
-            / 2);
+        var (spanMs, endMs, columns) = ((long)state.Node.Range.Span.TotalMilliseconds, state.Clock.ViewTimeMs,
+            AreaChart.GetColumnCount(area.Width)
+                / 2);
         foreach (var outage in _history.Name == check.Name ? _history.Outages : [])
         {
             var from = Math.Max(0, columns - 1 - ((endMs - outage.FromMs) * columns / spanMs));

@@ -18,7 +18,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     public string Filter { get; private set; } = "";
 
-    public ChecksPull CreateRequest(int maxWaitMs) => new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs };
+    public ChecksPull CreateRequest(int maxWaitMs) =>
+        new() { SeedIncarnation = _incarnation, KnownVersion = _version, MaxWaitMs = maxWaitMs };
 
     /// <summary>Applies a frame. An incremental frame from a different seed incarnation is discarded and triggers a full reload.</summary>
     public void ApplyFrame(ChecksFrame frame)
@@ -80,7 +81,8 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
 
     private bool MatchesFilter(ServiceInfo check)
     {
-        return Filter.Length == 0 || ContainsFilter(check.Name) || ContainsFilter(check.Target) || ContainsFilter(check.Standing.State.Word())
+        return Filter.Length == 0 || ContainsFilter(check.Name) || ContainsFilter(check.Target)
+            || ContainsFilter(check.Standing.State.Word())
             || ContainsFilter(check.Standing.Reason);
 
         bool ContainsFilter(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);

@@ -45,7 +45,8 @@ internal sealed class ChecksView : IView
     public string ArgumentName => "CHECK";
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
 
     public string? ApplyArgument(AppState state, string argument) =>
         _list.Select(argument) ? null : $"unknown check \"{argument}\"{DidYouMean.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
@@ -113,7 +114,8 @@ internal sealed class ChecksView : IView
     private static void DrawLocationCount(TableCell cell, ServiceInfo check)
     {
         var okCount = check.Places.Count(p => p.Says == PlaceSays.Good);
-        cell.DrawNumber($"{okCount}/{check.Places.Count}", okCount == check.Places.Count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warn));
+        cell.DrawNumber(
+            $"{okCount}/{check.Places.Count}", okCount == check.Places.Count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warn));
     }
 
     private void GoBack(AppState state)
@@ -127,7 +129,8 @@ internal sealed class ChecksView : IView
     }
 
     private void BeginFilter(AppState state) =>
-        state.ShowPrompt(new Prompt("filter", "search by name, address, state or reason") { OnTextChanged = _list.SetFilter }, _list.Filter);
+        state.ShowPrompt(
+            new Prompt("filter", "search by name, address, state or reason") { OnTextChanged = _list.SetFilter }, _list.Filter);
 
     private void OpenNode(AppState state)
     {

@@ -75,7 +75,9 @@ internal sealed class MeshView : IView
     private static void DrawRoundTrip(TableCell cell, MeshPair pair)
     {
         var isLost = pair is { RoundTripUs: 0, BeforeUs: > 0 };
-        cell.DrawNumber(isLost ? "no reply" : CheckTables.FormatLatency(pair.RoundTripUs, cell.Buffer), isLost ? cell.GetStyle(cell.Theme.Bad) : cell.DefaultStyle);
+        cell.DrawNumber(isLost ? "no reply" : CheckTables.FormatLatency(pair.RoundTripUs, cell.Buffer), isLost
+            ? cell.GetStyle(cell.Theme.Bad)
+            : cell.DefaultStyle);
     }
 
     private void OpenSourceNode(AppState state)

@@ -28,7 +28,8 @@ internal static class PaletteCommands
         {
             GetCompletions = GetAlertIds,
         },
-        new("unack", "ALERT", "unacknowledge an alert", (state, text) => Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
+        new("unack", "ALERT", "unacknowledge an alert", (state, text) =>
+            Acknowledge(state, text, undo: true)) { GetCompletions = GetAlertIds },
         new("silence", "TARGET DURATION REASON", "silence by node, rule, alert ID or label (rack=a7)", SilencePaletteCommand.Run)
         {
             GetCompletions = SilencePaletteCommand.GetCompletions,
@@ -43,7 +44,8 @@ internal static class PaletteCommands
             $"start maintenance (off to end); recurring: {MaintenanceDraft.Example}",
             RunMaintenance)
         {
-            GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? GetNodeNames(state) : completedArgs.Length == 1 ? SuggestedDurations.Append("off") : [],
+            GetCompletions = (state, completedArgs) =>
+                completedArgs.Length == 0 ? GetNodeNames(state) : completedArgs.Length == 1 ? SuggestedDurations.Append("off") : [],
         },
         new("rule", "METRIC", "create a threshold alert rule", OpenRuleForm)
         {
@@ -55,7 +57,8 @@ internal static class PaletteCommands
             "theme",
             "NAME",
             "change the color theme",
-            (state, name) => state.TrySetTheme(name) ? null : $"unknown theme \"{name}\"; expected one of: {string.Join(", ", state.Themes.Names)}")
+            (state, name) =>
+                state.TrySetTheme(name) ? null : $"unknown theme \"{name}\"; expected one of: {string.Join(", ", state.Themes.Names)}")
         {
             GetCompletions = (state, completedArgs) => completedArgs.Length == 0 ? state.Themes.Names : [],
         },
@@ -89,7 +92,8 @@ internal static class PaletteCommands
     private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>
         from hint in state.View.Keys.Hints
         where hint.Name is [not ':'] && hint.ClickKey is not null
-        select new PaletteCommand(hint.Label.Replace(' ', '-'), $"same as pressing {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
+        select new PaletteCommand(
+            hint.Label.Replace(' ', '-'), $"same as pressing {hint.Name}", current => current.View.OnKey(current, hint.ClickKey!));
 
     private static string? OpenRuleForm(AppState state, string text)
     {
@@ -181,7 +185,9 @@ internal static class PaletteCommands
 
         if (parts.Length < 2 || state.LiveFleet.FindByName(parts[0]) is not { } node)
         {
-            return parts.Length < 2 ? "expected a node, duration and reason, such as \"web-3 2h disk swap\"" : $"unknown node \"{parts[0]}\"";
+            return parts.Length < 2
+                ? "expected a node, duration and reason, such as \"web-3 2h disk swap\""
+                : $"unknown node \"{parts[0]}\"";
         }
 
         var duration = TimeSpan.Zero;
@@ -195,7 +201,8 @@ internal static class PaletteCommands
             return $"duration {parts[1]} {unitError}";
         }
 
-        state.SendCommand(new SetMaintenance { Node = node.Id, ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" });
+        state.SendCommand(
+            new SetMaintenance { Node = node.Id, ForMs = (long)duration.TotalMilliseconds, Why = parts.Length > 2 ? parts[2] : "" });
         return null;
     }
 }

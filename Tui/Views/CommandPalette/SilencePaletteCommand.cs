@@ -7,7 +7,8 @@ internal static class SilencePaletteCommand
     {
         0 =>
         [
-            .. GetActiveAlerts(state).Select(a => a.Id).Where(id => id.Length > 0).Order(), .. GetActiveAlerts(state).Select(a => a.Rule).Distinct().Order(),
+            .. GetActiveAlerts(state).Select(a => a.Id).Where(id => id.Length > 0).Order(),
+            .. GetActiveAlerts(state).Select(a => a.Rule).Distinct().Order(),
             .. PaletteCommands.GetNodeNames(state),
         ],
         1 => PaletteCommands.DurationChoices,

@@ -18,7 +18,8 @@ internal sealed class CompareSeries
     public SeedRequest CreateRequest(string nodeId, MetricChoice metric, ChartRange range, long? atMs, long endMs)
     {
         var query = range.CreateQuery(nodeId, metric.GetSelector(), endMs);
-        return new SeedRequest($"compare {nodeId} {metric.Text} {range.Name} {atMs}", query, response => HandleResponse(range, atMs, response))
+        return new SeedRequest(
+            $"compare {nodeId} {metric.Text} {range.Name} {atMs}", query, response => HandleResponse(range, atMs, response))
         {
             Interval = atMs is null ? PollInterval : null,
             Timeout = RequestTimeout,

@@ -31,7 +31,14 @@ internal sealed class CompareView : IView, IMetricView
                 CommonKeys.ShowNodesView(state);
             })
         },
-        { "", CommonKeys.Help.WithPosition(4), CommonKeys.Quit.WithPosition(5), CommonKeys.Command.WithPosition(8), CommonKeys.NewAlert, CommonKeys.Processes },
+        {
+            "",
+            CommonKeys.Help.WithPosition(4),
+            CommonKeys.Quit.WithPosition(5),
+            CommonKeys.Command.WithPosition(8),
+            CommonKeys.NewAlert,
+            CommonKeys.Processes
+        },
     };
 
     public string Name => "compare";
@@ -45,7 +52,8 @@ internal sealed class CompareView : IView, IMetricView
     private IReadOnlyList<MetricChoice> Metrics => _metric is { } selected ? [selected] : DefaultMetrics;
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [];
 
     public string? ApplyArgument(AppState state, string argument)
     {
@@ -94,7 +102,8 @@ internal sealed class CompareView : IView, IMetricView
         }
     }
 
-    private static List<FleetRow> GetMarkedNodes(AppState state) => [.. state.Nodes.MarkedIds.Select(state.Fleet.Find).OfType<FleetRow>().Take(MaxLines)];
+    private static List<FleetRow> GetMarkedNodes(AppState state) =>
+        [.. state.Nodes.MarkedIds.Select(state.Fleet.Find).OfType<FleetRow>().Take(MaxLines)];
 
     /// <summary>
     /// Returns a line color that is distinct in every theme. Each line also has a letter for users with red-green color blindness.

@@ -29,7 +29,12 @@ internal sealed class EventsView : IView
     {
         var log = state.Events;
         var nowMs = state.Clock.SeedNowMs;
-        var query = new EventsQuery { FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryMs, ToMs = nowMs + 60_000, Limit = 1000 };
+        var query = new EventsQuery
+        {
+            FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryMs,
+            ToMs = nowMs + 60_000,
+            Limit = 1000,
+        };
         yield return new SeedRequest("events", query, response =>
         {
             if (response is EventsAnswer events)
@@ -91,7 +96,10 @@ internal sealed class EventsView : IView
 
     private static ViewTable<EventLine> CreateTable(int timeColumnWidth) => new()
     {
-        { new("TIME", 8, timeColumnWidth, timeColumnWidth, 0), (cell, line, state) => cell.DrawText(cell.FormatTime(line.TimeMs, state.Clock), cell.MutedStyle) },
+        {
+            new("TIME", 8, timeColumnWidth, timeColumnWidth, 0),
+            (cell, line, state) => cell.DrawText(cell.FormatTime(line.TimeMs, state.Clock), cell.MutedStyle)
+        },
         {
             new("AGO", 7, 7, 8, 4),
             (cell, line, state) => cell.DrawText(Durations.WriteAgo(state.Clock.GetAge(line.TimeMs), cell.Buffer), cell.MutedStyle)

@@ -18,7 +18,8 @@ internal sealed class HelpView : IView
     public HelpView() => Keys = new KeyMap
     {
         { "", new(Key.Esc, "back", 1, CommonKeys.ShowNodesView), CommonKeys.NextView.WithPosition(3), CommonKeys.Quit.WithPosition(4) },
-        { "", ViewKey.ForScrolling(offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
+        { "", ViewKey.ForScrolling(
+            offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
     };
 
     public string Name => "help";
@@ -86,7 +87,8 @@ internal sealed class HelpView : IView
     ];
 
     private static IEnumerable<HelpLine> CreateSection(string heading, KeyMap keys, Theme theme) => keys.HelpEntries
-        .Select(line => new HelpLine(string.Join(' ', line.Keys.Select(k => k.Name == "Enter" ? k.Name : theme.FormatKeyName(k.Name))), line.Text))
+        .Select(line =>
+            new HelpLine(string.Join(' ', line.Keys.Select(k => k.Name == "Enter" ? k.Name : theme.FormatKeyName(k.Name))), line.Text))
         .Prepend(new HelpLine(heading))
         .Append(default);
 

@@ -142,5 +142,6 @@ internal sealed class FleetMap
         return lines;
     }
 
-    private string GetGroupValue(FleetRow row) => GroupLabel is { } label && row.Identity.Labels.TryGetValue(label, out var value) ? value : "";
+    private string GetGroupValue(FleetRow row) =>
+        GroupLabel is { } label && row.Identity.Labels.TryGetValue(label, out var value) ? value : "";
 }

@@ -28,7 +28,15 @@ internal sealed class MapView : IView, IMetricView
         { "next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
         { "group by the next label", new ViewKey('g', "group", 3, CycleGroupLabel) },
         { "", new(Key.Enter, "open", 1, CommonKeys.OpenSelected), CommonKeys.Filter.WithPosition(4), CommonKeys.NextView.WithPosition(5) },
-        { "", CommonKeys.Help.WithPosition(6), CommonKeys.Quit.WithPosition(7), CommonKeys.NewAlert, CommonKeys.Processes, CommonKeys.Compare, CommonKeys.AddNode },
+        {
+            "",
+            CommonKeys.Help.WithPosition(6),
+            CommonKeys.Quit.WithPosition(7),
+            CommonKeys.NewAlert,
+            CommonKeys.Processes,
+            CommonKeys.Compare,
+            CommonKeys.AddNode
+        },
         { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), ViewKey.ForZoom(_preview.Zoom) },
         {
             "",
@@ -111,7 +119,8 @@ internal sealed class MapView : IView, IMetricView
         var lines = _preview.IsVisible || inner.Height <= 3 ? inner.Height : inner.Height - 2;
         _area = new Rect(inner.X + 1, inner.Y, inner.Width - 2, lines);
         var selected = Math.Max(0, IndexOf(state.Nodes.Selected));
-        _scrollOffset = Math.Clamp(_scrollOffset, Math.Max(0, _map.GetPosition(selected).Line - lines + 1), _map.GetPosition(selected).Line);
+        _scrollOffset = Math.Clamp(
+            _scrollOffset, Math.Max(0, _map.GetPosition(selected).Line - lines + 1), _map.GetPosition(selected).Line);
         _scrollOffset = Math.Min(_scrollOffset, Math.Max(0, _map.LineCount - lines));
         DrawGroups(screen, theme);
         for (var i = 0; i < _map.Tiles.Count; i++)
@@ -183,7 +192,8 @@ internal sealed class MapView : IView, IMetricView
             : new Style(theme.Text, isStale || !row.HasNumbers ? Rgb.Default : theme.GetTileColor(heat));
         style = !row.HasNumbers ? style with { Foreground = theme.GetStateColor(row.State) } : style;
         style = isSelected
-            ? new Style(theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
+            ? new Style(
+                theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
             : style;
         screen.Fill(bounds, style.Background, style.Attributes);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];

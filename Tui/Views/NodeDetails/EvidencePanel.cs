@@ -49,8 +49,10 @@ internal static class EvidencePanel
         foreach (var maintenance in detail.Maintenance)
         {
             lines.Add(
-                ("maintenance", $"{FormatTimestampWithAge(maintenance.FromMs, state)} until {FormatTimestampWithAge(maintenance.ToMs, state)}, {maintenance.Who}: "
-                    + $"{maintenance.Why}"));
+                ("maintenance",
+                    $"{FormatTimestampWithAge(maintenance.FromMs, state)} until {FormatTimestampWithAge(maintenance.ToMs, state)}, "
+                        + $"{maintenance.Who}: "
+                        + $"{maintenance.Why}"));
         }
 
         AddTransitions(lines, detail.Transitions, state);
@@ -62,7 +64,8 @@ internal static class EvidencePanel
         lines.Add(("", ""));
         foreach (var transition in transitions.Take(8))
         {
-            lines.Add((FormatTimestamp(transition.TimeMs, state), $"{transition.From.Word()} -> {transition.To.Word()}  {transition.Reason}"));
+            lines.Add(
+                (FormatTimestamp(transition.TimeMs, state), $"{transition.From.Word()} -> {transition.To.Word()}  {transition.Reason}"));
         }
     }
 
@@ -98,8 +101,9 @@ internal static class EvidencePanel
         }
 
         lines.Add(
-            ("stored on seed", $"{FormatBlockCount(detail.BlocksStored)}, {Quantity.Size(detail.BytesStored, buffer)}; {detail.SeedShedSamples} live "
-                + "samples dropped"));
+            ("stored on seed",
+                $"{FormatBlockCount(detail.BlocksStored)}, {Quantity.Size(detail.BytesStored, buffer)}; {detail.SeedShedSamples} live "
+                    + "samples dropped"));
     }
 
     private static string FormatBlockCount(long count) => count == 1 ? "1 block" : $"{count} blocks";

@@ -1,4 +1,3 @@
-using ClusterMonitor.Tui.Fleet;
 using ClusterMonitor.Tui.Views.Alerts;
 
 namespace ClusterMonitor.Tui.Views.NodeDetails;
@@ -59,7 +58,15 @@ internal sealed class NodeCharts
         var endLabel = state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
         var currentValue = row.GetValue(chart.Column);
         AreaChart.Draw(
-            screen, area, theme, chart.Style, columns, currentValue, nodeState.Range.Span, endLabel, state.IsStale || (!state.History.IsActive && !row.HasNumbers));
+            screen,
+            area,
+            theme,
+            chart.Style,
+            columns,
+            currentValue,
+            nodeState.Range.Span,
+            endLabel,
+            state.IsStale || (!state.History.IsActive && !row.HasNumbers));
         AlertMarks.Draw(screen, area, chart, index == 0, state, theme);
     }
 }

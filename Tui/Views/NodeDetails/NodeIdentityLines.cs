@@ -57,7 +57,11 @@ internal static class NodeIdentityLines
             if (row.Standing.Reason.Length > 0 && right - x > 8)
             {
                 screen.DrawField(
-                    x + 2, y, row.Standing.Reason, Math.Min(right - x - 2, DisplayWidth.GetTextWidth(row.Standing.Reason)), new Style(theme.Text));
+                    x + 2,
+                    y,
+                    row.Standing.Reason,
+                    Math.Min(right - x - 2, DisplayWidth.GetTextWidth(row.Standing.Reason)),
+                    new Style(theme.Text));
             }
         }
     }
@@ -98,7 +102,9 @@ internal static class NodeIdentityLines
                 : "",
             state.Node.Metrics?.UpdateStatus ?? "",
             identity.FailedCollectors.Count > 0 ? "failed collectors: " + string.Join(", ", identity.FailedCollectors) : "",
-            state.Node.Detail is { SeedShedSamples: > 0 } detail ? $"{Quantity.Say(detail.SeedShedSamples, "{sample}")} dropped by the seed" : "",
+            state.Node.Detail is { SeedShedSamples: > 0 } detail
+                ? $"{Quantity.Say(detail.SeedShedSamples, "{sample}")} dropped by the seed"
+                : "",
         ];
         return Join(parts, theme);
     }

@@ -67,7 +67,10 @@ internal sealed class NodePanes
         if (state.Node.Processes.Count > 0)
         {
             panes.Add(new Pane(
-                "processes", state.History.IsActive ? "top (historical)" : "top 5 by CPU", state.Node.Processes.Count + 1, _tables.DrawProcesses));
+                "processes",
+                state.History.IsActive ? "top (historical)" : "top 5 by CPU",
+                state.Node.Processes.Count + 1,
+                _tables.DrawProcesses));
         }
 
         if (metrics.Cores.Count > 0)

@@ -23,7 +23,8 @@ internal sealed class NodeTables
         },
         {
             new("", 4, 4, 4, 0),
-            (cell, usage, _) => cell.DrawNumber(Quantity.Percent(usage.Fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetLevelColor(usage.Fraction)))
+            (cell, usage, _) =>
+                cell.DrawNumber(Quantity.Percent(usage.Fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetLevelColor(usage.Fraction)))
         },
         { new("", 19, 19, 19, 2), (cell, usage, _) => DrawUsage(cell, usage.Used, usage.Limit) },
     };
@@ -31,16 +32,28 @@ internal sealed class NodeTables
     private readonly ViewTable<InterfaceActivity> _interfaces = new()
     {
         { new("", 6, 10, 18, 0), (cell, nic, _) => cell.DrawText(nic.Device, cell.DefaultStyle) },
-        { new("", 11, 11, 11, 0), (cell, nic, _) => DrawLabeledValue(cell, "rx", Quantity.Rate(nic.Receive, cell.Buffer), cell.Theme.Cyan) },
-        { new("", 11, 11, 11, 0), (cell, nic, _) => DrawLabeledValue(cell, "tx", Quantity.Rate(nic.Transmit, cell.Buffer), cell.Theme.Mauve) },
+        {
+            new("", 11, 11, 11, 0),
+            (cell, nic, _) => DrawLabeledValue(cell, "rx", Quantity.Rate(nic.Receive, cell.Buffer), cell.Theme.Cyan)
+        },
+        {
+            new("", 11, 11, 11, 0),
+            (cell, nic, _) => DrawLabeledValue(cell, "tx", Quantity.Rate(nic.Transmit, cell.Buffer), cell.Theme.Mauve)
+        },
         { new("", 11, 11, 16, 1), (cell, nic, _) => DrawPacketLoss(cell, nic) },
     };
 
     private readonly ViewTable<DiskActivity> _disks = new()
     {
         { new("", 6, 10, 18, 0), (cell, disk, _) => cell.DrawText(disk.Device, cell.DefaultStyle) },
-        { new("", 11, 11, 11, 0), (cell, disk, _) => DrawLabeledValue(cell, "r", Quantity.Rate(disk.Read, cell.Buffer), cell.Theme.Accent) },
-        { new("", 11, 11, 11, 0), (cell, disk, _) => DrawLabeledValue(cell, "w", Quantity.Rate(disk.Write, cell.Buffer), cell.Theme.Serious) },
+        {
+            new("", 11, 11, 11, 0),
+            (cell, disk, _) => DrawLabeledValue(cell, "r", Quantity.Rate(disk.Read, cell.Buffer), cell.Theme.Accent)
+        },
+        {
+            new("", 11, 11, 11, 0),
+            (cell, disk, _) => DrawLabeledValue(cell, "w", Quantity.Rate(disk.Write, cell.Buffer), cell.Theme.Serious)
+        },
         { new("", 9, 9, 9, 1), (cell, disk, _) => DrawBusy(cell, disk.Busy) },
     };
 
@@ -48,7 +61,10 @@ internal sealed class NodeTables
     {
         { new("", 8, 16, 28, 0), (cell, part, _) => cell.DrawText(part.Name, cell.DefaultStyle) },
         { new("", 10, 24, 44, 1), (cell, part, _) => cell.DrawText(part.Readings, cell.MutedStyle) },
-        { new("", 8, 10, 12, 0), (cell, part, _) => cell.DrawText(part.State, cell.GetStyle(GetSeverityColor(part.SeverityLevel, cell.Theme))) },
+        {
+            new("", 8, 10, 12, 0),
+            (cell, part, _) => cell.DrawText(part.State, cell.GetStyle(GetSeverityColor(part.SeverityLevel, cell.Theme)))
+        },
     };
 
     private readonly ViewTable<CustomMetric> _customMetrics = new()
@@ -133,7 +149,8 @@ internal sealed class NodeTables
         {
             var transition = transitions[i];
             var y = inner.Y + i;
-            var x = screen.DrawText(inner.X, y, state.Clock.FormatLongTime(transition.TimeMs, buffer), new Style(theme.Muted), inner.Width) + 2;
+            var x = screen.DrawText(inner.X, y, state.Clock.FormatLongTime(transition.TimeMs, buffer), new Style(theme.Muted), inner.Width)
+                + 2;
             var style = new Style(transition.TimeMs > state.Clock.ViewTimeMs ? theme.Faint : theme.GetStateColor(transition.To));
             screen.Put(x, y, theme.GetStateGlyph(transition.To), style);
             x = screen.DrawText(x + 2, y, transition.To.Word(), style, inner.Right - x - 2) + 1;

@@ -20,7 +20,14 @@ internal sealed class NodeView : IView
         { "scroll the tables", ViewKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
         { "show the evidence for the current state", new ViewKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
         { "back to the node list", new ViewKey(Key.Esc, "back", 4, GoBack) },
-        { "", CommonKeys.Processes.WithPosition(2), CommonKeys.NewAlert.WithPosition(3), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), CommonKeys.Time.WithPosition(8) },
+        {
+            "",
+            CommonKeys.Processes.WithPosition(2),
+            CommonKeys.NewAlert.WithPosition(3),
+            CommonKeys.Help.WithPosition(5),
+            CommonKeys.Quit.WithPosition(6),
+            CommonKeys.Time.WithPosition(8)
+        },
         { "show containers", CommonKeys.Containers },
         { "", new(Key.Backspace, "", 0, GoBack), CommonKeys.Compare },
     };
@@ -35,7 +42,8 @@ internal sealed class NodeView : IView
 
     public string ArgumentName => "NODE";
 
-    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
     public string? ApplyArgument(AppState state, string argument) => OpenByName(state, argument);
 

@@ -16,7 +16,8 @@ internal sealed class ColumnChooser
         [Key.CursorRight] = _ => MoveSelected(1),
         [Key.Esc, Key.Enter, 'c', 'q'] = _ => IsOpen = false,
         [' '] = _ => _entries[_selectedIndex] = _entries[_selectedIndex] with { On = !_entries[_selectedIndex].On },
-        ['+'] = state => state.ShowPrompt(new Prompt("metric", "system.disk.io{direction=read}") { OnSubmit = text => Insert(state, text) }),
+        ['+'] = state =>
+            state.ShowPrompt(new Prompt("metric", "system.disk.io{direction=read}") { OnSubmit = text => Insert(state, text) }),
         ['0'] = _ => _entries =
         [
             .. NodeColumn.DefaultColumns.Select(c => (c, true)),
@@ -54,7 +55,9 @@ internal sealed class ColumnChooser
             var (column, isVisible) = _entries[top + i];
             var isSelected = top + i == _selectedIndex;
             var style = new Style(
-                isVisible ? theme.Text : theme.Muted, isSelected ? theme.Selection : Rgb.Default, isSelected ? theme.SelectionAttributes : default);
+                isVisible ? theme.Text : theme.Muted,
+                isSelected ? theme.Selection : Rgb.Default,
+                isSelected ? theme.SelectionAttributes : default);
             screen.Fill(
                 new Rect(inner.X, inner.Y + i, inner.Width, 1),
                 isSelected ? theme.Selection : theme.IsMonochrome ? Rgb.Default : theme.Panel,

@@ -34,12 +34,22 @@ internal sealed class NodesView : IView
         },
         { "filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2) },
         { "select and reorder columns", new ViewKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
-        { "mark nodes; compare marked nodes", new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()), CommonKeys.Compare.WithPosition(9) },
+        {
+            "mark nodes; compare marked nodes",
+            new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()),
+            CommonKeys.Compare.WithPosition(9)
+        },
         { "show the node's processes", CommonKeys.Processes.WithPosition(10) },
         { "show containers on all nodes", CommonKeys.Containers },
         { "create an alert rule for the current metric", CommonKeys.NewAlert.WithPosition(4) },
         { "add a node (create a join command)", CommonKeys.AddNode.WithPosition(13) },
-        { "", CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), CommonKeys.Time.WithPosition(7), CommonKeys.Command.WithPosition(12) },
+        {
+            "",
+            CommonKeys.Help.WithPosition(5),
+            CommonKeys.Quit.WithPosition(6),
+            CommonKeys.Time.WithPosition(7),
+            CommonKeys.Command.WithPosition(12)
+        },
         { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), ViewKey.ForZoom(_preview.Zoom) },
     };
 
@@ -176,7 +186,8 @@ internal sealed class NodesView : IView
         if (!state.History.IsActive && state.Alerts.GetHighestSeverity(row.Id) is var severity and not Severity.Unspecified)
         {
             // Draw the alert glyph in the gap before the name, so that it needs no column.
-            line.Screen.Put(_table[1].X - 1, line.Y, AlertColors.GetGlyph(severity), line.GetStyle(AlertColors.GetColor(severity, theme)).Bold);
+            line.Screen.Put(
+                _table[1].X - 1, line.Y, AlertColors.GetGlyph(severity), line.GetStyle(AlertColors.GetColor(severity, theme)).Bold);
         }
 
         var noDataX = int.MaxValue;

@@ -29,11 +29,23 @@ internal sealed class ProcessesView : IView
     {
         Keys = new KeyMap
         {
-            { "", new('s', "sort", 1, _ => _rows.CycleSortOrder(1)), new('S', "", 0, _ => _rows.CycleSortOrder(-1)), new('r', "", 0, _ => _rows.Reverse()) },
+            {
+                "",
+                new('s', "sort", 1, _ => _rows.CycleSortOrder(1)),
+                new('S', "", 0, _ => _rows.CycleSortOrder(-1)),
+                new('r', "", 0, _ => _rows.Reverse())
+            },
             { "", new('v', "tree", 2, _ => _rows.ToggleTree()), new('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 4) },
             { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, static state => state.ShowView<NodeView>()) },
-            { "", CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), NodeView.AdjacentNodeKeys.WithPosition(7), CommonKeys.Time.WithPosition(8), CommonKeys.NewAlert },
+            {
+                "",
+                CommonKeys.Help.WithPosition(5),
+                CommonKeys.Quit.WithPosition(6),
+                NodeView.AdjacentNodeKeys.WithPosition(7),
+                CommonKeys.Time.WithPosition(8),
+                CommonKeys.NewAlert
+            },
             { "", ViewKey.ForRowSelection(_ => _rows) },
         };
         _table = new ViewTable<ProcessRow>
@@ -41,7 +53,8 @@ internal sealed class ProcessesView : IView
             { new("PID", 7, 7, 8, 3, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Pid, cell.MutedStyle) },
             {
                 new("USER", 8, 10, 16, 4),
-                (cell, row, _) => cell.DrawText(row.Process.User, row.Process.User == "root" ? cell.GetStyle(cell.Theme.Warn) : cell.DefaultStyle)
+                (cell, row, _) =>
+                    cell.DrawText(row.Process.User, row.Process.User == "root" ? cell.GetStyle(cell.Theme.Warn) : cell.DefaultStyle)
             },
             { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, row, _) => DrawCpu(cell, row.Process.CpuPermyriad / 10_000.0) },
             {
@@ -72,7 +85,8 @@ internal sealed class ProcessesView : IView
 
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
     public string? ApplyArgument(AppState state, string argument) => NodeView.OpenByName(state, argument);
 
@@ -87,7 +101,9 @@ internal sealed class ProcessesView : IView
 
         var atMs = state.History.AtMs;
         yield return new SeedRequest(
-            $"processes {id} {atMs}", new ProcessesQuery { Node = id, TimeMs = atMs ?? 0 }, response => HandleResponse((id, atMs), response))
+            $"processes {id} {atMs}",
+            new ProcessesQuery { Node = id, TimeMs = atMs ?? 0 },
+            response => HandleResponse((id, atMs), response))
         {
             Interval = atMs is null ? PollInterval : null,
             Timeout = RequestTimeout,
@@ -150,11 +166,14 @@ internal sealed class ProcessesView : IView
     }
 
     private static void DrawCpu(TableCell cell, double fraction) => cell.DrawNumber(
-        Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
+        Quantity.Percent(fraction, cell.Buffer),
+        cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
 
     /// <param name="bytesPerSecond">The rate in bytes per second, or a negative value if it is unknown.</param>
     private static void DrawRate(TableCell cell, long bytesPerSecond, uint color) =>
-        cell.DrawNumber(bytesPerSecond < 0 ? "-" : Quantity.Rate(bytesPerSecond, cell.Buffer), bytesPerSecond > 0 ? cell.GetStyle(color) : cell.MutedStyle);
+        cell.DrawNumber(bytesPerSecond < 0 ? "-" : Quantity.Rate(bytesPerSecond, cell.Buffer), bytesPerSecond > 0
+            ? cell.GetStyle(color)
+            : cell.MutedStyle);
 
     private void DrawAge(TableCell cell, long startedMs)
     {

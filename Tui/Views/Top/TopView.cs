@@ -32,7 +32,13 @@ internal sealed class TopView : IView
             new('b', "rank", 7, static state => state.Top.CycleAggregation()),
             new('r', "reverse", 8, static state => state.Top.Reverse())
         },
-        { "", new(Key.Enter, "open", 1, OpenSelected), CommonKeys.NewAlert.WithPosition(4), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6) },
+        {
+            "",
+            new(Key.Enter, "open", 1, OpenSelected),
+            CommonKeys.NewAlert.WithPosition(4),
+            CommonKeys.Help.WithPosition(5),
+            CommonKeys.Quit.WithPosition(6)
+        },
         { "", CommonKeys.Time.WithPosition(9), CommonKeys.NextView.WithPosition(10), CommonKeys.Processes },
         { "", new(Key.Esc, "", 0, CommonKeys.ReturnToLive), ViewKey.ForRowSelection(static state => state.Top.Entries) },
     };
@@ -47,7 +53,8 @@ internal sealed class TopView : IView
 
     public string ArgumentName => "METRIC";
 
-    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? state.Metrics.GetCompletions() : [];
 
     public string? ApplyArgument(AppState state, string argument)
     {

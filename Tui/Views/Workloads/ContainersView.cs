@@ -45,7 +45,8 @@ internal static class WorkloadColumns
     }
 
     private static void DrawCpu(TableCell cell, double fraction) => cell.DrawNumber(
-        Quantity.Percent(fraction, cell.Buffer), cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
+        Quantity.Percent(fraction, cell.Buffer),
+        cell.GetStyle(fraction > 0.005 ? cell.Theme.GetHeatColor(Math.Min(1, fraction)) : cell.Theme.Muted));
 
     private static void DrawSize(TableCell cell, long bytes) =>
         cell.DrawNumber(bytes < 0 ? "-" : Quantity.Size(bytes, cell.Buffer), cell.GetStyle(cell.Theme.Mauve));
@@ -61,7 +62,9 @@ internal static class WorkloadColumns
     }
 
     private static void DrawRate(TableCell cell, long bytesPerSecond, uint color) =>
-        cell.DrawNumber(bytesPerSecond < 0 ? "-" : Quantity.Rate(bytesPerSecond, cell.Buffer), bytesPerSecond > 0 ? cell.GetStyle(color) : cell.MutedStyle);
+        cell.DrawNumber(bytesPerSecond < 0 ? "-" : Quantity.Rate(bytesPerSecond, cell.Buffer), bytesPerSecond > 0
+            ? cell.GetStyle(color)
+            : cell.MutedStyle);
 
     private static void DrawAge(TableCell cell, long startedMs, AppState state)
     {

@@ -32,7 +32,12 @@ internal abstract class WorkloadsView : IView
         Keys = new KeyMap
         {
             { "", ViewKey.ForRowSelection(_ => _rows), new(Key.Enter, "node", 1, OpenNode) },
-            { "", new('s', "sort", 2, _ => _rows.CycleSortOrder(1)), new('S', "", 0, _ => _rows.CycleSortOrder(-1)), new('r', "", 0, _ => _rows.Reverse()) },
+            {
+                "",
+                new('s', "sort", 2, _ => _rows.CycleSortOrder(1)),
+                new('S', "", 0, _ => _rows.CycleSortOrder(-1)),
+                new('r', "", 0, _ => _rows.Reverse())
+            },
             { "", new ViewKey('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 3), ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
             { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
@@ -50,7 +55,8 @@ internal abstract class WorkloadsView : IView
 
     public KeyMap Keys { get; }
 
-    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
 
     /// <summary>Selects the node whose workloads are listed. An empty argument selects all nodes.</summary>
     public string? ApplyArgument(AppState state, string argument)

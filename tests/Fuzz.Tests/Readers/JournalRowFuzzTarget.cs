@@ -15,7 +15,8 @@ internal sealed class JournalRowFuzzTarget : IFuzzTarget
     /// <summary>Returns one message of each registered type, with every field populated.</summary>
     public static IEnumerable<(string Manifest, byte[] Payload)> CreateSampleMessages() =>
         MonitorSerializer.Types.Select(
-            t => (MonitorSerializer.ManifestOf(t), CreatePopulatedMessage(((IMessage)Activator.CreateInstance(t)!).Descriptor, 3).ToByteArray()));
+            t => (MonitorSerializer.ManifestOf(t), CreatePopulatedMessage(((IMessage)Activator.CreateInstance(t)!).Descriptor, 3)
+                .ToByteArray()));
 
     /// <summary>
     /// Writes a wire-format fixture for each message type that lacks one. The fixtures are used to test backward compatibility.
@@ -60,8 +61,11 @@ internal sealed class JournalRowFuzzTarget : IFuzzTarget
         {
             if (field.IsMap)
             {
-                var key = field.MessageType.Fields[1] is { FieldType: not FieldType.String } keyField ? CreateFieldValue(keyField, depth)! : "key";
-                ((System.Collections.IDictionary)field.Accessor.GetValue(message)).Add(key, CreateFieldValue(field.MessageType.Fields[2], depth));
+                var key = field.MessageType.Fields[1] is { FieldType: not FieldType.String } keyField
+                    ? CreateFieldValue(keyField, depth)!
+                    : "key";
+                ((System.Collections.IDictionary)field.Accessor.GetValue(message)).Add(
+                    key, CreateFieldValue(field.MessageType.Fields[2], depth));
             }
             else if (CreateFieldValue(field, depth) is { } value)
             {

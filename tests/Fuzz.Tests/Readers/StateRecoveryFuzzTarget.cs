@@ -15,7 +15,8 @@ internal sealed class StateRecoveryFuzzTarget : IFuzzTarget
 
     public string Name => "state";
 
-    public IEnumerable<byte[]> GetValidInputs() => _rowTarget.GetValidInputs().Where(row => JournalRowFuzzTarget.Split(row).Manifest.StartsWith('j'));
+    public IEnumerable<byte[]> GetValidInputs() =>
+        _rowTarget.GetValidInputs().Where(row => JournalRowFuzzTarget.Split(row).Manifest.StartsWith('j'));
 
     public void Read(byte[] bytes)
     {

@@ -13,7 +13,8 @@ internal static class AkkaPayloadBuilder
     /// <param name="recipient">The recipient path, including its address.</param>
     /// <param name="sender">The sender path including its address, or an empty string for no sender.</param>
     /// <param name="serializerId">The Akka.NET serializer ID.</param>
-    public static byte[] Tell(string recipient, string sender, int serializerId, string manifest, byte[] bytes, ulong sequenceNumber = ulong.MaxValue)
+    public static byte[] Tell(
+        string recipient, string sender, int serializerId, string manifest, byte[] bytes, ulong sequenceNumber = ulong.MaxValue)
     {
         var content = Message((1, bytes), (2, serializerId), (3, manifest));
         var envelope = sender.Length == 0

@@ -49,7 +49,8 @@ public sealed class AkkaTrafficFixture : IAsyncLifetime
 
             systems[Agent].ActorOf(Props.Create(() => new FakeUplink($"{seed}/user/nodes")), "uplink");
             systems[Dashboard].ActorOf(Props.Create(() => new FakeUplink($"{seed}/user/nodes")), "uplink");
-            await WaitForPayloadsAsync(Agent, Seed, "4053 a1", "4053 a6", "22 Watch", "22 Unwatch", "5 HB", "5 HBR", "5 GossipStatus", "Heartbeat");
+            await WaitForPayloadsAsync(
+                Agent, Seed, "4053 a1", "4053 a6", "22 Watch", "22 Unwatch", "5 HB", "5 HBR", "5 GossipStatus", "Heartbeat");
             await WaitForPayloadsAsync(Dashboard, Seed, "4053 a1", "4053 a6", "22 Watch", "22 Unwatch", "16 RWHB");
             await WaitForPayloadsAsync(Agent, OtherAgent, "5 HB", "5 HBR", "5 GossipStatus");
 

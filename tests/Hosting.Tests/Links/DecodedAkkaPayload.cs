@@ -1,5 +1,4 @@
 using System.Reflection;
-using Akka.Remote;
 using Google.Protobuf;
 
 namespace ClusterMonitor.Hosting.Tests.Links;
@@ -31,7 +30,8 @@ internal sealed record DecodedAkkaPayload(
         if (GetPropertyValue(pdu, "Instruction") is { } instruction)
         {
             var origin = GetPropertyValue(instruction, "HandshakeInfo") is { } handshake ? GetPropertyValue(handshake, "Origin") : null;
-            return new DecodedAkkaPayload($"{GetPropertyValue(instruction, "CommandType")}", origin is null ? null : FormatAddress(origin), null, null, 0, "", []);
+            return new DecodedAkkaPayload(
+                $"{GetPropertyValue(instruction, "CommandType")}", origin is null ? null : FormatAddress(origin), null, null, 0, "", []);
         }
 
         var container = Parse("AckAndEnvelopeContainer", ((ByteString)GetPropertyValue(pdu, "Payload")!).Span);
@@ -85,7 +85,8 @@ internal sealed record DecodedAkkaPayload(
     }
 
     /// <summary>Parses the bytes as the named Akka.Remote protobuf type.</summary>
-    public static object Parse(string typeName, ReadOnlySpan<byte> bytes) => Parse(typeName, bytes, typeof(RemoteTransport).Assembly, RemoteProtoNamespace);
+    public static object Parse(string typeName, ReadOnlySpan<byte> bytes) =>
+        Parse(typeName, bytes, typeof(RemoteTransport).Assembly, RemoteProtoNamespace);
 
     public static object? GetPropertyValue(object message, string propertyName) =>
         message.GetType().GetProperty(propertyName, BindingFlags.Public | BindingFlags.Instance)!.GetValue(message);

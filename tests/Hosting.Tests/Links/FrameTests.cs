@@ -17,7 +17,8 @@ public sealed class FrameTests
                 .Range(0, random.Next(1, 40))
                 .Select(_ => CreateRandomBytes(random, random.Next(4) == 0 ? random.Next(60_000) : random.Next(40)))
                 .ToList();
-            using var stream = new ChunkedStream(sent.SelectMany((body, channel) => EncodeFrame(FrameKind.Data, channel, body)).ToArray(), random);
+            using var stream = new ChunkedStream(
+                sent.SelectMany((body, channel) => EncodeFrame(FrameKind.Data, channel, body)).ToArray(), random);
             using var reader = new FrameReader(stream, 1 << 20);
             var received = new List<byte[]>();
             do

@@ -41,7 +41,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     public void Allows_all_traffic_from_a_dashboard_to_the_seed()
     {
         AssertAllPayloadsAllowed(PeerRoles.Dashboard, AkkaTrafficFixture.Dashboard);
-        Assert.Empty(new[] { "Associate", "Heartbeat", "16 RWHB", "22 Watch", "4053 a1" }.Except(GetPayloadKinds(AkkaTrafficFixture.Dashboard, AkkaTrafficFixture.Seed)));
+        Assert.Empty(new[] { "Associate", "Heartbeat", "16 RWHB", "22 Watch", "4053 a1" }.Except(
+            GetPayloadKinds(AkkaTrafficFixture.Dashboard, AkkaTrafficFixture.Seed)));
     }
 
     [Fact]
@@ -50,7 +51,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
         var payloads = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.OtherAgent).ToList();
         Assert.All(payloads, p => Assert.True(InboundMessageFilter.CanRelay(p, s_agent, s_other), DecodedAkkaPayload.Decode(p).Kind));
         Assert.Empty(
-            new[] { "Associate", "Heartbeat", "5 GossipStatus", "5 HB", "5 HBR" }.Except(GetPayloadKinds(AkkaTrafficFixture.Agent, AkkaTrafficFixture.OtherAgent)));
+            new[] { "Associate", "Heartbeat", "5 GossipStatus", "5 HB", "5 HBR" }.Except(
+                GetPayloadKinds(AkkaTrafficFixture.Agent, AkkaTrafficFixture.OtherAgent)));
 
         // Payloads with a spoofed sender and payloads addressed to the seed are not relayed.
         Assert.DoesNotContain(
@@ -58,7 +60,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
             p => DecodedAkkaPayload.Decode(p).Kind is not ("Heartbeat" or "ack" or "Disassociate" or "DisassociateShuttingDown")
                 && InboundMessageFilter.CanRelay(p, s_other, s_agent));
         Assert.All(
-            traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Where(p => DecodedAkkaPayload.Decode(p) is { Command: null, SerializerId: > 0 }),
+            traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed)
+                .Where(p => DecodedAkkaPayload.Decode(p) is { Command: null, SerializerId: > 0 }),
             p => Assert.False(InboundMessageFilter.CanRelay(p, s_agent, s_other)));
     }
 
@@ -70,7 +73,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     public void Rejects_actor_lifecycle_messages_and_arbitrary_types_for_every_role(string role)
     {
         var filter = CreateFilter(role, AkkaTrafficFixture.Attacker);
-        var payloads = traffic.GetPayloads(AkkaTrafficFixture.Attacker, AkkaTrafficFixture.Seed).Where(p => DecodedAkkaPayload.Decode(p) is { Command: null, SerializerId: > 0 }).ToList();
+        var payloads = traffic.GetPayloads(AkkaTrafficFixture.Attacker, AkkaTrafficFixture.Seed)
+            .Where(p => DecodedAkkaPayload.Decode(p) is { Command: null, SerializerId: > 0 }).ToList();
         string[] allowedKinds = ["22 Watch", "22 Unwatch", "16 RWHB", "16 RWHR"];
         foreach (var payload in payloads)
         {
@@ -91,22 +95,27 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     [Fact]
     public void Rejects_cluster_messages_from_roles_other_than_agent()
     {
-        var cluster = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Where(p => DecodedAkkaPayload.Decode(p).SerializerId == 5).ToList();
+        var cluster = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed)
+            .Where(p => DecodedAkkaPayload.Decode(p).SerializerId == 5).ToList();
         Assert.NotEmpty(cluster);
         Assert.All(
             new[] { PeerRoles.Dashboard, PeerRoles.Operator, "king" },
             role => Assert.All(
-                cluster, p => Assert.Equal($"{PeerRoles.FormatWithArticle(role)} may not send AkkaInternalMessage there", CreateFilter(role).Inspect(p).Reason)));
+                cluster, p => Assert.Equal(
+                    $"{PeerRoles.FormatWithArticle(role)} may not send AkkaInternalMessage there", CreateFilter(role).Inspect(p).Reason)));
     }
 
     [Fact]
     public void Flags_only_InitJoin_as_a_join_request()
     {
         var filter = CreateFilter(PeerRoles.Agent, AkkaTrafficFixture.Agent);
-        var joinRequests = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Where(p => filter.Inspect(p).IsJoinRequest).ToList();
+        var joinRequests = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed)
+            .Where(p => filter.Inspect(p).IsJoinRequest)
+            .ToList();
         Assert.NotEmpty(joinRequests);
         Assert.All(joinRequests, p => Assert.Equal("5 InternalClusterAction+InitJoin", DecodedAkkaPayload.Decode(p).Kind));
-        Assert.All(joinRequests, p => Assert.StartsWith($"{s_agent}{ClusterDaemonPath}", filter.Inspect(p).Sender, StringComparison.Ordinal));
+        Assert.All(
+            joinRequests, p => Assert.StartsWith($"{s_agent}{ClusterDaemonPath}", filter.Inspect(p).Sender, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -132,19 +141,25 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
         Assert.True(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "agent"))));
         Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_other)), (2, "agent"))));
         Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "seed"))));
-        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "agent"), (2, "seed"))));
+        Assert.False(
+            IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "agent"), (2, "seed"))));
         Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)))));
         Assert.False(IsAllowed("Welcome", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)))));
         foreach (var action in new[] { "Down", "Leave" })
         {
             var command = AkkaPayloadBuilder.Tell(
-                $"{s_seed}{ClusterDaemonPath}", sender, 5, $"Akka.Cluster.ClusterUserAction+{action}, Akka.Cluster", AkkaPayloadBuilder.UniqueAddress(s_agent));
+                $"{s_seed}{ClusterDaemonPath}",
+                sender,
+                5,
+                $"Akka.Cluster.ClusterUserAction+{action}, Akka.Cluster",
+                AkkaPayloadBuilder.UniqueAddress(s_agent));
             Assert.Equal("an agent may not send AkkaInternalMessage there", CreateFilter(PeerRoles.Agent).Inspect(command).Reason);
         }
 
         bool IsAllowed(string action, byte[] content) =>
             CreateFilter(PeerRoles.Agent)
-                .Inspect(AkkaPayloadBuilder.Tell($"{s_seed}{ClusterDaemonPath}", sender, 5, $"{ClusterActionPrefix}{action}, Akka.Cluster", content)).IsAllowed;
+                .Inspect(AkkaPayloadBuilder.Tell(
+                    $"{s_seed}{ClusterDaemonPath}", sender, 5, $"{ClusterActionPrefix}{action}, Akka.Cluster", content)).IsAllowed;
     }
 
     [Fact]
@@ -159,13 +174,15 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
 
         FilterResult FilterWatch(string watchee, string watcherPath) => CreateFilter(PeerRoles.Agent).Inspect(AkkaPayloadBuilder.Tell(
             nodes, "", 22, "Akka.Dispatch.SysMsg.Watch, Akka",
-            AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.Message((1, watchee))), (2, AkkaPayloadBuilder.Message((1, watcherPath)))), sequenceNumber: 0));
+            AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.Message((1, watchee))), (2, AkkaPayloadBuilder.Message((1, watcherPath)))),
+            sequenceNumber: 0));
     }
 
     [Fact]
     public void Consults_the_policy_for_application_messages_and_returns_its_denial()
     {
-        var hello = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed).Single(p => DecodedAkkaPayload.Decode(p).Kind == "4053 a1");
+        var hello = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed)
+            .Single(p => DecodedAkkaPayload.Decode(p).Kind == "4053 a1");
         var filter = CreateFilter(PeerRoles.Agent);
         Assert.True(filter.Inspect(hello).IsAllowed);
         var (to, message) = Assert.Single(_policyCalls);
@@ -197,7 +214,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     [Fact]
     public void Passes_a_null_recipient_to_the_policy_for_a_foreign_address()
     {
-        CreateFilter(PeerRoles.Agent).Inspect(AkkaPayloadBuilder.Tell($"{s_other}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray()));
+        CreateFilter(PeerRoles.Agent)
+            .Inspect(AkkaPayloadBuilder.Tell($"{s_other}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray()));
         Assert.Null(_policyCalls.Single().To);
     }
 
@@ -214,7 +232,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     public void Closes_the_link_for_a_sequence_number_on_a_non_system_message()
     {
         // Akka.NET would buffer this message indefinitely while waiting for the earlier sequence numbers.
-        var payload = AkkaPayloadBuilder.Tell($"{s_seed}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray(), sequenceNumber: 1_000);
+        var payload = AkkaPayloadBuilder.Tell(
+            $"{s_seed}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray(), sequenceNumber: 1_000);
         Assert.True(CreateFilter(PeerRoles.Agent).Inspect(payload).ShouldCloseLink);
     }
 
@@ -222,10 +241,12 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     {
         var filter = CreateFilter(role, host);
         Assert.All(
-            traffic.GetPayloads(host, AkkaTrafficFixture.Seed), p => Assert.True(filter.Inspect(p).IsAllowed, $"{DecodedAkkaPayload.Decode(p).Kind}: {filter.Inspect(p).Reason}"));
+            traffic.GetPayloads(host, AkkaTrafficFixture.Seed),
+            p => Assert.True(filter.Inspect(p).IsAllowed, $"{DecodedAkkaPayload.Decode(p).Kind}: {filter.Inspect(p).Reason}"));
     }
 
-    private IEnumerable<string> GetPayloadKinds(string from, string to) => traffic.GetPayloads(from, to).Select(p => DecodedAkkaPayload.Decode(p).Kind).Distinct();
+    private IEnumerable<string> GetPayloadKinds(string from, string to) =>
+        traffic.GetPayloads(from, to).Select(p => DecodedAkkaPayload.Decode(p).Kind).Distinct();
 
     private InboundMessageFilter CreateFilter(string role, string host = AkkaTrafficFixture.Agent) => new(
         new PeerIdentity(host, role, "id-1", "01", null),

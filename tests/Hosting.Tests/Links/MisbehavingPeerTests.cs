@@ -5,7 +5,6 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Messages;
 using ClusterMonitor.NodeAgent.Tests;
-using Hocon;
 using Hocon.Tests;
 
 namespace ClusterMonitor.Hosting.Tests.Links;
@@ -34,7 +33,8 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         PeerLinks.Get(seed).StartAccepting(AllowAllEnrollmentHandler.Authorizer);
         _seedAddress = Cluster.Get(seed).SelfAddress;
 
-        var healthyPeer = StartSystem(AkkaConfig.ForDashboard(settings, _certificates.CreateFiles("friend", PeerRoles.Dashboard), "127.0.0.1"));
+        var healthyPeer = StartSystem(
+            AkkaConfig.ForDashboard(settings, _certificates.CreateFiles("friend", PeerRoles.Dashboard), "127.0.0.1"));
         _healthyPeerAddress = ((ExtendedActorSystem)healthyPeer).Provider.DefaultAddress;
         _nodes = healthyPeer.ActorSelection($"{_seedAddress}/user/nodes");
         await AssertHealthyPeerUnaffectedAsync();
@@ -73,17 +73,22 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     [Fact]
     public async Task Rejects_an_oversized_frame_before_the_hello() =>
         Assert.Contains(
-            "a frame of 8192 bytes, where 4096 are the most", await SendAndGetCloseReasonAsync([[0x00, 0x20, 0, 0, 8]]), StringComparison.Ordinal);
+            "a frame of 8192 bytes, where 4096 are the most",
+            await SendAndGetCloseReasonAsync([[0x00, 0x20, 0, 0, 8]]),
+            StringComparison.Ordinal);
 
     [Fact]
     public async Task Rejects_the_previous_protocol_version_with_an_upgrade_hint() =>
-        Assert.Contains("install the new version on this machine", await SendAndGetCloseReasonAsync([[2, 0, 0, 0, 1, 0]]), StringComparison.Ordinal);
+        Assert.Contains(
+            "install the new version on this machine", await SendAndGetCloseReasonAsync([[2, 0, 0, 0, 1, 0]]), StringComparison.Ordinal);
 
     [Fact]
     public async Task Rejects_a_hello_that_claims_the_address_of_the_seed_or_a_connected_peer()
     {
-        Assert.Contains("is this seed's own address", await SendAndGetCloseReasonAsync([CreateHelloFrame(FormatHostPort(_seedAddress))]), StringComparison.Ordinal);
-        Assert.Contains("is in use by friend", await SendAndGetCloseReasonAsync([CreateHelloFrame(FormatHostPort(_healthyPeerAddress))]), StringComparison.Ordinal);
+        Assert.Contains("is this seed's own address", await SendAndGetCloseReasonAsync(
+            [CreateHelloFrame(FormatHostPort(_seedAddress))]), StringComparison.Ordinal);
+        Assert.Contains("is in use by friend", await SendAndGetCloseReasonAsync(
+            [CreateHelloFrame(FormatHostPort(_healthyPeerAddress))]), StringComparison.Ordinal);
         await AssertHealthyPeerUnaffectedAsync();
     }
 
@@ -97,9 +102,11 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         var open = LinkFrame.CreateWithStrings(FrameKind.Open, BitConverter.GetBytes(1), FormatHostPort(_seedAddress), "10.9.9.9:9");
         Assert.Contains(
             "a handshake in another's name",
-            await SendAndGetCloseReasonAsync([CreateHelloFrame("10.9.9.9:9"), open, CreateDataFrame(1, AkkaPayloadBuilder.Associate(_healthyPeerAddress))]),
+            await SendAndGetCloseReasonAsync(
+                [CreateHelloFrame("10.9.9.9:9"), open, CreateDataFrame(1, AkkaPayloadBuilder.Associate(_healthyPeerAddress))]),
             StringComparison.Ordinal);
-        Assert.Contains("a field", await SendAndGetCloseReasonAsync([CreateHelloFrame("10.9.9.9:9"), open, CreateDataFrame(1, [0x0A, 0x7F, 1])]), StringComparison.Ordinal);
+        Assert.Contains("a field", await SendAndGetCloseReasonAsync(
+            [CreateHelloFrame("10.9.9.9:9"), open, CreateDataFrame(1, [0x0A, 0x7F, 1])]), StringComparison.Ordinal);
         await AssertHealthyPeerUnaffectedAsync();
     }
 

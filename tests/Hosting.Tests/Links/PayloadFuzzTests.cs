@@ -63,7 +63,8 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
         // Protobuf parsers merge concatenated messages or keep the last value of a field.
         var corpus = CreateCorpus().DistinctBy(p => DecodedAkkaPayload.Decode(p).Kind).ToList();
         var filter = CreateFilter();
-        Assert.All(corpus, first => Assert.All(corpus, second => Assert.True(filter.Inspect((byte[])[.. first.Span, .. second.Span]).ShouldCloseLink)));
+        Assert.All(corpus, first =>
+            Assert.All(corpus, second => Assert.True(filter.Inspect((byte[])[.. first.Span, .. second.Span]).ShouldCloseLink)));
     }
 
     private static void AssertAllowed(byte[] payload, Address localAddress, bool toSeed)
@@ -117,7 +118,8 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
         };
         Assert.True(isAllowed, failureMessage);
         Assert.True(
-            decoded.SerializerId != 5 || decoded.Manifest.EndsWith("+InitJoin, Akka.Cluster", StringComparison.Ordinal) || RefersToAgent(decoded),
+            decoded.SerializerId != 5 || decoded.Manifest.EndsWith("+InitJoin, Akka.Cluster", StringComparison.Ordinal)
+                || RefersToAgent(decoded),
             failureMessage);
     }
 
@@ -181,6 +183,9 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
     }
 
     private InboundMessageFilter CreateFilter() => new(
-        new PeerIdentity(AkkaTrafficFixture.Agent, PeerRoles.Agent, "id-1", "01", null), s_agent, s_seed, ((ExtendedActorSystem)_system).Serialization,
+        new PeerIdentity(AkkaTrafficFixture.Agent, PeerRoles.Agent, "id-1", "01", null),
+        s_agent,
+        s_seed,
+        ((ExtendedActorSystem)_system).Serialization,
         (_, _, _) => null);
 }

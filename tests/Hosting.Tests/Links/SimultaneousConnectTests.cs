@@ -1,8 +1,5 @@
 using Akka.Actor.Dsl;
-using Akka.Event;
-using Akka.Remote;
 using ClusterMonitor.NodeAgent.Tests;
-using Hocon;
 using Hocon.Tests;
 
 namespace ClusterMonitor.Hosting.Tests.Links;

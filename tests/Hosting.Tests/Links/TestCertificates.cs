@@ -48,7 +48,8 @@ internal sealed class TestCertificates : IDisposable
         File.Copy(files.CaCertificate, destination.CaCertificate, overwrite: true);
     }
 
-    private static X509Certificate2 CreateCertificate(string subject, X509Certificate2? issuer, DateTimeOffset notBefore, DateTimeOffset notAfter)
+    private static X509Certificate2 CreateCertificate(
+        string subject, X509Certificate2? issuer, DateTimeOffset notBefore, DateTimeOffset notAfter)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);

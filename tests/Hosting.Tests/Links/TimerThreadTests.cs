@@ -8,9 +8,11 @@ public sealed class TimerThreadTests
     [InlineData(1_234, 100, 1_400)]
     [InlineData(1_234, 1_000, 2_250)]
     [InlineData(1_200, 5_000, 6_250)]
-    public void DueAfter_aligns_repeating_timers_to_a_quarter_or_tenth_of_a_second(int startMs, int intervalMs, int expectedDueMs) => Assert.Equal(
-        TimeSpan.FromMilliseconds(expectedDueMs),
-        TimerThread.GetDueTime(TimeSpan.FromMilliseconds(startMs), TimeSpan.FromMilliseconds(intervalMs), TimeSpan.FromMilliseconds(intervalMs)));
+    public void DueAfter_aligns_repeating_timers_to_a_quarter_or_tenth_of_a_second(int startMs, int intervalMs, int expectedDueMs) =>
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(expectedDueMs),
+            TimerThread.GetDueTime(
+                TimeSpan.FromMilliseconds(startMs), TimeSpan.FromMilliseconds(intervalMs), TimeSpan.FromMilliseconds(intervalMs)));
 
     [Fact]
     public void DueAfter_does_not_align_one_shot_timers_or_irregular_intervals()
@@ -57,7 +59,8 @@ public sealed class TimerThreadTests
         var completed = new TaskCompletionSource();
         foreach (var number in (int[])[3, 1, 2])
         {
-            timerThread.Schedule(new TimerEntry(() => executionOrder.Add(number), null, () => false), TimeSpan.FromMilliseconds(100 * number));
+            timerThread.Schedule(
+                new TimerEntry(() => executionOrder.Add(number), null, () => false), TimeSpan.FromMilliseconds(100 * number));
         }
 
         timerThread.Schedule(new TimerEntry(completed.SetResult, null, () => false), TimeSpan.FromMilliseconds(400));

@@ -11,7 +11,8 @@ public sealed class AmbientCapabilitiesTests
     [InlineData("agent")]
     [InlineData("seed")]
     public void Packaged_systemd_units_grant_CAP_NET_RAW(string program) => Assert.Contains(
-        "AmbientCapabilities=CAP_NET_RAW", File.ReadAllLines(Path.Combine(RepositoryPaths.Root, $"packaging/clustermonitor-{program}.service")));
+        "AmbientCapabilities=CAP_NET_RAW",
+        File.ReadAllLines(Path.Combine(RepositoryPaths.Root, $"packaging/clustermonitor-{program}.service")));
 
     [Theory]
     [InlineData(false)]

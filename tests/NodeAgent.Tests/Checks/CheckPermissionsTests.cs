@@ -37,11 +37,13 @@ public sealed class CheckPermissionsTests : IDisposable
     public void Allowlist_can_be_set_through_an_environment_variable() =>
         Assert.True(
             CheckPermissions.FromSettings(SettingsLoader.Load(
-                new Dictionary<string, string> { ["MONITOR_AGENT_CHECKS"] = "web.test, 10.0.0.0/8" }, HoconObject.Empty)).Egress!.IsRestricted);
+                new Dictionary<string, string> { ["MONITOR_AGENT_CHECKS"] = "web.test, 10.0.0.0/8" }, HoconObject.Empty))
+                .Egress!.IsRestricted);
 
     private CheckPermissions Load(string text)
     {
         System.IO.File.WriteAllText(ConfigPath, $"monitor.agent {{ {text} }}");
-        return CheckPermissions.FromSettings(SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_CONFIG"] = ConfigPath }, HoconObject.Empty));
+        return CheckPermissions.FromSettings(
+            SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_CONFIG"] = ConfigPath }, HoconObject.Empty));
     }
 }

@@ -20,7 +20,8 @@ public sealed class DialerTests
         using var boundSocket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         boundSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var port = ((IPEndPoint)boundSocket.LocalEndPoint!).Port;
-        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, $"127.0.0.1:{port}")).AssertFailedAsync("connect failed: connection refused");
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, $"127.0.0.1:{port}"))
+            .AssertFailedAsync("connect failed: connection refused");
     }
 
     [Fact]
@@ -55,7 +56,8 @@ public sealed class DialerTests
         using var queuedClient = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await queuedClient.ConnectAsync(saturatedListener.LocalEndPoint!);
         var result = await ProbeHelpers.ProbeAsync(
-            ProbeHelpers.CreateTask(CheckKind.Tcp, $"web.test:{server.Port}"), resolver: _ => [IPAddress.Parse("127.0.0.2"), IPAddress.Loopback])
+            ProbeHelpers.CreateTask(CheckKind.Tcp, $"web.test:{server.Port}"),
+            resolver: _ => [IPAddress.Parse("127.0.0.2"), IPAddress.Loopback])
             .AssertPassedAsync();
         Assert.InRange(result.Phases.ConnectUs, 240_000, 20_000_000);
     }
@@ -86,5 +88,6 @@ public sealed class DialerTests
     [InlineData("no port", "names no valid host; it must be HOST:PORT, as in 10.0.0.5:4053, seed.example:4053 or [::1]:4053")]
     [InlineData("web.test", "has no port; write web.test:4053")]
     public async Task Check_is_skipped_when_the_target_is_invalid(string target, string expectedError) =>
-        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, target)).AssertSkippedAsync($"the target is \"{target}\"; it {expectedError}");
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, target))
+            .AssertSkippedAsync($"the target is \"{target}\"; it {expectedError}");
 }

@@ -11,7 +11,8 @@ public sealed class DnsProberTests
         using var server = new FakeDnsServer();
         await ProbeAsync(server, "web.test", d => d.Type = "A").AssertPassedAsync("192.0.2.1, 192.0.2.2");
         await ProbeAsync(server, "web.test", d => d.Values.AddRange(["192.0.2.2", "192.0.2.1"])).AssertPassedAsync("192.0.2.1, 192.0.2.2");
-        await ProbeAsync(server, "web.test", d => d.Values.Add("192.0.2.9")).AssertFailedAsync("web.test is 192.0.2.1, 192.0.2.2; expected 192.0.2.9");
+        await ProbeAsync(server, "web.test", d => d.Values.Add("192.0.2.9"))
+            .AssertFailedAsync("web.test is 192.0.2.1, 192.0.2.2; expected 192.0.2.9");
         await ProbeAsync(server, "web.test", d => d.Type = "mx").AssertPassedAsync("10 mail.test");
         await ProbeAsync(server, "web.test", d => d.Type = "CNAME").AssertFailedAsync("web.test has no CNAME record");
         await ProbeAsync(server, "other.test").AssertFailedAsync("there is no name other.test");
@@ -73,7 +74,8 @@ public sealed class DnsProberTests
     [InlineData("CAA", "", "0,issue,letsencrypt.org", CheckOutcome.Good)]
     [InlineData("NAPTR", "any", "0,x", CheckOutcome.Bad)]
     [InlineData("MX", "", "10,mail.test 20,other.test", CheckOutcome.Bad)]
-    public async Task Match_mode_controls_how_records_are_compared_with_expected_values(string type, string match, string values, CheckOutcome outcome)
+    public async Task Match_mode_controls_how_records_are_compared_with_expected_values(
+        string type, string match, string values, CheckOutcome outcome)
     {
         using var server = new FakeDnsServer();
         var result = await ProbeAsync(server, "web.test", d =>
@@ -95,11 +97,12 @@ public sealed class DnsProberTests
     }
 
     private static Task<CheckResult> ProbeAsync(
-        FakeDnsServer server, string name, Action<DnsExpected>? configure = null) => ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Dns, name, t =>
-    {
-        t.Dns = new DnsExpected { Server = $"127.0.0.1:{server.Port}" };
-        configure?.Invoke(t.Dns);
-    }));
+        FakeDnsServer server, string name, Action<DnsExpected>? configure = null) =>
+            ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Dns, name, t =>
+        {
+            t.Dns = new DnsExpected { Server = $"127.0.0.1:{server.Port}" };
+            configure?.Invoke(t.Dns);
+        }));
 
     /// <summary>Serves fixed records for web.test. See RFC 1035, section 4.1, for the message format.</summary>
     private sealed class FakeDnsServer : IDisposable

@@ -55,8 +55,10 @@ public sealed class EgressPolicyTests
     [Fact]
     public async Task Host_that_resolves_to_a_link_local_address_is_blocked()
     {
-        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, "web.test:80"), resolver: _ => [IPAddress.Parse("169.254.0.1")]).AssertSkippedAsync(
-            "web.test is at 169.254.0.1, where clouds keep secrets of their machines: agents look at no link-local address");
+        await ProbeHelpers.ProbeAsync(
+            ProbeHelpers.CreateTask(CheckKind.Tcp, "web.test:80"), resolver: _ => [IPAddress.Parse("169.254.0.1")])
+            .AssertSkippedAsync(
+                "web.test is at 169.254.0.1, where clouds keep secrets of their machines: agents look at no link-local address");
     }
 
     [Fact]

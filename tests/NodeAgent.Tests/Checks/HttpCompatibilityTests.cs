@@ -51,7 +51,8 @@ public sealed class HttpCompatibilityTests
         var bomb = Compress(Compress(new byte[200_000_000], "gzip"), "gzip");
         await using var server = CreateServer("HTTP/1.1 200 OK\r\nContent-Encoding: gzip, gzip\r\n", bomb);
         var before = GC.GetTotalAllocatedBytes();
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello").AssertFailedAsync("\"hello\" is not in the first 4 MiB of the body");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello")
+            .AssertFailedAsync("\"hello\" is not in the first 4 MiB of the body");
         Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 50_000_000);
     }
 
@@ -71,7 +72,8 @@ public sealed class HttpCompatibilityTests
         string contentType, string head, string text, string encodingName, string expectedText)
     {
         var encoding = CodePagesEncodingProvider.Instance.GetEncoding(encodingName) ?? Encoding.GetEncoding(encodingName);
-        await using var server = CreateServer($"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n", encoding.GetBytes($"{head}<p>{text}</p>"));
+        await using var server = CreateServer(
+            $"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n", encoding.GetBytes($"{head}<p>{text}</p>"));
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = expectedText).AssertPassedAsync();
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "ÄÖ").AssertFailedAsync("\"ÄÖ\" is not in the body");
     }
@@ -93,10 +95,13 @@ public sealed class HttpCompatibilityTests
     public async Task Streaming_response_passes_once_all_expectations_are_met(string contentType, string text, bool shouldPass)
     {
         await using var server = LoopbackServer.StreamResponse(
-            $"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n\r\nhello", (_, cancellationToken) => new TaskCompletionSource().Task.WaitAsync(cancellationToken));
+            $"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n\r\nhello",
+            (_, cancellationToken) => new TaskCompletionSource().Task.WaitAsync(cancellationToken));
         var task = ProbeHelpers.CreateHttpTask(server.Url, e => e.Text = text);
         task.TimeoutMs = shouldPass ? 60_000 : 300;
-        await (shouldPass ? ProbeHelpers.ProbeAsync(task).AssertPassedAsync() : ProbeHelpers.ProbeAsync(task).AssertFailedAsync("body timed out after 0.3s"));
+        await (shouldPass
+            ? ProbeHelpers.ProbeAsync(task).AssertPassedAsync()
+            : ProbeHelpers.ProbeAsync(task).AssertFailedAsync("body timed out after 0.3s"));
     }
 
     [Theory]
@@ -152,7 +157,8 @@ public sealed class HttpCompatibilityTests
     }
 
     private static LoopbackServer CreateServer(string head, byte[] body) => LoopbackServer.StreamResponse(
-        $"{head}Content-Length: {body.Length}\r\n\r\n", async (stream, cancellationToken) => await stream.WriteAsync(body, cancellationToken));
+        $"{head}Content-Length: {body.Length}\r\n\r\n",
+        async (stream, cancellationToken) => await stream.WriteAsync(body, cancellationToken));
 
     private static byte[] Compress(byte[] plain, string contentEncoding)
     {

@@ -37,7 +37,8 @@ public sealed class HttpProberTests
     {
         await using var server = LoopbackServer.RespondWith(_ => OkResponse);
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Statuses.Add(404)).AssertFailedAsync("status 200 OK; expected 404");
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["X-Other"] = "").AssertFailedAsync("the answer has no header X-Other");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["X-Other"] = "")
+            .AssertFailedAsync("the answer has no header X-Other");
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["Server"] = "x")
             .AssertFailedAsync("the header Server is \"test\"; expected \"x\"");
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MinBytes = 6).AssertFailedAsync("the body has 5 bytes; expected at least 6");
@@ -111,7 +112,8 @@ public sealed class HttpProberTests
             }
         });
         await ProbeHelpers.ProbeHttpAsync(server.Url).AssertPassedAsync();
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello").AssertFailedAsync("\"hello\" is not in the first 4 MiB of the body");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello")
+            .AssertFailedAsync("\"hello\" is not in the first 4 MiB of the body");
     }
 
     [Fact]
@@ -137,11 +139,12 @@ public sealed class HttpProberTests
         for (var splitIndex = 1; splitIndex < 5; splitIndex++)
         {
             var index = splitIndex;
-            await using var server = LoopbackServer.StreamResponse("HTTP/1.1 200 OK\r\n\r\nxxhe" + "hello"[..index], async (stream, cancellationToken) =>
-            {
-                await Task.Delay(20, cancellationToken);
-                await stream.WriteAsync(Encoding.UTF8.GetBytes("hello"[index..]), cancellationToken);
-            });
+            await using var server = LoopbackServer.StreamResponse(
+                "HTTP/1.1 200 OK\r\n\r\nxxhe" + "hello"[..index], async (stream, cancellationToken) =>
+                {
+                    await Task.Delay(20, cancellationToken);
+                    await stream.WriteAsync(Encoding.UTF8.GetBytes("hello"[index..]), cancellationToken);
+                });
             await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello").AssertPassedAsync();
         }
     }
@@ -154,7 +157,8 @@ public sealed class HttpProberTests
     {
         await using var server = LoopbackServer.StreamResponse(
             $"HTTP/1.1 200 OK\r\nContent-Type: text/html; charset={charset}\r\n\r\n",
-            async (stream, cancellationToken) => await stream.WriteAsync(Encoding.GetEncoding(encodingName).GetBytes($"<p>{text}</p>"), cancellationToken));
+            async (stream, cancellationToken) =>
+                await stream.WriteAsync(Encoding.GetEncoding(encodingName).GetBytes($"<p>{text}</p>"), cancellationToken));
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = text).AssertPassedAsync();
     }
 

@@ -37,7 +37,9 @@ public sealed class JsonFinderTests
             {
                 var segment = random.Next(3).ToString(CultureInfo.InvariantCulture);
                 path.Add(current is JsonObject ? $"n{segment}" : segment);
-                current = current is JsonObject o ? o[path[^1]] : current.AsArray().ElementAtOrDefault(int.Parse(segment, CultureInfo.InvariantCulture));
+                current = current is JsonObject o
+                    ? o[path[^1]]
+                    : current.AsArray().ElementAtOrDefault(int.Parse(segment, CultureInfo.InvariantCulture));
             }
 
             if (path.Count > 0)
@@ -72,7 +74,8 @@ public sealed class JsonFinderTests
         0 => random.Next(100),
         1 => new string('ü', random.Next(1, 9)),
         2 => new JsonArray([.. Enumerable.Range(0, random.Next(4)).Select(_ => CreateRandomNode(random, depth + 1))]),
-        _ => new JsonObject(Enumerable.Range(0, random.Next(4)).Select(i => KeyValuePair.Create($"n{i}", (JsonNode?)CreateRandomNode(random, depth + 1)))),
+        _ => new JsonObject(
+            Enumerable.Range(0, random.Next(4)).Select(i => KeyValuePair.Create($"n{i}", (JsonNode?)CreateRandomNode(random, depth + 1)))),
     };
 
     private static string? Find(string json, string path, int chunkSize)

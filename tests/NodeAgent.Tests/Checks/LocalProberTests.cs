@@ -12,7 +12,8 @@ public sealed class LocalProberTests
         var result = await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, processName));
         Assert.Equal(CheckOutcome.Good, result.Outcome);
         Assert.Matches(@"^\d+ process(es)?$", result.Reason);
-        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, "no-such-program")).AssertFailedAsync("no process is no-such-program");
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, "no-such-program"))
+            .AssertFailedAsync("no process is no-such-program");
         Assert.Equal(CheckOutcome.NotDone, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, ""))).Outcome);
     }
 
@@ -26,13 +27,15 @@ public sealed class LocalProberTests
     [InlineData("(yes 2>&3 | head -n 1 >/dev/null) 3>&1; echo no broken pipe", CheckOutcome.Good, "no broken pipe")]
     [InlineData("(while echo; do sleep 0.1; done) & echo started", CheckOutcome.Good, "started")]
     public async Task Command_check_reports_the_exit_code_and_first_output_line(string command, CheckOutcome outcome, string reason) =>
-        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand(command)).AssertOutcomeAsync(outcome, reason);
+        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand(command))
+            .AssertOutcomeAsync(outcome, reason);
 
     [Fact]
     public async Task Command_does_not_inherit_secrets_from_the_agent_environment()
     {
         Environment.SetEnvironmentVariable("CHECK_TEST_SECRET", "swordfish");
-        await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand("echo ${CHECK_TEST_SECRET-unset} ${PATH:+path}"))
+        await ProbeHelpers.ProbeAsync(
+            ProbeHelpers.CreateTask(CheckKind.Command, "own"), AllowCommand("echo ${CHECK_TEST_SECRET-unset} ${PATH:+path}"))
             .AssertOutcomeAsync(CheckOutcome.Good, "unset path");
     }
 
@@ -42,9 +45,11 @@ public sealed class LocalProberTests
         var directory = Directory.CreateTempSubdirectory();
         var pidFile = Path.Combine(directory.FullName, "pid");
         var task = ProbeHelpers.CreateTask(CheckKind.Command, "own", t => t.TimeoutMs = 1000);
-        await ProbeHelpers.ProbeAsync(task, AllowCommand($"(sleep 1000 & echo $! > {pidFile}); sleep 1000")).AssertFailedAsync("command timed out after 1s");
+        await ProbeHelpers.ProbeAsync(task, AllowCommand($"(sleep 1000 & echo $! > {pidFile}); sleep 1000"))
+            .AssertFailedAsync("command timed out after 1s");
         var childCmdlinePath = $"/proc/{File.ReadAllText(pidFile).Trim()}/cmdline";
-        Assert.True(SpinWait.SpinUntil(() => !File.Exists(childCmdlinePath) || File.ReadAllText(childCmdlinePath).Length == 0, TimeSpan.FromSeconds(20)));
+        Assert.True(SpinWait.SpinUntil(
+            () => !File.Exists(childCmdlinePath) || File.ReadAllText(childCmdlinePath).Length == 0, TimeSpan.FromSeconds(20)));
         directory.Delete(recursive: true);
     }
 
@@ -137,5 +142,6 @@ public sealed class LocalProberTests
         }
     }
 
-    private static CheckPermissions AllowCommand(string command) => new(EgressPolicy.AllowAll, new Dictionary<string, string> { ["own"] = command });
+    private static CheckPermissions AllowCommand(string command) =>
+        new(EgressPolicy.AllowAll, new Dictionary<string, string> { ["own"] = command });
 }

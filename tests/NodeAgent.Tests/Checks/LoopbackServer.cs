@@ -33,12 +33,13 @@ internal sealed class LoopbackServer : IAsyncDisposable
     });
 
     /// <summary>Creates a server that responds with a fixed prefix and then passes the stream to a callback.</summary>
-    public static LoopbackServer StreamResponse(string prefix, Func<Stream, CancellationToken, Task> writeRemainder) => new(async (stream, cancellationToken) =>
-    {
-        await ReadRequestAsync(stream, cancellationToken);
-        await stream.WriteAsync(Encoding.UTF8.GetBytes(prefix), cancellationToken);
-        await writeRemainder(stream, cancellationToken);
-    });
+    public static LoopbackServer StreamResponse(string prefix, Func<Stream, CancellationToken, Task> writeRemainder) =>
+        new(async (stream, cancellationToken) =>
+        {
+            await ReadRequestAsync(stream, cancellationToken);
+            await stream.WriteAsync(Encoding.UTF8.GetBytes(prefix), cancellationToken);
+            await writeRemainder(stream, cancellationToken);
+        });
 
     public static async Task<string> ReadRequestAsync(Stream stream, CancellationToken cancellationToken)
     {

@@ -24,18 +24,22 @@ internal static class ProbeHelpers
         CheckTask task, CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
         CreateProber(permissions, resolver, caFiles).ProbeAsync(task);
 
-    public static Prober CreateProber(CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) => new(
-        permissions ?? AllowAll,
-        new SystemHostResolver(resolver ?? (_ => [IPAddress.Loopback])),
-        new TrustedRoots(caFiles),
-        new LinuxMachine("", TimeProvider.System),
-        TimeProvider.System);
+    public static Prober CreateProber(
+        CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) => new(
+            permissions ?? AllowAll,
+            new SystemHostResolver(resolver ?? (_ => [IPAddress.Loopback])),
+            new TrustedRoots(caFiles),
+            new LinuxMachine("", TimeProvider.System),
+            TimeProvider.System);
 
-    public static Task<CheckResult> ProbeHttpAsync(string url, Action<HttpExpected>? configure = null) => ProbeAsync(CreateHttpTask(url, configure));
+    public static Task<CheckResult> ProbeHttpAsync(string url, Action<HttpExpected>? configure = null) =>
+        ProbeAsync(CreateHttpTask(url, configure));
 
-    public static Task<CheckResult> AssertPassedAsync(this Task<CheckResult> probe, string reason = "") => probe.AssertOutcomeAsync(CheckOutcome.Good, reason);
+    public static Task<CheckResult> AssertPassedAsync(this Task<CheckResult> probe, string reason = "") =>
+        probe.AssertOutcomeAsync(CheckOutcome.Good, reason);
 
-    public static Task<CheckResult> AssertFailedAsync(this Task<CheckResult> probe, string reason) => probe.AssertOutcomeAsync(CheckOutcome.Bad, reason);
+    public static Task<CheckResult> AssertFailedAsync(this Task<CheckResult> probe, string reason) =>
+        probe.AssertOutcomeAsync(CheckOutcome.Bad, reason);
 
     public static Task<CheckResult> AssertSkippedAsync(this Task<CheckResult> probe, string reason) =>
         probe.AssertOutcomeAsync(CheckOutcome.NotDone, reason);

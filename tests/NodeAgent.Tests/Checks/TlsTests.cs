@@ -262,7 +262,8 @@ public sealed class TlsTests : IDisposable
         using var key = RSA.Create(2048);
         var request = new CertificateRequest("CN=web.test", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
-        await using var server = new LoopbackServer((stream, cancellationToken) => AcceptTls12Async(stream, certificate, cipherSuite, cancellationToken));
+        await using var server = new LoopbackServer(
+            (stream, cancellationToken) => AcceptTls12Async(stream, certificate, cipherSuite, cancellationToken));
         await ProbeAsync(server, t => t.AnyChain = true).AssertPassedAsync();
     }
 
@@ -284,7 +285,8 @@ public sealed class TlsTests : IDisposable
     }
 
     /// <summary>Completes a TLS 1.2 handshake and leaves the underlying connection open.</summary>
-    private static async Task AcceptTls12Async(Stream stream, X509Certificate2 certificate, TlsCipherSuite cipherSuite, CancellationToken cancellationToken)
+    private static async Task AcceptTls12Async(
+        Stream stream, X509Certificate2 certificate, TlsCipherSuite cipherSuite, CancellationToken cancellationToken)
     {
         await using var tls = new SslStream(stream, leaveInnerStreamOpen: true);
         await tls.AuthenticateAsServerAsync(
@@ -298,11 +300,12 @@ public sealed class TlsTests : IDisposable
     }
 
     private static CheckTask CreateTask(
-        LoopbackServer server, Action<TlsExpected>? configure = null) => ProbeHelpers.CreateTask(CheckKind.Tls, $"web.test:{server.Port}", t =>
-    {
-        t.Tls = new TlsExpected();
-        configure?.Invoke(t.Tls);
-    });
+        LoopbackServer server, Action<TlsExpected>? configure = null) =>
+            ProbeHelpers.CreateTask(CheckKind.Tls, $"web.test:{server.Port}", t =>
+        {
+            t.Tls = new TlsExpected();
+            configure?.Invoke(t.Tls);
+        });
 
     private static LoopbackServer CreateServer(
         X509Certificate2 certificate, Func<Stream, CancellationToken, Task>? handler = null) => new(async (stream, cancellationToken) =>

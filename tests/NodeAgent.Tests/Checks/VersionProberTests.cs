@@ -71,5 +71,6 @@ public sealed class VersionProberTests
     [InlineData("OpenSSL 1.1.1a", "1.1.1")]
     [InlineData("no number", null)]
     [InlineData("1 and 2", null)]
-    public void Find_extracts_a_version_from_text(string text, string? expected) => Assert.Equal(expected, VersionProber.ExtractVersion(text));
+    public void Find_extracts_a_version_from_text(string text, string? expected) =>
+        Assert.Equal(expected, VersionProber.ExtractVersion(text));
 }

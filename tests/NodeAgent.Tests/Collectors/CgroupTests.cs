@@ -30,11 +30,16 @@ public sealed class CgroupTests : IDisposable
     [InlineData($"machine.slice/libpod-{ContainerIdA}.scope", "Podman", ContainerIdA, "")]
     [InlineData($"libpod_parent/libpod-{ContainerIdA}", "Podman", ContainerIdA, "")]
     [InlineData($"user.slice/user-1000.slice/user@1000.service/user.slice/libpod-{ContainerIdA}.scope", "Podman", ContainerIdA, "")]
-    [InlineData($"kubepods.slice/kubepods-burstable-podab_c1.slice/cri-containerd-{ContainerIdA}.scope", "Kubernetes", ContainerIdA, "ab-c1")]
+    [InlineData(
+        $"kubepods.slice/kubepods-burstable-podab_c1.slice/cri-containerd-{ContainerIdA}.scope", "Kubernetes", ContainerIdA, "ab-c1")]
     [InlineData($"kubepods/besteffort/podab-c1/{ContainerIdA}", "Kubernetes", ContainerIdA, "ab-c1")]
     [InlineData($"kubepods.slice/kubepods-podab_c1.slice/crio-{ContainerIdA}.scope", "Kubernetes", ContainerIdA, "ab-c1")]
     [InlineData($"kubepods.slice/kubepods-podab_c1.slice/docker-{ContainerIdA}.scope", "Kubernetes", ContainerIdA, "ab-c1")]
-    [InlineData($"system.slice/containerd.service/kubepods-besteffort-podab_c1.slice:cri-containerd:{ContainerIdA}", "Kubernetes", ContainerIdA, "ab-c1")]
+    [InlineData(
+        $"system.slice/containerd.service/kubepods-besteffort-podab_c1.slice:cri-containerd:{ContainerIdA}",
+        "Kubernetes",
+        ContainerIdA,
+        "ab-c1")]
     [InlineData($"system.slice/web.service/libpod-payload-{ContainerIdA}", "Podman", ContainerIdA, "")]
     [InlineData("lxc.payload.web", "Lxc", "web", "")]
     [InlineData("lxc/101", "Lxc", "101", "")]
@@ -69,13 +74,15 @@ public sealed class CgroupTests : IDisposable
         "nightly-export-of-all-orders-and-customers-to-the-dwh-2910x8z2k_a_b", "a/nightly-export-of-all-orders-and-customers-to-the-dwh/b")]
     [InlineData("report-2024-x8z2k_shop_report", "shop/report-2024/report")]
     [InlineData("nonsense", null)]
-    public void Kubernetes_container_is_named_after_its_workload(string log, string? name) => Assert.Equal(name, ContainerNameResolver.ParseLogFileName($"{log}-{ContainerIdA}.log"));
+    public void Kubernetes_container_is_named_after_its_workload(string log, string? name) =>
+        Assert.Equal(name, ContainerNameResolver.ParseLogFileName($"{log}-{ContainerIdA}.log"));
 
     [Theory]
     [InlineData("web.1.x8z3kq9w0d1m2n3b4v5c6x7z8", "web.1")]
     [InlineData("shop-app-1", "shop-app-1")]
     [InlineData("app.example.com", "app.example.com")]
-    public void Swarm_task_is_named_after_its_service_and_slot(string name, string expected) => Assert.Equal(expected, ContainerNameResolver.RemoveSwarmTaskId(name));
+    public void Swarm_task_is_named_after_its_service_and_slot(string name, string expected) =>
+        Assert.Equal(expected, ContainerNameResolver.RemoveSwarmTaskId(name));
 
     [Fact]
     public void Reads_cgroup_v2_with_the_same_values_as_docker_stats()
@@ -106,7 +113,9 @@ public sealed class CgroupTests : IDisposable
         _tree.WithFile($"sys/fs/cgroup/cpuacct/docker/{ContainerIdA}/cpuacct.usage", "2500000999\n")
             .WithFile($"sys/fs/cgroup/cpu/docker/{ContainerIdA}/cpu.stat", "nr_periods 9\nnr_throttled 1\nthrottled_time 7999\n")
             .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.usage_in_bytes", "100000\n")
-            .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.stat", "cache 5\ninactive_file 3\ntotal_cache 6\ntotal_inactive_file 40000\n")
+            .WithFile(
+                $"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.stat",
+                "cache 5\ninactive_file 3\ntotal_cache 6\ntotal_inactive_file 40000\n")
             .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.limit_in_bytes", "9223372036854771712\n")
             .WithFile($"sys/fs/cgroup/memory/docker/{ContainerIdA}/memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n")
             .WithFile(
@@ -142,7 +151,8 @@ public sealed class CgroupTests : IDisposable
 
         RemoveCgroup(collector, $"docker/{ContainerIdA}");
         var afterRemoval = CollectFor(collector, 3);
-        Assert.Equal((MetricValue.Missing, 0L), (afterRemoval["container.cpu.time{container=web}"], afterRemoval["container.restarts{container=web}"]));
+        Assert.Equal((MetricValue.Missing, 0L), (afterRemoval["container.cpu.time{container=web}"],
+            afterRemoval["container.restarts{container=web}"]));
 
         WriteCgroupV2($"docker/{ContainerIdA}", 10);
         var afterRestart = CollectFor(collector, 1);
@@ -180,7 +190,8 @@ public sealed class CgroupTests : IDisposable
     {
         WriteCgroupV2($"docker/{ContainerIdA}", 1_000);
         WriteCgroupV2($"docker/{ContainerIdB}", 1_000);
-        _engineContainers.AddRange([new("docker", ContainerIdA, "web", "nginx", "running", ""), new("docker", ContainerIdB, "db", "postgres", "running", "")]);
+        _engineContainers.AddRange(
+            [new("docker", ContainerIdA, "web", "nginx", "running", ""), new("docker", ContainerIdB, "db", "postgres", "running", "")]);
         using var collector = CreateCollector();
         CollectFor(collector, 10);
 
@@ -262,7 +273,8 @@ public sealed class CgroupTests : IDisposable
     public void Constant_disk_IO_has_a_constant_rate_despite_the_five_second_read_interval()
     {
         const string Path = "lxc.payload.web";
-        var writeBytesMetric = MetricDescriptor.Of("container.disk.io", "By", MetricKind.Counter, 0, ("container", "web"), ("direction", "write"));
+        var writeBytesMetric = MetricDescriptor.Of(
+            "container.disk.io", "By", MetricKind.Counter, 0, ("container", "web"), ("direction", "write"));
         WriteCgroupV2(Path, cpuMicroseconds: 1);
         using var set = new CollectorSet([CreateCollector()], _clock, _ => { });
         var rates = new List<double>();

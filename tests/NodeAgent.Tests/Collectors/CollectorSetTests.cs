@@ -78,7 +78,8 @@ public sealed class CollectorSetTests
     [Fact]
     public void Real_collectors_return_values_that_match_the_schema_on_every_tick()
     {
-        using var set = new CollectorSet(CollectorCatalog.CreateAll(new LinuxMachine("", TimeProvider.System)), TimeProvider.System, _log.Add);
+        using var set = new CollectorSet(
+            CollectorCatalog.CreateAll(new LinuxMachine("", TimeProvider.System)), TimeProvider.System, _log.Add);
         for (var tick = 0; tick < 3; tick++)
         {
             var collected = set.Collect();

@@ -222,7 +222,8 @@ public sealed class ContainerStatusTests : IDisposable
         Assert.Equal(2, _host.GetRestartCount("shop/web"));
 
         void CreateLogLink(int restartCount) =>
-            File.CreateSymbolicLink($"{directory}/web-x8z2k_shop_web-{restartCount:x64}.log", $"/var/log/pods/shop_web-x8z2k_1/web/{restartCount}.log");
+            File.CreateSymbolicLink(
+                $"{directory}/web-x8z2k_shop_web-{restartCount:x64}.log", $"/var/log/pods/shop_web-x8z2k_1/web/{restartCount}.log");
     }
 
     private static string GetCgroupPath(DockerContainer container) => $"system.slice/docker-{container.Id}.scope";

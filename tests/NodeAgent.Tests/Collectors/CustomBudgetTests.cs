@@ -101,7 +101,8 @@ public sealed class CustomBudgetTests : IDisposable
         _harness.Tree.WithFile("metrics/backup.prom", "backup_ok 1\n");
         WaitForValue(set, "backup_ok", 1);
         WaitForValue(set, "orders_open", 17);
-        Assert.Matches(@$"^socket, uid {UserId} \(1\d\d\d series dropped: .*; request_seconds has the most\)$", Assert.Single(set.Failures));
+        Assert.Matches(
+            @$"^socket, uid {UserId} \(1\d\d\d series dropped: .*; request_seconds has the most\)$", Assert.Single(set.Failures));
     }
 
     [Fact]
@@ -118,7 +119,8 @@ public sealed class CustomBudgetTests : IDisposable
         Send("last 1");
         CustomMetricSource? retained = null;
         Assert.True(SpinWait.SpinUntil(
-            () => (retained = socket.GetSourcesIfChanged()?.Single())?.Values.Any(v => v.Metric.Name == "last") ?? false, TimeSpan.FromSeconds(30)));
+            () => (retained = socket.GetSourcesIfChanged()?.Single())?.Values.Any(v => v.Metric.Name == "last") ?? false,
+            TimeSpan.FromSeconds(30)));
         Assert.InRange(SeriesSize.Measure(retained!).Bytes, 1_000_000, SeriesBudget.Max.Bytes);
         Assert.NotEqual(0, retained!.DroppedCount);
     }
@@ -142,7 +144,8 @@ public sealed class CustomBudgetTests : IDisposable
         _harness.Tree.WithFile("metrics/z.prom", "real 1\n");
         using var set = await _harness.LoadAsync(["/many", "/metrics"]);
         Assert.Equal(1, CollectValue(set, "real"));
-        Assert.EndsWith("many (3 files after 199.prom are skipped: the limit is 200)", Assert.Single(set.Failures), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "many (3 files after 199.prom are skipped: the limit is 200)", Assert.Single(set.Failures), StringComparison.Ordinal);
     }
 
     [Fact]

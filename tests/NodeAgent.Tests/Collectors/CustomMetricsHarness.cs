@@ -18,7 +18,8 @@ internal sealed class CustomMetricsHarness : IDisposable
 
     public TimeProvider Time { get; set; } = TimeProvider.System;
 
-    public static CustomMetricSource Parse(string text, string name = "test") => OpenMetricsParser.Parse(name, Encoding.UTF8.GetBytes(text));
+    public static CustomMetricSource Parse(string text, string name = "test") =>
+        OpenMetricsParser.Parse(name, Encoding.UTF8.GetBytes(text));
 
     /// <summary>Returns one line per series, with ID labels starting at <paramref name="first"/>.</summary>
     public static string FormatSeries(string name, int count, int first = 0, int labelLength = 1) =>
@@ -56,7 +57,8 @@ internal sealed class CustomMetricsHarness : IDisposable
         string? socket = null, string[]? folders = null, string[]? textfiles = null, ILocalPrograms? programs = null)
     {
         programs ??= new LinuxProgramRunner(Tree.Root);
-        return new CustomMetricsCollector(new MetricFolders(folders ?? ["/metrics"], textfiles ?? [], programs, Time), socket, programs, Time);
+        return new CustomMetricsCollector(
+            new MetricFolders(folders ?? ["/metrics"], textfiles ?? [], programs, Time), socket, programs, Time);
     }
 
     public CollectorSet CreateSet(string? socket = null) => CreateSet(CreateCollector(socket));

@@ -100,7 +100,8 @@ public sealed class CustomMetricsSourceTests : IDisposable
         // The file is outside the test directory, which may be deleted while another run of the script is starting.
         var pidFile = Path.GetTempFileName();
         var children = "orphan=$(sleep 1000 >/dev/null & echo $!)\nsetsid sleep 1000 &";
-        _harness.WriteProgram("hangs.5s.sh", $"#!/bin/sh\n[ -s {pidFile} ] && exec sleep 1000\n{children}\necho $orphan $! $$ > {pidFile}\nwait");
+        _harness.WriteProgram(
+            "hangs.5s.sh", $"#!/bin/sh\n[ -s {pidFile} ] && exec sleep 1000\n{children}\necho $orphan $! $$ > {pidFile}\nwait");
         _harness.WriteProgram("works.sh", "#!/bin/sh\necho 'works 1'");
         using var set = _harness.CreateSet();
         CollectUntil(set, () => new FileInfo(pidFile).Length > 0 && set.Schema.Count == 1);

@@ -54,13 +54,15 @@ public sealed class CustomSourcesTests : IDisposable
     public async Task Program_that_another_user_can_replace_is_not_run()
     {
         _harness.WriteProgram("group.sh", Script, UnixFileMode.GroupWrite);
-        File.CreateSymbolicLink(Path.Combine(_harness.MetricsDirectory, "linked.sh"), _harness.WriteProgram("target.sh", Script, folder: "shared/bin"));
+        File.CreateSymbolicLink(
+            Path.Combine(_harness.MetricsDirectory, "linked.sh"), _harness.WriteProgram("target.sh", Script, folder: "shared/bin"));
         File.SetUnixFileMode(Path.Combine(_harness.Tree.Root, "shared"), FileModes.OwnerFolder | UnixFileMode.OtherWrite);
         using var set = await _harness.LoadAsync();
         Assert.Equal(0, set.Schema.Count);
         Assert.Collection(
             set.Failures,
-            error => Assert.StartsWith($"group.sh (not run: {_harness.MetricsDirectory}/group.sh is writable", error, StringComparison.Ordinal),
+            error =>
+                Assert.StartsWith($"group.sh (not run: {_harness.MetricsDirectory}/group.sh is writable", error, StringComparison.Ordinal),
             error => Assert.StartsWith($"linked.sh (not run: {_harness.Tree.Root}/shared is writable", error, StringComparison.Ordinal));
     }
 
@@ -96,7 +98,8 @@ public sealed class CustomSourcesTests : IDisposable
         using var set = _harness.CreateSet(_harness.CreateCollector(folders: ["/nfs", "/metrics"], programs: programs));
         WaitForValue(set, "good", 1);
         clock.Advance(TimeSpan.FromSeconds(30));
-        CollectUntil(set, () => set.Failures is [var error] && error.Contains("nfs (reading the folder takes more", StringComparison.Ordinal));
+        CollectUntil(
+            set, () => set.Failures is [var error] && error.Contains("nfs (reading the folder takes more", StringComparison.Ordinal));
         programs.Recovered.SetResult();
         WaitForValue(set, "late", 1);
         Assert.Empty(set.Failures);
@@ -120,7 +123,8 @@ public sealed class CustomSourcesTests : IDisposable
     public async Task Files_with_Windows_encodings_or_line_endings_are_read_or_diagnosed()
     {
         File.WriteAllText(Path.Combine(_harness.MetricsDirectory, "WIDE.PROM"), "wide{city=\"Köln\"} 3\r\n", Encoding.Unicode);
-        File.WriteAllText(Path.Combine(_harness.MetricsDirectory, "latin.prom"), "# HELP latin Größe\nlatin{city=\"Köln\"} 4\n", Encoding.Latin1);
+        File.WriteAllText(
+            Path.Combine(_harness.MetricsDirectory, "latin.prom"), "# HELP latin Größe\nlatin{city=\"Köln\"} 4\n", Encoding.Latin1);
         _harness.WriteProgram("dos.sh", "#!/bin/sh\r\necho dos 2\r");
         File.SetUnixFileMode(_harness.WriteProgram("plain.sh", Script), FileModes.OwnerFile);
         using var set = await _harness.LoadAsync();
@@ -155,7 +159,8 @@ public sealed class CustomSourcesTests : IDisposable
         var clock = new TestClock(DateTimeOffset.UnixEpoch);
         var runs = new List<long>();
         var tick = 0;
-        using var program = new MetricProgram(_harness.WriteProgram("a.5s.sh", Script), _ => runs.Add(tick), new LinuxProgramRunner(""), clock);
+        using var program = new MetricProgram(
+            _harness.WriteProgram("a.5s.sh", Script), _ => runs.Add(tick), new LinuxProgramRunner(""), clock);
         for (; tick <= 15; tick++)
         {
             program.RunIfDue(tick, CancellationToken.None);
@@ -169,7 +174,8 @@ public sealed class CustomSourcesTests : IDisposable
     [Fact]
     public async Task Rate_of_a_file_counter_is_constant_between_updates()
     {
-        var (path, lastWriteTime) = (Path.Combine(_harness.MetricsDirectory, "app.prom"), TimeProvider.System.GetUtcNow().UtcDateTime.AddMinutes(-5));
+        var (path, lastWriteTime) = (Path.Combine(_harness.MetricsDirectory, "app.prom"),
+            TimeProvider.System.GetUtcNow().UtcDateTime.AddMinutes(-5));
         WriteCounter(1000, lastWriteTime);
         using var set = await _harness.LoadAsync();
         WriteCounter(1600, lastWriteTime.AddSeconds(60));

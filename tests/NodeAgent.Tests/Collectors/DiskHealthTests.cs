@@ -101,7 +101,8 @@ public sealed class DiskHealthTests : IDisposable
         using var disks = CreateDriver();
         Directory.CreateDirectory($"{_tree.Sys}/block");
         Directory.CreateSymbolicLink($"{_tree.Sys}/block/sdb", "../devices/pci0000:00/0000:00:14.0/usb2/2-1/2-1:1.0/host6/block/sdb");
-        SetDisks(("nvme1", CreateHealthyResponse("vol01", "Amazon Elastic Block Store")), ("sda", CreateHealthyResponse("A")), ("sdb", CreateHealthyResponse("B")));
+        SetDisks(("nvme1", CreateHealthyResponse("vol01", "Amazon Elastic Block Store")), ("sda", CreateHealthyResponse("A")), ("sdb",
+            CreateHealthyResponse("B")));
         disks.AdvanceUntil(v => v.Count == 12);
         SetDisks(("sda", CreateHealthyResponse("A")), ("sdb", Sleep));
         Assert.Empty(GetFailedDevices(AdvanceToNextPoll(disks, v => v.Count < 12)));

@@ -19,7 +19,8 @@ public sealed class FilesystemCollectorTests
             maxAgeTicks: 30);
         Assert.All(Enumerable.Range(0, 100), tick => Assert.Null(backgroundRead.GetLatest(tick)));
         release.Set();
-        Assert.True(SpinWait.SpinUntil(() => backgroundRead.GetLatest(101) is not null || backgroundRead.GetLatest(101 + 10) is not null, TimeSpan.FromSeconds(20)));
+        Assert.True(SpinWait.SpinUntil(
+            () => backgroundRead.GetLatest(101) is not null || backgroundRead.GetLatest(101 + 10) is not null, TimeSpan.FromSeconds(20)));
         Assert.InRange(readCount, 1, 3);
     }
 

@@ -47,7 +47,8 @@ public sealed class HardwareTests
     [Fact]
     public void Never_started_arrays_and_metadata_containers_are_not_reported_as_failed()
     {
-        using var tree = new KernelTree().WithFile("sys/block/md127/md/level", "container\n").WithFile("sys/block/md127/md/raid_disks", "\n")
+        using var tree = new KernelTree().WithFile("sys/block/md127/md/level", "container\n")
+            .WithFile("sys/block/md127/md/raid_disks", "\n")
             .WithFile("sys/block/md3/md/level", "raid1\n").WithFile("sys/block/md3/md/raid_disks", "2\n")
             .WithFile("sys/block/md3/md/array_state", "inactive\n");
         Assert.Equal([0, 0], ProcFixture.Collect(new RaidCollector(tree.Sys, new HardwareInventory())).Values);
@@ -65,7 +66,8 @@ public sealed class HardwareTests
 
         (long First, long Of) Collect(int fan, int speed, int alarm)
         {
-            tree.WithFile($"sys/class/hwmon/hwmon1/fan{fan}_input", $"{speed}\n").WithFile($"sys/class/hwmon/hwmon1/fan{fan}_alarm", $"{alarm}\n");
+            tree.WithFile($"sys/class/hwmon/hwmon1/fan{fan}_input", $"{speed}\n")
+                .WithFile($"sys/class/hwmon/hwmon1/fan{fan}_alarm", $"{alarm}\n");
             var values = ProcFixture.Collect(new FanCollector(tree.Sys, inventory));
             return (Failed(1), Failed(fan));
 
@@ -89,7 +91,8 @@ public sealed class HardwareTests
     {
         const string BtrfsPath = "sys/fs/btrfs/0abb23a9-579b-43e6-ad30-227ef47fcb9d";
         using var tree = new KernelTree().WithFile($"{BtrfsPath}/label", "data\n").WithFile($"{BtrfsPath}/devinfo/2/missing", "1\n")
-            .WithFile($"{BtrfsPath}/devinfo/1/error_stats", "write_errs 0\nread_errs 3\nflush_errs 0\ncorruption_errs 1\ngeneration_errs 0\n")
+            .WithFile(
+                $"{BtrfsPath}/devinfo/1/error_stats", "write_errs 0\nread_errs 3\nflush_errs 0\ncorruption_errs 1\ngeneration_errs 0\n")
             .WithFile("sys/fs/btrfs/features/raid1c34", "0\n");
         Assert.Equal(
             [
@@ -117,7 +120,8 @@ public sealed class HardwareTests
     public void Suspended_GPU_is_not_queried_and_keeps_its_series()
     {
         const string GpuPath = "sys/class/drm/card1/device";
-        using var tree = new KernelTree().WithFile($"{GpuPath}/vendor", "0x1002\n").WithFile("sys/class/drm/card1-DP-1/status", "connected\n")
+        using var tree = new KernelTree().WithFile($"{GpuPath}/vendor", "0x1002\n")
+            .WithFile("sys/class/drm/card1-DP-1/status", "connected\n")
             .WithFile("sys/class/drm/card0/device/vendor", "0x1a03\n") // BMC display adapter
             .WithFile($"{GpuPath}/gpu_busy_percent", "37\n").WithFile($"{GpuPath}/power/runtime_status", "active\n")
             .WithFile($"{GpuPath}/mem_info_vram_used", "100\n").WithFile($"{GpuPath}/mem_info_vram_total", "512\n")
@@ -260,9 +264,11 @@ public sealed class HardwareTests
     [Fact]
     public void Background_read_exception_is_rethrown_to_the_caller_as_IOException()
     {
-        var backgroundRead = new BackgroundReader<string>("test", () => throw new InvalidOperationException("broken"), intervalTicks: 1, maxAgeTicks: 10);
+        var backgroundRead = new BackgroundReader<string>(
+            "test", () => throw new InvalidOperationException("broken"), intervalTicks: 1, maxAgeTicks: 10);
         var tick = 0;
-        var error = Assert.Throws<IOException>(() => SpinWait.SpinUntil(() => backgroundRead.GetLatest(tick++) is not null, TimeSpan.FromSeconds(20)));
+        var error = Assert.Throws<IOException>(
+            () => SpinWait.SpinUntil(() => backgroundRead.GetLatest(tick++) is not null, TimeSpan.FromSeconds(20)));
         Assert.Equal("broken", error.Message);
         Assert.Throws<IOException>(() => backgroundRead.GetLatest(tick)); // the error persists to prevent flapping
     }
@@ -279,7 +285,8 @@ public sealed class HardwareTests
         /// <param name="responses">One REQUEST=RESPONSE pair per line. A | separates the lines of a response.</param>
         public FakeUpsServer(string responses)
         {
-            _responses = responses.Split('\n').Select(l => l.Trim().Split('=', 2)).ToDictionary(l => l[0], l => l[1].Replace('|', '\n') + "\n");
+            _responses = responses.Split('\n').Select(l => l.Trim().Split('=', 2))
+                .ToDictionary(l => l[0], l => l[1].Replace('|', '\n') + "\n");
             _listener.Start();
             _ = ServeAsync();
         }

@@ -177,7 +177,8 @@ public sealed class JobTests : IDisposable
     public void Timer_removed_while_the_agent_was_stopped_is_deleted()
     {
         var file = Path.Combine(_directory, "jobs");
-        new JobRegistry(file, _clock, _log.Add).SetTimers(new Dictionary<string, TimerStatus> { ["old"] = new(0, 0, new(DayToMs(0), DayToMs(0), 1)) });
+        new JobRegistry(file, _clock, _log.Add)
+            .SetTimers(new Dictionary<string, TimerStatus> { ["old"] = new(0, 0, new(DayToMs(0), DayToMs(0), 1)) });
 
         var registry = new JobRegistry(file, _clock, _log.Add);
         Assert.True(registry.All.Single().IsFailed);
@@ -208,7 +209,8 @@ public sealed class JobTests : IDisposable
     [Fact]
     public void Run_without_a_duration_is_not_marked_short()
     {
-        var job = Enumerable.Range(1, 4).Aggregate(new Job("backup", []), (j, n) => j.With(new JobRun(n * HourMs, (n * HourMs) + 60_000, 0)));
+        var job = Enumerable.Range(1, 4)
+            .Aggregate(new Job("backup", []), (j, n) => j.With(new JobRun(n * HourMs, (n * HourMs) + 60_000, 0)));
         Assert.Equal("good", job.With(new JobRun(5 * HourMs, 5 * HourMs, 0)).GetState(5 * HourMs));
     }
 

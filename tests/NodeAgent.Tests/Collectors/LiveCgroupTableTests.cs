@@ -48,7 +48,8 @@ public sealed class LiveCgroupTableTests : IDisposable
     public async Task Container_is_reported_as_ended_only_when_its_cgroup_is_removed()
     {
         AddCgroup($"machine.slice/libpod-{ContainerId}.scope", "usage_usec 8\n");
-        var list = await ListAsync([new("podman", ContainerId, "web", "nginx", "running", ""), new("podman", "bb", "db", "pg", "running", "")]);
+        var list = await ListAsync(
+            [new("podman", ContainerId, "web", "nginx", "running", ""), new("podman", "bb", "db", "pg", "running", "")]);
         Assert.Equal(["db ended", "web running"], list.Workloads.Select(w => $"{w.Name} {w.State}").Order());
     }
 
@@ -71,6 +72,7 @@ public sealed class LiveCgroupTableTests : IDisposable
     {
         var jobs = new JobRegistry(null, _clock, _ => { });
         using var systemd = new SystemdWatcher(new SystemdBus(_tree.Root, _clock), jobs, _clock);
-        return (WorkloadList)new LiveCgroupTable(_tree.Root, new ContainerNameResolver(_tree.Root, engines), systemd, units).CreateSnapshot(_clock);
+        return (WorkloadList)new LiveCgroupTable(_tree.Root, new ContainerNameResolver(_tree.Root, engines), systemd, units)
+            .CreateSnapshot(_clock);
     }
 }

@@ -45,8 +45,13 @@ public sealed class MetricsReferenceTests : IDisposable
     public void Documentation_has_a_table_entry_for_every_collector()
     {
         var text = File.ReadAllText(s_documentPath);
-        ICollector[] additionalCollectors = [CreateCustomMetricsCollector(), new JobCollector(new JobRegistry(null, TimeProvider.System, _ => { }), TimeProvider.System)];
-        var all = CollectorCatalog.CreateAll(new LinuxMachine(_machine.Root, TimeProvider.System), additionalCollectors: additionalCollectors);
+        ICollector[] additionalCollectors =
+        [
+            CreateCustomMetricsCollector(),
+            new JobCollector(new JobRegistry(null, TimeProvider.System, _ => { }), TimeProvider.System),
+        ];
+        var all = CollectorCatalog.CreateAll(
+            new LinuxMachine(_machine.Root, TimeProvider.System), additionalCollectors: additionalCollectors);
         var windows = new WindowsMachine(new RecordedWindows(), Programs, TimeProvider.System).CreateCollectors(new WatchedCommands());
         Assert.All(all.Concat(windows), c => Assert.Contains($"| `{c.Name}` |", text, StringComparison.Ordinal));
     }
@@ -60,7 +65,8 @@ public sealed class MetricsReferenceTests : IDisposable
     {
         var attributes = descriptors.SelectMany(c => c.Attributes.Select(a => a.Key)).Distinct().Order(StringComparer.Ordinal);
         var kind = descriptors[0].Kind == MetricKind.Counter ? "counter" : "gauge";
-        return $"| `{name}` | {descriptors[0].Unit} | {kind} | {FormatCodeList(attributes)} | {FormatCodeList(sources)} | {FormatCodeList(windows)} |";
+        return $"| `{name}` | {descriptors[0].Unit} | {kind} | {FormatCodeList(attributes)} | {FormatCodeList(sources)} | "
+            + $"{FormatCodeList(windows)} |";
 
         static string FormatCodeList(IEnumerable<string> items) => string.Join(", ", items.Select(w => $"`{w}`"));
     }
@@ -183,7 +189,8 @@ public sealed class MetricsReferenceTests : IDisposable
         }
 
         _machine
-            .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n").WithFile("sys/block/vda/device/x", "")
+            .WithFile("proc/self/mountinfo", $"36 25 254:0 / {_machine.Root} rw - ext4 /dev/vda1 rw\n")
+            .WithFile("sys/block/vda/device/x", "")
             .WithFile("proc/sys/kernel/osrelease", "6.1.0-28-amd64\n").WithFile("lib/modules/6.1.0-28-amd64/modules.dep", "")
             .WithFile("var/lib/dpkg/status", "").WithFile("var/lib/apt/lists/x", "").WithFile("usr/bin/apt-get", "#!/bin/sh\n")
             .WithFile("usr/sbin/smartctl", "#!/bin/sh\necho '{\"devices\":[{\"name\":\"/dev/sda\"}],\"smart_status\":{\"passed\":true},'\n"

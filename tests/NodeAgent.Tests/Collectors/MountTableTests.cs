@@ -18,7 +18,8 @@ public sealed class MountTableTests
 
     [Fact]
     public void Includes_the_overlay_root_of_a_container() =>
-        Assert.Equal(["/", "/etc/hostname"], MountTable.Parse(ProcFixture.Read("container-5.15", "self/mountinfo")).Select(m => m.Mountpoint));
+        Assert.Equal(
+            ["/", "/etc/hostname"], MountTable.Parse(ProcFixture.Read("container-5.15", "self/mountinfo")).Select(m => m.Mountpoint));
 
     [Fact]
     public void Skips_a_composefs_root_and_includes_the_backing_disk()

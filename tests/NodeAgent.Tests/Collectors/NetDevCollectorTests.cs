@@ -14,7 +14,8 @@ public sealed class NetDevCollectorTests
             .WithFile("sys/class/net/veth1a2b3c4/master/x", "");
         var interfaces = new DeviceTable(8);
         NetDevCollector.Parse(ProcFixture.Read("server-4.14", "net/dev"), new NetworkInterfaceClassifier(tree.Sys), interfaces);
-        Assert.Equal(["enp94s0f0", "enp94s0f1", "eth0:1", "xy\uFFFD[2J"], Enumerable.Range(0, interfaces.Count).Select(interfaces.GetLabel));
+        Assert.Equal(
+            ["enp94s0f0", "enp94s0f1", "eth0:1", "xy\uFFFD[2J"], Enumerable.Range(0, interfaces.Count).Select(interfaces.GetLabel));
         Assert.Equal([long.MaxValue, 9876543210987, 1234567890, 987654321, 12, 1, 345, 2], interfaces.GetValues(0).ToArray());
         Assert.Equal([5, 9, 6, 10, 7, 11, 8, 12], interfaces.GetValues(2).ToArray());
     }

@@ -84,7 +84,8 @@ public sealed class PodmanRestartTests : IDisposable
         }
 
         Task StartAsync(string name, string option, string command, params string[] extraOptions) => PodmanAsync([
-            "run", option, .. extraOptions, "--network", "none", "--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000", "--name", name,
+            "run", option, .. extraOptions, "--network", "none", "--ulimit", "nofile=1024:1024", "--ulimit", "nproc=1000:1000", "--name",
+            name,
             "tiny:1", "/bin/sh", "-c", command]);
 
         Task<string> PodmanAsync(params string[] arguments) => RunAsync(engine[0], [.. engine[1..], .. arguments]);

@@ -36,7 +36,8 @@ public sealed class ProcessCollectorTests
     {
         ProcessSlot[] processes =
         [
-            CreateSlot(1, 0, 10), CreateSlot(2, 50, 1), CreateSlot(3, 0, 99), CreateSlot(4, 70, 1), CreateSlot(5, 50, 2), CreateSlot(6, 0, 20), CreateSlot(7, 1, 1),
+            CreateSlot(1, 0, 10), CreateSlot(2, 50, 1), CreateSlot(3, 0, 99), CreateSlot(4, 70, 1), CreateSlot(5, 50, 2),
+            CreateSlot(6, 0, 20), CreateSlot(7, 1, 1),
         ];
         var selected = new int[5];
         Assert.Equal(5, ProcessCollector.SelectTop(processes, selected));
@@ -77,7 +78,8 @@ public sealed class ProcessCollectorTests
         using var collector = new ProcessCollector(tree.Proc);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
         Assert.Equal(
-            [70_000L * Environment.SystemPageSize, 11L * Environment.SystemPageSize], collector.GetTopProcesses().Select(p => p.ResidentBytes));
+            [70_000L * Environment.SystemPageSize, 11L * Environment.SystemPageSize],
+            collector.GetTopProcesses().Select(p => p.ResidentBytes));
     }
 
     [Fact]

@@ -295,7 +295,11 @@ public sealed class SystemdTests : IDisposable
     {
         _systemd.SetUnit("backup.timer", "active", "waiting");
         _systemd.SetUnit("backup.service", "inactive", "dead");
-        Timer = new("backup.service", TimeAfterBoot(100 * MinuteMs), new(BootTimeMs + (160 * MinuteMs), 0)) { IntervalMs = HourMs, WantedBy = ["timers.target"] };
+        Timer = new("backup.service", TimeAfterBoot(100 * MinuteMs), new(BootTimeMs + (160 * MinuteMs), 0))
+        {
+            IntervalMs = HourMs,
+            WantedBy = ["timers.target"],
+        };
         Service = new(TimeAfterBoot(100 * MinuteMs), TimeAfterBoot(101 * MinuteMs), "success", 0);
     }
 

@@ -41,7 +41,8 @@ public sealed class UpdatesCollectorTests
         Assert.Empty(CollectValues());
 
         List<(string, long)> CollectValues() =>
-            [.. ProcFixture.Collect(new UpdatesCollector(tree.Root, new HelperClient(tree.Root, clock), clock)).Select(v => (v.Key, v.Value))];
+            [.. ProcFixture.Collect(new UpdatesCollector(tree.Root, new HelperClient(tree.Root, clock), clock))
+                .Select(v => (v.Key, v.Value))];
     }
 
     [Theory]

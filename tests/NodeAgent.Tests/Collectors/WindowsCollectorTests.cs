@@ -259,7 +259,8 @@ public sealed class WindowsCollectorTests
         Assert.Equal(new MachineInfo(os, version, 2, 25_276_121_088, 6_400_000), machine);
     }
 
-    private WindowsMachine CreateMachine(TimeProvider? time = null) => new(_windows, new LinuxProgramRunner(""), time ?? TimeProvider.System);
+    private WindowsMachine CreateMachine(TimeProvider? time = null) =>
+        new(_windows, new LinuxProgramRunner(""), time ?? TimeProvider.System);
 
     private static (string Column, long Value)[] CollectValues(ICollector collector)
     {

@@ -11,7 +11,8 @@ public sealed class ChildProcessTests : IDisposable
 
     [Fact]
     public async Task Child_starts_with_no_ignored_or_blocked_signals() => Assert.Equal(
-        "SigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n", await ReadOutputAsync(CreateStartInfo("grep", "^Sig[BI]", "/proc/self/status")));
+        "SigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n",
+        await ReadOutputAsync(CreateStartInfo("grep", "^Sig[BI]", "/proc/self/status")));
 
     [Fact]
     public async Task Child_receives_only_the_specified_environment() =>
@@ -57,7 +58,8 @@ public sealed class ChildProcessTests : IDisposable
     public void Does_not_search_the_working_directory_for_the_executable()
     {
         File.CreateSymbolicLink(Path.Combine(_folder, "only-here"), "/bin/sh");
-        var error = Assert.Throws<Win32Exception>(() => ChildProcess.Start(CreateStartInfo("only-here") with { WorkingDirectory = _folder }));
+        var error = Assert.Throws<Win32Exception>(
+            () => ChildProcess.Start(CreateStartInfo("only-here") with { WorkingDirectory = _folder }));
         Assert.Equal(ChildProcess.FileNotFoundErrno, error.NativeErrorCode);
     }
 

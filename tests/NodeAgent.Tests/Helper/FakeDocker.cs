@@ -75,7 +75,13 @@ internal sealed class FakeDocker : IDisposable
             attributes["exitCode"] = $"{exitCode}";
         }
 
-        var message = new { Type = "container", Action = action, Actor = new { ID = container.Id, Attributes = attributes }, time = NowSeconds };
+        var message = new
+        {
+            Type = "container",
+            Action = action,
+            Actor = new { ID = container.Id, Attributes = attributes },
+            time = NowSeconds,
+        };
         _events.Add((NowSeconds, JsonSerializer.Serialize(message)));
     }
 

@@ -14,7 +14,8 @@ internal sealed class FakeHelperHost : IDisposable
     /// <param name="root">The root directory that contains the socket and the host tools.</param>
     public FakeHelperHost(string root, params string[] allowedTasks)
     {
-        _server = new HelperServer(() => LoadConfig?.Invoke() ?? new HelperConfig(allowedTasks, root, () => Rights), TimeProvider.System, _ => { });
+        _server = new HelperServer(
+            () => LoadConfig?.Invoke() ?? new HelperConfig(allowedTasks, root, () => Rights), TimeProvider.System, _ => { });
         Directory.CreateDirectory(Path.Combine(root, "run"));
         _listener.Bind(new UnixDomainSocketEndPoint(Path.Combine(root, "run/clustermonitor-helper")));
         _listener.Listen();

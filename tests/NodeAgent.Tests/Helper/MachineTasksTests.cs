@@ -38,7 +38,8 @@ public sealed class MachineTasksTests : IDisposable
             esac
             """);
         Assert.Equal(
-            [new("sda", true, null, null), DiskHealth.CreateUnresponsive("nvme0")], (await RunTaskAsync(DisksTask.RunAsync)).Select(DiskHealth.Parse));
+            [new("sda", true, null, null), DiskHealth.CreateUnresponsive("nvme0")],
+            (await RunTaskAsync(DisksTask.RunAsync)).Select(DiskHealth.Parse));
     }
 
     /// <summary>The attribute IDs and names come from drivedb.h in smartmontools.</summary>
@@ -62,7 +63,8 @@ public sealed class MachineTasksTests : IDisposable
     [Theory]
     [InlineData(""" "ata_device_statistics":{"pages":[{"number":7,"table":[{"offset":8,"value":12}]}]} """, 88L)]
     [InlineData(""" "in_smartctl_database":false """, null)]
-    public void Prefers_the_standard_wear_indicator_and_ignores_default_names_for_unknown_models(string extraJson, long? expectedPercentLeft)
+    public void Prefers_the_standard_wear_indicator_and_ignores_default_names_for_unknown_models(
+        string extraJson, long? expectedPercentLeft)
     {
         const string Attributes = """{"table":[{"id":233,"name":"Media_Wearout_Indicator","value":1}]}""";
         var json = $$"""{"smart_status":{"passed":true},"ata_smart_attributes":{{Attributes}},{{extraJson}}}""";

@@ -256,11 +256,16 @@ public sealed class NodeActionRunnerTests : IDisposable
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
     }
 
-    private async Task<ActionsAllowed> ListActionsAsync() => (await _runs.HandleRequestAsync(new ActionAsked { List = new ActionsQuery() })).Allowed;
+    private async Task<ActionsAllowed> ListActionsAsync() =>
+        (await _runs.HandleRequestAsync(new ActionAsked { List = new ActionsQuery() })).Allowed;
 
     private Task<ActionAnswered> BeginActionAsync(ulong ticket, string command, string target) => _runs.HandleRequestAsync(new ActionAsked
     {
-        Begin = new ActionBegin { Ticket = ticket, Action = new DoAction { Ticket = ++_lastActionId, Verb = command, Target = target, Who = "ann" } },
+        Begin = new ActionBegin
+        {
+            Ticket = ticket,
+            Action = new DoAction { Ticket = ++_lastActionId, Verb = command, Target = target, Who = "ann" },
+        },
     });
 
     private async Task<ActionOutput> RunActionAsync(string command, string target)
@@ -275,7 +280,9 @@ public sealed class NodeActionRunnerTests : IDisposable
         var all = new ActionOutput();
         while (all.End is null)
         {
-            all.MergeFrom((await _runs.HandleRequestAsync(new ActionAsked { Next = new ActionNext { Id = _lastActionId, After = all.Next } })).Output);
+            all.MergeFrom(
+                (await _runs.HandleRequestAsync(
+                    new ActionAsked { Next = new ActionNext { Id = _lastActionId, After = all.Next } })).Output);
         }
 
         return all;

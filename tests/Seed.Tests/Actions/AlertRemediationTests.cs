@@ -17,7 +17,8 @@ public sealed class AlertRemediationTests
         var scenario = CreateFullDiskScenario();
         Assert.Equal(
             ("rule disk", "a", "run", "tidy", "a1"),
-            (GetRemediations(scenario).Single().Word.Who, GetRemediations(scenario)[0].Node, GetRemediations(scenario)[0].Verb, GetRemediations(scenario)[0].Target, GetRemediations(scenario)[0].Alert));
+            (GetRemediations(scenario).Single().Word.Who, GetRemediations(scenario)[0].Node, GetRemediations(scenario)[0].Verb,
+                GetRemediations(scenario)[0].Target, GetRemediations(scenario)[0].Alert));
         scenario.Advance(20).CompleteRemediation(outcome: "done").Advance(10).SetDiskUsage("a", 0.5).Advance(60);
         Assert.Empty(scenario.Notifications);
         Assert.EndsWith(" (after run of tidy)", scenario.GetAlert("a1").Text);
@@ -84,7 +85,8 @@ public sealed class AlertRemediationTests
     [Fact]
     public void Does_not_remediate_during_maintenance()
     {
-        var scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("a").SetMaintenance("a", TimeSpan.FromHours(1)).SetDiskUsage("a", 0.95).Advance(5);
+        var scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("a").SetMaintenance("a", TimeSpan.FromHours(1)).SetDiskUsage("a", 0.95)
+            .Advance(5);
         Assert.NotEmpty(scenario.EngineState.Open);
         Assert.Empty(GetRemediations(scenario));
     }
@@ -94,7 +96,8 @@ public sealed class AlertRemediationTests
     {
         var scenario = AlertScenario.WithOpsRoute("rules.web { service = down, repair = restart nginx.service }").AddNodes("a").Advance(2);
         scenario.SetCheckState("shop", AvailabilityDown, node: "a").Advance(2);
-        Assert.Equal(("a", "restart", "nginx.service"), (GetRemediations(scenario).Single().NodeId, GetRemediations(scenario)[0].Verb, GetRemediations(scenario)[0].Target));
+        Assert.Equal(("a", "restart", "nginx.service"), (GetRemediations(scenario).Single().NodeId, GetRemediations(scenario)[0].Verb,
+            GetRemediations(scenario)[0].Target));
     }
 
     /// <summary>See https://github.com/willfarrell/docker-autoheal/issues/22.</summary>
@@ -136,7 +139,8 @@ public sealed class AlertRemediationTests
     public void Recent_start_restart_or_boot_counts_as_the_remediation(string command, string expectedSuffix)
     {
         var scenario = AlertScenario.WithOpsRoute(RestartRule).AddNodes("a").Advance(2);
-        (command == "boot" ? scenario.RecordBoot("a") : scenario.RecordOperatorAction("a", command, "nginx")).Advance(10).SetCheckState("shop", AvailabilityDown, node: "a").Advance(45);
+        (command == "boot" ? scenario.RecordBoot("a") : scenario.RecordOperatorAction("a", command, "nginx")).Advance(10)
+            .SetCheckState("shop", AvailabilityDown, node: "a").Advance(45);
         Assert.Empty(scenario.Notifications);
         scenario.Advance(10);
         Assert.Single(scenario.Notifications);
@@ -147,8 +151,10 @@ public sealed class AlertRemediationTests
     [Fact]
     public void Alerts_with_the_same_target_restart_it_only_once()
     {
-        var scenario = AlertScenario.WithOpsRoute(RestartRule + "\nrules.other { service = down, repair = restart nginx }").AddNodes("a").Advance(2);
-        scenario.SetCheckState("shop", AvailabilityDown, node: "a").SetCheckState("blog", AvailabilityDown, node: "a").Advance(3).CompleteRemediation().Advance(30);
+        var scenario = AlertScenario.WithOpsRoute(RestartRule + "\nrules.other { service = down, repair = restart nginx }").AddNodes("a")
+            .Advance(2);
+        scenario.SetCheckState("shop", AvailabilityDown, node: "a").SetCheckState("blog", AvailabilityDown, node: "a").Advance(3)
+            .CompleteRemediation().Advance(30);
         Assert.Equal(4, scenario.EngineState.Open.Count);
         Assert.Single(GetRemediations(scenario));
         Assert.Empty(scenario.Notifications);
@@ -161,11 +167,14 @@ public sealed class AlertRemediationTests
     [InlineData("end 1")]
     public void Rejects_a_remediation_without_a_valid_action_and_target(string remediation)
     {
-        var error = Assert.Throws<HoconException>(() => AlertScenario.ParseRules($"rules.x {{ state = down, repair = \"{remediation}\" }}"));
+        var error = Assert.Throws<HoconException>(
+            () => AlertScenario.ParseRules($"rules.x {{ state = down, repair = \"{remediation}\" }}"));
         Assert.Contains("it must be restart, start, stop, run, and a target: restart nginx.service", error.Message);
     }
 
-    private static AlertScenario CreateFullDiskScenario() => AlertScenario.WithOpsRoute(DiskRule).AddNodes("a").Advance(2).SetDiskUsage("a", 0.95).Advance(3);
+    private static AlertScenario CreateFullDiskScenario() =>
+        AlertScenario.WithOpsRoute(DiskRule).AddNodes("a").Advance(2).SetDiskUsage("a", 0.95).Advance(3);
 
-    private static List<MachineAction> GetRemediations(AlertScenario scenario) => [.. scenario.Journal.OfType<MachineAction>().Where(a => a.EndedMs == 0)];
+    private static List<MachineAction> GetRemediations(AlertScenario scenario) =>
+        [.. scenario.Journal.OfType<MachineAction>().Where(a => a.EndedMs == 0)];
 }

@@ -58,7 +58,8 @@ public sealed class AlertLifecycleTests
     [Fact]
     public void Maintenance_discards_a_pending_outage()
     {
-        var scenario = CreateScenario().SetNodeState("web-1", AvailabilityDown).Advance(5).SetNodeState("web-1", AvailabilityExpectedOff).Advance(60);
+        var scenario = CreateScenario().SetNodeState("web-1", AvailabilityDown).Advance(5).SetNodeState("web-1", AvailabilityExpectedOff)
+            .Advance(60);
         Assert.Empty(scenario.Journal);
     }
 
@@ -114,7 +115,8 @@ public sealed class AlertLifecycleTests
     [Fact]
     public void Unreachable_node_inhibits_its_other_alerts()
     {
-        var scenario = CreateScenario().Advance(3).SetDiskUsage("web-1", 0.95).Advance(8).SetNodeState("web-1", AvailabilityUnreachable).Advance(30);
+        var scenario = CreateScenario().Advance(3).SetDiskUsage("web-1", 0.95).Advance(8).SetNodeState("web-1", AvailabilityUnreachable)
+            .Advance(30);
         Assert.Equal(["away"], scenario.Notifications.Select(p => scenario.GetAlert(p.Alerts[0]).Rule));
     }
 
@@ -159,7 +161,8 @@ public sealed class AlertLifecycleTests
     {
         var scenario = CreateScenario();
         scenario.AddSilence(TimeSpan.FromMinutes(10), rule: "disk");
-        scenario.SetDiskUsage("web-1", 0.95).Advance(60).StepClock(TimeSpan.FromDays(-1)).Restart(TimeSpan.Zero, snapshot: true).Advance(605);
+        scenario.SetDiskUsage("web-1", 0.95).Advance(60).StepClock(TimeSpan.FromDays(-1)).Restart(TimeSpan.Zero, snapshot: true)
+            .Advance(605);
         Assert.Equal([NotificationKind.Firing], GetNotificationKinds(scenario));
     }
 
@@ -222,7 +225,8 @@ public sealed class AlertLifecycleTests
         scenario.SetNodeState("a", AvailabilityDown).SetNodeState("b", AvailabilityDown).SetNodeState("c", AvailabilityDown).Advance(2);
         var groupId = scenario.Notifications[0].Incident;
         Assert.Equal(groupId, scenario.GetSuppressions().ToView(scenario.EngineState.Open.Values.First()).Incident);
-        Assert.StartsWith("3 alerts are acknowledged", Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId)).Text, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "3 alerts are acknowledged", Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId)).Text, StringComparison.Ordinal);
         Assert.All(scenario.EngineState.Open.Values, a => Assert.Equal("ann", a.Acknowledged.Who));
         var undoResponse = Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId, undo: true));
         Assert.StartsWith("3 alerts are no longer acknowledged", undoResponse.Text, StringComparison.Ordinal);

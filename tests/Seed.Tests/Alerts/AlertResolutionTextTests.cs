@@ -20,11 +20,13 @@ public sealed class AlertResolutionTextTests
     [Fact]
     public void Default_title_reports_the_current_node_state_or_metric_value()
     {
-        var scenario = new AlertScenario(Rules).AddNodes("web-1", "web-2").Advance(3).SetNodeState("web-1", AvailabilityDown).SetDiskUsage("web-2", 0.95).Advance(5);
+        var scenario = new AlertScenario(Rules).AddNodes("web-1", "web-2").Advance(3).SetNodeState("web-1", AvailabilityDown)
+            .SetDiskUsage("web-2", 0.95).Advance(5);
         scenario.SetNodeState("web-1", AvailabilityUp).SetDiskUsage("web-2", 0.4).Advance(40);
 
         Assert.Equal(
-            ["resolved: web-1 is up", "resolved: web-2: system.filesystem.utilization mountpoint=/ is back at 40%"], GetResolvedTitles(scenario).Order());
+            ["resolved: web-1 is up", "resolved: web-2: system.filesystem.utilization mountpoint=/ is back at 40%"],
+            GetResolvedTitles(scenario).Order());
         Assert.All(scenario.EngineState.Resolved, a => Assert.Equal("cleared", a.Ended));
     }
 
@@ -32,7 +34,8 @@ public sealed class AlertResolutionTextTests
     public void Title_names_the_series_when_it_no_longer_exists()
     {
         var scenario = new AlertScenario(Rules).AddNodes("web-1").Advance(3).SetDiskUsage("web-1", 0.95, seriesIndex: 1).Advance(5);
-        Assert.Equal(("mountpoint=/var", "system.filesystem.utilization"), (scenario.GetAlert("a1").Instance, scenario.GetAlert("a1").Metric));
+        Assert.Equal(
+            ("mountpoint=/var", "system.filesystem.utilization"), (scenario.GetAlert("a1").Instance, scenario.GetAlert("a1").Metric));
 
         scenario.Unmount("web-1").Advance(100).Sweep();
         Assert.Equal(["resolved: web-1: mountpoint=/var is no longer there"], GetResolvedTitles(scenario));
@@ -42,10 +45,12 @@ public sealed class AlertResolutionTextTests
     public void Rule_can_override_the_resolved_text()
     {
         var rules = Rules.Replace(" is gone!\"", " is gone!\", clear-text = \"{node} is back\"", StringComparison.Ordinal);
-        var scenario = new AlertScenario(rules).AddNodes("web-1").SetNodeState("web-1", AvailabilityDown).Advance(5).SetNodeState("web-1", AvailabilityUp).Advance(5);
+        var scenario = new AlertScenario(rules).AddNodes("web-1").SetNodeState("web-1", AvailabilityDown).Advance(5)
+            .SetNodeState("web-1", AvailabilityUp).Advance(5);
 
         Assert.Equal(["resolved: web-1 is back"], GetResolvedTitles(scenario));
-        Assert.Equal("RESOLVED: web-1 is back", NotificationText.FormatSubject(NotificationBuilder.Build(scenario.Notifications[^1], scenario.EngineState)));
+        Assert.Equal("RESOLVED: web-1 is back", NotificationText.FormatSubject(
+            NotificationBuilder.Build(scenario.Notifications[^1], scenario.EngineState)));
     }
 
     [Fact]
@@ -69,7 +74,8 @@ public sealed class AlertResolutionTextTests
 
         Assert.Equal(expectedLink, notification.Link);
         var mail = ParsedMail.Parse(MailMessage.Create(notification, "m@x.y", ["o@x.y"]));
-        Assert.Equal(expectedLink.Length > 0, mail.TextBody.Contains("\nTo see it: https://monitor.example/alerts?id=a1\n", StringComparison.Ordinal));
+        Assert.Equal(expectedLink.Length > 0, mail.TextBody.Contains(
+            "\nTo see it: https://monitor.example/alerts?id=a1\n", StringComparison.Ordinal));
         Assert.Equal(expectedLink.Length > 0, mail.HtmlBody.Contains($"<a href=\"{expectedLink}\">", StringComparison.Ordinal));
     }
 

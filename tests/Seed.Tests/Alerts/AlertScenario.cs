@@ -1,5 +1,4 @@
 using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
@@ -101,7 +100,12 @@ internal sealed class AlertScenario
 
     public AlertScenario SetMaintenance(string name, TimeSpan duration)
     {
-        _statuses[name] = _statuses[name] with { MaintenanceMs = duration == TimeSpan.Zero ? 0 : WallMs + (long)duration.TotalMilliseconds };
+        _statuses[name] = _statuses[name] with
+        {
+            MaintenanceMs = duration == TimeSpan.Zero
+            ? 0
+            : WallMs + (long)duration.TotalMilliseconds
+        };
         PublishStatus(name);
         return this;
     }
@@ -212,7 +216,15 @@ internal sealed class AlertScenario
     public AlertScenario RecordOperatorAction(string node, string command, string target)
     {
         var annotation = new AlertWord { Who = "ann", TimeMs = WallMs };
-        var action = new MachineAction { Id = (ulong)WallMs, Word = annotation, NodeId = node, Verb = command, Target = target, EndedMs = WallMs };
+        var action = new MachineAction
+        {
+            Id = (ulong)WallMs,
+            Word = annotation,
+            NodeId = node,
+            Verb = command,
+            Target = target,
+            EndedMs = WallMs,
+        };
         Lifecycle.Emit(action, Now);
         return this;
     }
@@ -229,7 +241,8 @@ internal sealed class AlertScenario
     public object AddSilence(TimeSpan duration, string rule = "", string node = "", string alert = "")
     {
         var ms = (long)duration.TotalMilliseconds;
-        return _engine.ExecuteCommand(new SetSilence { Rule = rule, Node = node, AlertId = alert, ForMs = ms, Who = "ann", Why = "noise" }, Now);
+        return _engine.ExecuteCommand(
+            new SetSilence { Rule = rule, Node = node, AlertId = alert, ForMs = ms, Who = "ann", Why = "noise" }, Now);
     }
 
     public AlertInfo GetAlert(string id) => EngineState.Find(id) ?? throw new InvalidOperationException($"no alert {id}");
@@ -242,8 +255,11 @@ internal sealed class AlertScenario
         {
             if (_statuses[name].State == AvailabilityUp)
             {
-                var (schema, sampleValues) = _unmounted.Contains(name) ? (SchemaWithoutVarMount, new[] { values[0], values[2] }) : (Schema, [.. values]);
-                _engine.Apply(NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), _failingCollectors, WallMs), Now);
+                var (schema, sampleValues) = _unmounted.Contains(name)
+                    ? (SchemaWithoutVarMount, new[] { values[0], values[2] })
+                    : (Schema, [.. values]);
+                _engine.Apply(
+                    NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), _failingCollectors, WallMs), Now);
             }
         }
     }

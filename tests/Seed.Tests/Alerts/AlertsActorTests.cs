@@ -7,13 +7,14 @@ public sealed class AlertsActorTests : AlertsActorTestBase
 {
     private static readonly Address RemoteAddress = new("akka.ssl.tcp", "clustermonitor", "elsewhere", 1);
 
-    private AlertsTestKit Start(string subdirectory = "", ICanTell? peers = null, bool mayBeFollower = false, TimeSpan? tickInterval = null) =>
-        Track(new AlertsTestKit(Directory.CreateDirectory(Path.Combine(Folder, subdirectory)).FullName)
-        {
-            Peers = peers ?? ActorRefs.Nobody,
-            MayBeFollower = mayBeFollower,
-            TickInterval = tickInterval ?? TimeSpan.FromMilliseconds(20),
-        });
+    private AlertsTestKit Start(
+        string subdirectory = "", ICanTell? peers = null, bool mayBeFollower = false, TimeSpan? tickInterval = null) =>
+            Track(new AlertsTestKit(Directory.CreateDirectory(Path.Combine(Folder, subdirectory)).FullName)
+            {
+                Peers = peers ?? ActorRefs.Nobody,
+                MayBeFollower = mayBeFollower,
+                TickInterval = tickInterval ?? TimeSpan.FromMilliseconds(20),
+            });
 
     [Fact]
     public void Sample_above_the_threshold_sends_a_notification_and_updates_dashboards()

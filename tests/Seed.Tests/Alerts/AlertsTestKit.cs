@@ -88,7 +88,11 @@ internal sealed class AlertsTestKit : TestKit
     public void SendSample(double ratio, string id = "id-1") =>
         Alerts.Tell(
             NodeSampledFactory.Create(
-                id, Schema, new Sample(_sampleTimeMs += 1000, [(long)(ratio * 10_000)], ImmutableArray<ProcessSample>.Empty), [], _sampleTimeMs),
+                id,
+                Schema,
+                new Sample(_sampleTimeMs += 1000, [(long)(ratio * 10_000)], ImmutableArray<ProcessSample>.Empty),
+                [],
+                _sampleTimeMs),
             ActorRefs.NoSender);
 
     public void AwaitWritten() => AwaitCondition(() => _pendingEvents.IsEmpty, Timeout);
@@ -141,7 +145,11 @@ internal sealed class AlertsTestKit : TestKit
             TickInterval = TickInterval,
             RefreshInterval = TimeSpan.FromMilliseconds(100),
             CommitTimeout = WriteTimeout,
-            Persistence = new PersistenceOptions { InitialRetryDelay = TimeSpan.FromMilliseconds(50), MaxRetryDelay = TimeSpan.FromMilliseconds(100) },
+            Persistence = new PersistenceOptions
+            {
+                InitialRetryDelay = TimeSpan.FromMilliseconds(50),
+                MaxRetryDelay = TimeSpan.FromMilliseconds(100),
+            },
         };
         var pendingEvents = _pendingEvents;
         return Sys.ActorOf(Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents)), "alerts");

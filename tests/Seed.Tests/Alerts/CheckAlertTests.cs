@@ -70,7 +70,8 @@ public sealed class CheckAlertTests
     [Fact]
     public void Node_rules_and_check_rules_match_only_their_own_targets()
     {
-        var scenario = new AlertScenario(Rules).AddNodes("web-1").SetCheckState("shop", AvailabilityDown).SetNodeState("web-1", AvailabilityDown).Advance(30);
+        var scenario = new AlertScenario(Rules).AddNodes("web-1").SetCheckState("shop", AvailabilityDown)
+            .SetNodeState("web-1", AvailabilityDown).Advance(30);
         Assert.Equal([("away", "web-1"), ("service-down", "shop")], scenario.EngineState.Open.Values.Select(a => (a.Rule, a.Node)).Order());
     }
 }

@@ -8,12 +8,17 @@ public sealed class CheckWarningAlertTests
         rules.down { service = down, severity = critical }
         """;
 
-    private static readonly CheckWarning CertificateExpiryWarning = new() { Kind = CheckWarningKind.Certificate, Text = "the certificate ends in 9 days" };
+    private static readonly CheckWarning CertificateExpiryWarning = new()
+    {
+        Kind = CheckWarningKind.Certificate,
+        Text = "the certificate ends in 9 days",
+    };
 
     [Fact]
     public void Warning_alert_is_independent_of_the_outage_alert()
     {
-        var scenario = AlertScenario.WithOpsRoute(Rules).SetCheckState("shop", AvailabilityUp, warning: CertificateExpiryWarning).Advance(5);
+        var scenario = AlertScenario.WithOpsRoute(Rules).SetCheckState("shop", AvailabilityUp, warning: CertificateExpiryWarning)
+            .Advance(5);
         scenario.SetCheckState("shop", AvailabilityDown, warning: null).Advance(5);
         scenario.SetCheckState("shop", AvailabilityUp, warning: CertificateExpiryWarning).Advance(5);
         scenario.SetCheckState("shop", AvailabilityUp, warning: new CheckWarning()).Advance(5);
@@ -31,7 +36,8 @@ public sealed class CheckWarningAlertTests
     [Fact]
     public void Seed_restart_neither_resolves_nor_repeats_a_warning()
     {
-        var scenario = AlertScenario.WithOpsRoute(Rules).SetCheckState("shop", AvailabilityUp, warning: CertificateExpiryWarning).Advance(5);
+        var scenario = AlertScenario.WithOpsRoute(Rules).SetCheckState("shop", AvailabilityUp, warning: CertificateExpiryWarning)
+            .Advance(5);
 
         scenario.Restart(TimeSpan.FromMinutes(1)).SetCheckState("shop", AvailabilityUnknown).Advance(60);
         scenario.SetCheckState("shop", AvailabilityUp, warning: CertificateExpiryWarning).Advance(60);

@@ -59,7 +59,8 @@ public sealed class DeadMansSwitchTests : TestKit
     public void Reports_invalid_config(string text, string expectedError)
     {
         var block = HoconReader.Read(text, "rules.conf").Find([DeadMansSwitchConfig.Key]);
-        var e = Assert.Throws<HoconException>(() => DeadMansSwitchConfig.Read(block, new ChannelDependencies(TimeProvider.System, _ => null)));
+        var e = Assert.Throws<HoconException>(
+            () => DeadMansSwitchConfig.Read(block, new ChannelDependencies(TimeProvider.System, _ => null)));
         Assert.Contains(expectedError, e.Message, StringComparison.Ordinal);
     }
 

@@ -15,14 +15,16 @@ public sealed class EvaluationTests
     [Fact]
     public void Default_text_of_an_absent_rule_includes_the_attributes()
     {
-        var scenario = AlertScenario.WithOpsRoute("rules.x { metric = container.cpu.time, attributes { container = \"web{1}\" }, absent = on }");
+        var scenario = AlertScenario.WithOpsRoute(
+            "rules.x { metric = container.cpu.time, attributes { container = \"web{1}\" }, absent = on }");
         Assert.Equal("a reports no container.cpu.time (container=web{1})", scenario.AddNodes("a").Advance(3).GetAlert("a1").Text);
     }
 
     [Fact]
     public void Compares_a_counter_by_its_rate()
     {
-        var scenario = AlertScenario.WithOpsRoute("rules.errors { metric = system.network.errors, above = 5, clear = 1 }").AddNodes("x").Advance(3);
+        var scenario = AlertScenario.WithOpsRoute("rules.errors { metric = system.network.errors, above = 5, clear = 1 }").AddNodes("x")
+            .Advance(3);
         scenario.AddNetworkErrors("x", 3).Advance(1).AddNetworkErrors("x", 3).Advance(3);
         Assert.Empty(scenario.EngineState.Open);
         scenario.AddNetworkErrors("x", 20).Advance(1);
@@ -60,7 +62,8 @@ public sealed class EvaluationTests
     [Fact]
     public void Sum_rule_produces_a_single_alert_instance()
     {
-        var scenario = AlertScenario.WithOpsRoute("rules.both { metric = system.filesystem.utilization, sum = on, above = 90% }").AddNodes("x");
+        var scenario = AlertScenario.WithOpsRoute("rules.both { metric = system.filesystem.utilization, sum = on, above = 90% }")
+            .AddNodes("x");
         scenario.SetDiskUsage("x", 0.5).SetDiskUsage("x", 0.6, seriesIndex: 1).Advance(5);
         Assert.Equal("", Assert.Single(scenario.EngineState.Open.Values).Instance);
     }
@@ -84,9 +87,11 @@ public sealed class EvaluationTests
     [Fact]
     public void Changed_rule_keeps_its_pending_time_and_applies_only_to_matching_nodes()
     {
-        const string RuleTemplate = "rules.disk {{ metric = system.filesystem.utilization, above = {0}, for = 10s, nodes {{ name = \"x*\" }} }}";
+        const string RuleTemplate =
+            "rules.disk {{ metric = system.filesystem.utilization, above = {0}, for = 10s, nodes {{ name = \"x*\" }} }}";
         string FormatRule(string threshold) => string.Format(CultureInfo.InvariantCulture, RuleTemplate, threshold);
-        var scenario = AlertScenario.WithOpsRoute(FormatRule("90%")).AddNodes("x1", "y1").SetDiskUsage("x1", 0.95).SetDiskUsage("y1", 0.95).Advance(8);
+        var scenario = AlertScenario.WithOpsRoute(FormatRule("90%")).AddNodes("x1", "y1").SetDiskUsage("x1", 0.95).SetDiskUsage("y1", 0.95)
+            .Advance(8);
         scenario.ReloadRules(AlertScenario.Receivers + FormatRule("80%") + AlertScenario.Routes).Advance(4);
         Assert.Equal(["x1"], scenario.EngineState.Open.Values.Select(a => a.Node));
     }
@@ -94,7 +99,8 @@ public sealed class EvaluationTests
     [Fact]
     public void Pending_time_of_a_state_rule_includes_seed_downtime()
     {
-        var scenario = AlertScenario.WithOpsRoute("rules.away { state = down, for = 10m }").AddNodes("x").SetNodeState("x", AvailabilityDown);
+        var scenario = AlertScenario.WithOpsRoute("rules.away { state = down, for = 10m }").AddNodes("x")
+            .SetNodeState("x", AvailabilityDown);
         scenario.Advance(300, stepMs: 1000).Restart(TimeSpan.FromMinutes(4)).Advance(65, stepMs: 1000);
         Assert.Single(scenario.Notifications);
     }

@@ -1,5 +1,3 @@
-using ClusterMonitor.Seed.Alerts.Rules;
-
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
 public sealed class GroupingTests
@@ -46,7 +44,8 @@ public sealed class GroupingTests
     public void Sends_only_the_newly_added_alerts_after_the_group_interval()
     {
         var scenario = AlertScenario.WithOpsRoute(NodeDownRule).AddNodes("a", "b", "c").Advance(3);
-        scenario.SetNodeState("a", AvailabilityUnreachable).Advance(12).SetNodeState("b", AvailabilityUnreachable).SetNodeState("c", AvailabilityUnreachable).Advance(12);
+        scenario.SetNodeState("a", AvailabilityUnreachable).Advance(12).SetNodeState("b", AvailabilityUnreachable)
+            .SetNodeState("c", AvailabilityUnreachable).Advance(12);
         Assert.Single(scenario.Notifications);
         scenario.Advance(20);
         Assert.Equal([["a1"], ["a2", "a3"]], scenario.Notifications.Select(p => p.Alerts.ToArray()));
@@ -82,7 +81,8 @@ public sealed class GroupingTests
             """).AddNodes("x", "y", "z");
         scenario.StepClock(DateTimeOffset.Parse("2026-03-01T23:00:00Z", CultureInfo.InvariantCulture)
             - DateTimeOffset.FromUnixTimeMilliseconds(scenario.WallMs));
-        scenario.SetDiskUsage("x", 0.95).SetDiskUsage("y", 0.95).Advance(600, stepMs: 1000).SetNodeState("z", AvailabilityUnreachable).Advance(60);
+        scenario.SetDiskUsage("x", 0.95).SetDiskUsage("y", 0.95).Advance(600, stepMs: 1000).SetNodeState("z", AvailabilityUnreachable)
+            .Advance(60);
         Assert.Equal(["away"], scenario.Notifications.Select(p => scenario.GetAlert(p.Alerts[0]).Rule));
         scenario.SetDiskUsage("y", 0.1).Advance(8 * 3600, stepMs: 1000);
         Assert.Equal(["away", "disk", "disk"], scenario.Notifications.Select(p => scenario.GetAlert(p.Alerts[0]).Rule));
@@ -107,7 +107,8 @@ public sealed class GroupingTests
             """).AddNodes("x", "y", "z");
         scenario.StepClock(DateTimeOffset.Parse("2026-02-28T12:00:00Z", CultureInfo.InvariantCulture)
             - DateTimeOffset.FromUnixTimeMilliseconds(scenario.WallMs));
-        scenario.SetDiskUsage("x", 0.95).Advance(60, stepMs: 1000).SetDiskUsage("x", 0.1).SetNodeState("z", AvailabilityUnreachable).Advance(60, stepMs: 1000);
+        scenario.SetDiskUsage("x", 0.95).Advance(60, stepMs: 1000).SetDiskUsage("x", 0.1).SetNodeState("z", AvailabilityUnreachable)
+            .Advance(60, stepMs: 1000);
         scenario.SetNodeState("z", AvailabilityUp).Advance(60, stepMs: 1000);
         scenario.Restart(TimeSpan.FromMinutes(1), snapshot: true);
         scenario.Advance(41 * 3600, stepMs: 60_000);
@@ -155,9 +156,11 @@ public sealed class GroupingTests
             """).AddNodes("x").SetDiskUsage("x", 0.99).SetDiskUsage("x", 0.95, seriesIndex: 1).Advance(10);
         Assert.Equal(
             ["full /", "nearly /var"],
-            scenario.Notifications.SelectMany(p => p.Alerts).Select(a => $"{scenario.GetAlert(a).Rule} {scenario.GetAlert(a).Attributes["mountpoint"]}").Order());
+            scenario.Notifications.SelectMany(p => p.Alerts)
+                .Select(a => $"{scenario.GetAlert(a).Rule} {scenario.GetAlert(a).Attributes["mountpoint"]}").Order());
         scenario.SetDiskUsage("x", 0.93).Advance(60);
-        Assert.Contains(scenario.Notifications, p => p.Alerts.Any(a => scenario.GetAlert(a).Rule == "nearly" && scenario.GetAlert(a).Attributes["mountpoint"] == "/"));
+        Assert.Contains(scenario.Notifications, p =>
+            p.Alerts.Any(a => scenario.GetAlert(a).Rule == "nearly" && scenario.GetAlert(a).Attributes["mountpoint"] == "/"));
     }
 
     [Fact]
@@ -173,7 +176,8 @@ public sealed class GroupingTests
     public void Adding_a_receiver_does_not_cancel_an_escalation()
     {
         const string EscalationSettings = "match { severity = critical }, escalate = [ { after = 15m, receivers = boss } ]";
-        var scenario = new AlertScenario(AlertScenario.Receivers + NodeDownRule + $"routes = [ {{ {EscalationSettings}, receivers = ops }} ]").AddNodes("a");
+        var scenario = new AlertScenario(
+            AlertScenario.Receivers + NodeDownRule + $"routes = [ {{ {EscalationSettings}, receivers = ops }} ]").AddNodes("a");
         scenario.SetNodeState("a", AvailabilityUnreachable).Advance(15);
         scenario.ReloadRules(AlertScenario.Receivers + "receivers.late { type = command, run = [true] }\n" + NodeDownRule
             + $"routes = [ {{ {EscalationSettings}, receivers = [ops, late] }} ]").Advance(16 * 60);
@@ -194,7 +198,8 @@ public sealed class GroupingTests
     public void Changing_routes_does_not_resend_notifications()
     {
         var scenario = AlertScenario.WithOpsRoute(NodeDownRule).AddNodes("a").SetNodeState("a", AvailabilityUnreachable).Advance(15);
-        scenario.ReloadRules(AlertScenario.Receivers + NodeDownRule + "routes = [ { match { severity = critical }, receivers = [ops, boss] } ]").Advance(60);
+        scenario.ReloadRules(
+            AlertScenario.Receivers + NodeDownRule + "routes = [ { match { severity = critical }, receivers = [ops, boss] } ]").Advance(60);
         Assert.Equal(["ops"], scenario.Notifications.Select(p => p.Receiver));
     }
 }

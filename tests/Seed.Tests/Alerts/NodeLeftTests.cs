@@ -10,7 +10,8 @@ public sealed class NodeLeftTests
 {
     private const long DayMs = 86_400_000;
 
-    private static readonly string DefaultRules = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf")) + AlertScenario.Receivers;
+    private static readonly string DefaultRules = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"))
+        + AlertScenario.Receivers;
 
     [Fact]
     public void Fires_five_minutes_after_a_node_leaves_and_resolves_when_it_is_up()
@@ -29,8 +30,10 @@ public sealed class NodeLeftTests
     [Fact]
     public void Does_not_fire_for_a_reboot_maintenance_or_a_may_be_off_node()
     {
-        var scenario = new AlertScenario(DefaultRules).AddNodes("rebooted", "repaired").AddNode("laptop", ("may-be-off", "true")).Advance(3);
-        scenario.SetNodeState("rebooted", AvailabilityLeft).SetNodeState("repaired", AvailabilityExpectedOff).SetNodeState("laptop", AvailabilityLeft).Advance(200);
+        var scenario = new AlertScenario(DefaultRules).AddNodes("rebooted", "repaired").AddNode("laptop", ("may-be-off", "true"))
+            .Advance(3);
+        scenario.SetNodeState("rebooted", AvailabilityLeft).SetNodeState("repaired", AvailabilityExpectedOff)
+            .SetNodeState("laptop", AvailabilityLeft).Advance(200);
         scenario.SetNodeState("rebooted", AvailabilityUp).Advance(400);
         Assert.Empty(scenario.Journal);
     }
@@ -38,7 +41,8 @@ public sealed class NodeLeftTests
     [Fact]
     public void Gives_agents_time_to_reconnect_after_a_long_seed_outage()
     {
-        var scenario = new AlertScenario(DefaultRules).AddNodes("a", "b").Advance(3).SetNodeState("a", AvailabilityLeft).SetNodeState("b", AvailabilityLeft);
+        var scenario = new AlertScenario(DefaultRules).AddNodes("a", "b").Advance(3).SetNodeState("a", AvailabilityLeft)
+            .SetNodeState("b", AvailabilityLeft);
         scenario.Restart(TimeSpan.FromDays(2)).Advance(30).SetNodeState("a", AvailabilityUp).Advance(40);
         Assert.Equal("b", Assert.Single(scenario.EngineState.Open.Values).Node);
         Assert.Empty(scenario.EngineState.Resolved);
@@ -92,7 +96,9 @@ public sealed class NodeLeftTests
         Assert.Equal(DayMs, node.History.GetLeftAtMs());
         node.RestoreObservations();
         var stateMachine = new NodeStateMachine("seed-1", AvailabilityTiming.CreateDefault(20_000));
-        var nodeState = stateMachine.Apply(node.Observations, new NodeInput.SeedOffline(4 * DayMs, 5 * DayMs), new ClockReading(5 * DayMs, 0)).Observations;
-        Assert.Equal(AvailabilityLeft, stateMachine.Apply(nodeState, NodeInput.Tick.Instance, new ClockReading(6 * DayMs, DayMs)).Observations.State);
+        var nodeState = stateMachine.Apply(
+            node.Observations, new NodeInput.SeedOffline(4 * DayMs, 5 * DayMs), new ClockReading(5 * DayMs, 0)).Observations;
+        Assert.Equal(AvailabilityLeft, stateMachine.Apply(nodeState, NodeInput.Tick.Instance, new ClockReading(6 * DayMs, DayMs))
+            .Observations.State);
     }
 }

@@ -22,7 +22,8 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
         RecordDelivery(scenario, scenario.Notifications.Single(p => p.Receiver == "ops"), "m1");
         scenario.Advance(5).Restart(TimeSpan.FromSeconds(5), snapshot).SetNodeState("a", AvailabilityUp).Advance(5);
 
-        var resolutions = scenario.Notifications.Where(p => p.Kind == (int)NotificationKind.Resolved).Select(p => NotificationBuilder.Build(p, scenario.EngineState));
+        var resolutions = scenario.Notifications.Where(p => p.Kind == (int)NotificationKind.Resolved)
+            .Select(p => NotificationBuilder.Build(p, scenario.EngineState));
         Assert.Equal(["boss ", "ops m1"], resolutions.Select(e => $"{e.Receiver} {e.FirstMessageId}").Order());
     }
 
@@ -31,7 +32,8 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
     [InlineData(false)]
     public void Queued_resolution_replies_to_the_first_message_after_a_restart(bool snapshot)
     {
-        var scenario = new AlertScenario(Rules).AddNodes("a").SetNodeState("a", AvailabilityDown).Advance(5).SetNodeState("a", AvailabilityUp).Advance(5);
+        var scenario = new AlertScenario(Rules).AddNodes("a").SetNodeState("a", AvailabilityDown).Advance(5)
+            .SetNodeState("a", AvailabilityUp).Advance(5);
         RecordDelivery(scenario, scenario.Notifications.First(p => p.Receiver == "ops"), "m1");
         scenario.Advance(5).Restart(TimeSpan.FromSeconds(5), snapshot);
 
@@ -62,7 +64,12 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
         while (queue.StartDueAttempts(TimeSpan.Zero) is [var attempt])
         {
             replyToIds.Add(attempt.Notification.FirstMessageId);
-            queue.CompleteAttempt("ops", DeliveryResult.Delivered() with { MessageId = $"m{replyToIds.Count}" }, TimeSpan.Zero, NotificationTestData.Timestamp, 0);
+            queue.CompleteAttempt(
+                "ops",
+                DeliveryResult.Delivered() with { MessageId = $"m{replyToIds.Count}" },
+                TimeSpan.Zero,
+                NotificationTestData.Timestamp,
+                0);
         }
 
         Assert.Equal(["", "m1", ""], replyToIds);
@@ -76,7 +83,8 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
         await File.WriteAllTextAsync(tokenPath, FakeTelegramServer.Token);
         var kit = Track(new AlertsTestKit(Folder)
         {
-            Channel = NotificationTestData.ParseReceiver(telegram.ReceiverConfig.Replace("env:TOKEN", $"file:{tokenPath}", StringComparison.Ordinal)).Channel,
+            Channel = NotificationTestData.ParseReceiver(
+                telegram.ReceiverConfig.Replace("env:TOKEN", $"file:{tokenPath}", StringComparison.Ordinal)).Channel,
         });
 
         kit.RegisterNode();

@@ -41,9 +41,11 @@ public sealed class RuleOverrideTests : IDisposable
     public void Node_override_takes_precedence_over_a_label_override_and_inherits_its_settings()
     {
         var scenario = AlertScenario.WithOpsRoute(
-            DiskRule + """rules.disk.overrides { db-1.above = 50%, "role=db" { above = 70%, severity = critical }, "ci-*".enabled = off }""");
+            DiskRule
+                + """rules.disk.overrides { db-1.above = 50%, "role=db" { above = 70%, severity = critical }, "ci-*".enabled = off }""");
         scenario.AddNode("db-1", ("role", "db")).AddNode("db-2", ("role", "db")).AddNodes("ci-1");
-        var alert = Assert.Single(scenario.SetDiskUsage("db-1", 0.6).SetDiskUsage("db-2", 0.6).SetDiskUsage("ci-1", 0.99).Advance(3).EngineState.Open.Values);
+        var alert = Assert.Single(
+            scenario.SetDiskUsage("db-1", 0.6).SetDiskUsage("db-2", 0.6).SetDiskUsage("ci-1", 0.99).Advance(3).EngineState.Open.Values);
         Assert.Equal(("db-1", Severity.Critical), (alert.Node, alert.Severity));
         Assert.Equal(2, scenario.SetDiskUsage("db-2", 0.75).Advance(3).EngineState.Open.Count);
     }
@@ -91,7 +93,8 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("rules.swap-storm.above = 200", "swap-storm", 200, 40)]
     [InlineData("rules.disk-worn.overrides.db-1.below = 30%", "disk-worn", 0.3, 0.3)]
     [InlineData("rules.p { process = nginx, overrides.db-1.fewer-than = 4 }", "p", 4, 4)]
-    public void Clear_threshold_follows_a_changed_threshold_in_evaluation_and_replay(string text, string name, double threshold, double clear)
+    public void Clear_threshold_follows_a_changed_threshold_in_evaluation_and_replay(
+        string text, string name, double threshold, double clear)
     {
         var rules = LoadRules(text);
         Assert.Empty(rules.Warnings);
@@ -126,7 +129,8 @@ public sealed class RuleOverrideTests : IDisposable
     public void Does_not_warn_about_an_intentional_change(string text) => Assert.Empty(LoadRules(text).Warnings);
 
     [Theory]
-    [InlineData(NearlyFullRuleKey + ".overrides.db-1.above = 95", "overrides.db-1.above is 95, and system.filesystem.utilization is never more")]
+    [InlineData(
+        NearlyFullRuleKey + ".overrides.db-1.above = 95", "overrides.db-1.above is 95, and system.filesystem.utilization is never more")]
     [InlineData("rules.memory-ful.enabled = off", "no rule has this name; did you mean memory-full?")]
     [InlineData("routes = [ { match.rule = \"filesystems-*\" } ]", "routes[0].match.rule: no rule matches \"filesystems-*\"")]
     [InlineData("rules.x { state = down, inhibits.rules = job-lat }", "no rule matches \"job-lat\"; did you mean job-late?")]
@@ -141,7 +145,9 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("db-1.example.above = 95%", "in quotes: overrides.\"db-1.example\"")]
     [InlineData("db-1.example.org.above = 95%", "in quotes: overrides.\"db-1.example.org\"")]
     public void Rejects_a_malformed_override(string text, string error) => Assert.Contains(
-        error, Assert.Throws<HoconException>(() => LoadRules($"{DiskRule}rules.disk.overrides {{ {text} }}")).Message, StringComparison.Ordinal);
+        error,
+        Assert.Throws<HoconException>(() => LoadRules($"{DiskRule}rules.disk.overrides {{ {text} }}")).Message,
+        StringComparison.Ordinal);
 
     [Theory]
     [InlineData("rules.memory-ful.overrides.db-1.above = 95%", "no rule with this name to change; did you mean memory-full?")]

@@ -11,7 +11,8 @@ public sealed class SpanReplayTests
     private const int DurationSeconds = 6 * 3600;
     private const long EndMs = StartMs + (DurationSeconds * 1000L);
 
-    private static Rule CreateRule(string condition) => AlertScenario.ParseRules($"rules.it {{ metric = level, {condition} }}").Rules.Single();
+    private static Rule CreateRule(string condition) =>
+        AlertScenario.ParseRules($"rules.it {{ metric = level, {condition} }}").Rules.Single();
 
     [Theory]
     [InlineData("above = 0.9")]

@@ -82,7 +82,8 @@ public sealed class TrendTests
         }
 
         // The history deliberately overlaps the live samples.
-        trend.Backfill(Enumerable.Range(0, 361).Select(i => (NowMs - (6 * HourMs) + (i * 60_000L), GetValueAt(NowMs - (6 * HourMs) + (i * 60_000L)))));
+        trend.Backfill(
+            Enumerable.Range(0, 361).Select(i => (NowMs - (6 * HourMs) + (i * 60_000L), GetValueAt(NowMs - (6 * HourMs) + (i * 60_000L)))));
         trend.Add(NowMs + 30_000, GetValueAt(NowMs));
         Assert.InRange(trend.SpanMs, 5 * HourMs, 6 * HourMs);
         Assert.InRange(trend.EstimateSecondsTo(1, 0.9), 9.5 * 3600, 10.5 * 3600);

@@ -1,4 +1,3 @@
-using Akka.Event;
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Evaluation;
 using ClusterMonitor.Seed.Reports;
@@ -53,7 +52,8 @@ public sealed class UnmatchedNameTests
     public void Creates_a_silence_that_matches_nothing_and_returns_a_warning(string rule, string node, string expectedSuffix)
     {
         var scenario = AlertScenario.WithOpsRoute("rules.away.state = down").AddNodes("web-1");
-        Assert.EndsWith(expectedSuffix, Assert.IsType<OperatorDone>(scenario.AddSilence(TimeSpan.FromHours(1), rule, node)).Text, StringComparison.Ordinal);
+        Assert.EndsWith(expectedSuffix, Assert.IsType<OperatorDone>(scenario.AddSilence(TimeSpan.FromHours(1), rule, node))
+            .Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -61,7 +61,8 @@ public sealed class UnmatchedNameTests
     {
         ServiceParts[] components =
             [new() { Check = "shop.example" }, new() { Check = "shop" }, new() { Node = "old" }, new() { Nodes = "role=db" }];
-        StateTimeline[] nodes = [new("1", "old", [new StateInterval(AvailabilityUp, 0, 50, "")]) { Identity = new NodeIdentity { Name = "old" } }];
+        StateTimeline[] nodes = [new(
+            "1", "old", [new StateInterval(AvailabilityUp, 0, 50, "")]) { Identity = new NodeIdentity { Name = "old" } }];
         StateTimeline[] checks = [new("shop.example", "shop.example", [new StateInterval(AvailabilityUp, 0, 100, "")])];
         Assert.Equal(
             [
@@ -69,14 +70,17 @@ public sealed class UnmatchedNameTests
                 (2, "no node is named \"old\""),
                 (3, "no node matches \"role=db\""),
             ],
-            ComponentUptime.Calculate(new ServicesQuery { Services = { components } }, nodes, checks, 100).Unmatched.Select(u => (u.Key, u.Value)));
+            ComponentUptime.Calculate(new ServicesQuery { Services = { components } }, nodes, checks, 100)
+                .Unmatched.Select(u => (u.Key, u.Value)));
     }
 
     [Fact]
     public void Matches_the_node_of_a_status_page_component_case_insensitively()
     {
-        StateTimeline[] nodes = [new("1", "web", [new StateInterval(AvailabilityUp, 0, 100, "")]) { Identity = new NodeIdentity { Name = "web" } }];
-        var uptime = ComponentUptime.Calculate(new ServicesQuery { Services = { new ServiceParts { Node = "WEB", Needs = 1 } } }, nodes, [], 100);
+        StateTimeline[] nodes = [new(
+            "1", "web", [new StateInterval(AvailabilityUp, 0, 100, "")]) { Identity = new NodeIdentity { Name = "web" } }];
+        var uptime = ComponentUptime.Calculate(
+            new ServicesQuery { Services = { new ServiceParts { Node = "WEB", Needs = 1 } } }, nodes, [], 100);
         Assert.Empty(uptime.Unmatched);
         Assert.Equal(ServiceState.Works, uptime.Services[0].GetCurrentState());
     }

@@ -85,7 +85,8 @@ public sealed class HistoryQueryHandlerTests : TestKit
         _history.Points["a"] = [[0.1, 0.1, 0.9], [0.1, 0.2, 0.3]];
         _history.Points["b"] = [[0.5, 0.5, 0.5], [0.7, 0.7, 0.7]];
         _history.Points["c"] = [[0.4, 0.4, 0.4]];
-        var response = QueryTop<TopAnswer>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, By = by, Lowest = lowest, Count = 2, Selector = CpuSelector });
+        var response = QueryTop<TopAnswer>(
+            new TopQuery { FromMs = 1, ToMs = BaseTimeMs, By = by, Lowest = lowest, Count = 2, Selector = CpuSelector });
 
         Assert.Equal(names, string.Join(' ', response.Entries.Select(e => e.Node)));
         Assert.Equal((5, 2, 0), (response.Nodes, response.NodesWithout, response.NodesFailed));
@@ -117,19 +118,31 @@ public sealed class HistoryQueryHandlerTests : TestKit
     [Fact]
     public void Replays_a_state_rule_from_availability_history_including_nodes_added_later()
     {
-        _handler.Tell(new ReplayQuery { Name = "away", Rule = "state = down, for = 10s", FromMs = BaseTimeMs, ToMs = BaseTimeMs + 100_000 }, TestActor);
+        _handler.Tell(new ReplayQuery
+        {
+            Name = "away",
+            Rule = "state = down, for = 10s",
+            FromMs = BaseTimeMs,
+            ToMs = BaseTimeMs + 100_000,
+        }, TestActor);
         ReplyWithAllNodes();
         _membership.ExpectMsg<FleetStatusQuery>();
         _membership.Reply(new FleetStatus([CreateNode("a", AvailabilityDown), CreateNode("b")]));
         _membership.ExpectMsg<EventsQuery>();
         _membership.Reply(new EventsAnswer
         {
-            Transitions = { CreateTransition("a", AvailabilityUp, 30), CreateTransition("c", AvailabilityDown, 50), CreateTransition("b", AvailabilityDown, 95) },
+            Transitions =
+            {
+                CreateTransition("a", AvailabilityUp, 30),
+                CreateTransition("c", AvailabilityDown, 50),
+                CreateTransition("b", AvailabilityDown, 95),
+            },
         });
 
         var response = ExpectMsg<ReplayAnswer>();
         Assert.Equal(
-            [("a", BaseTimeMs + 10_000, BaseTimeMs + 30_000), ("c", BaseTimeMs + 60_000, 0L)], response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
+            [("a", BaseTimeMs + 10_000, BaseTimeMs + 30_000), ("c", BaseTimeMs + 60_000, 0L)],
+            response.Firings.Select(f => (f.Node, f.FromMs, f.ToMs)));
         Assert.Equal((2, 5), (response.Total, response.Nodes));
 
         _handler.Tell(new ReplayQuery { Name = "x", Rule = "metric = m, abov = 1", FromMs = BaseTimeMs, ToMs = BaseTimeMs + 1 }, TestActor);
@@ -148,7 +161,12 @@ public sealed class HistoryQueryHandlerTests : TestKit
         _checks.ExpectMsg<EventsQuery>();
         _checks.Reply(new EventsAnswer
         {
-            Services = { CreateTransition("mail", AvailabilityDown, 10), CreateTransition("shop", AvailabilityDown, 30), CreateTransition("shop", AvailabilityUp, 50) },
+            Services =
+            {
+                CreateTransition("mail", AvailabilityDown, 10),
+                CreateTransition("shop", AvailabilityDown, 30),
+                CreateTransition("shop", AvailabilityUp, 50),
+            },
         });
 
         var response = ExpectMsg<ReplayAnswer>();
@@ -235,7 +253,11 @@ public sealed class HistoryQueryHandlerTests : TestKit
         public bool IsClosed { get; private set; }
 
         public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
-            IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+            IReadOnlyCollection<string> nodeIds,
+            long fromMs,
+            long toMs,
+            Func<NodeHistoryReader, T?> read,
+            CancellationToken cancellationToken = default)
             where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
 
         public async IAsyncEnumerable<HistoryAnswer> ReadAsync(

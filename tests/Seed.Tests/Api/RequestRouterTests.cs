@@ -20,7 +20,8 @@ public sealed class RequestRouterTests : TestKit
         var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(Identity, membership, TimeProvider.System, null)));
         fleet.Tell(CreateStatusChange("id-b", "b"), ActorRefs.NoSender);
         fleet.Tell(CreateStatusChange("id-s", "seed-1"), ActorRefs.NoSender);
-        var dependencies = _dependencies = new RequestRouterDependencies(_nodes.Ref, _membership.Ref, fleet, Identity, "seed-1", TimeProvider.System);
+        var dependencies = _dependencies = new RequestRouterDependencies(
+            _nodes.Ref, _membership.Ref, fleet, Identity, "seed-1", TimeProvider.System);
         _router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
     }
 

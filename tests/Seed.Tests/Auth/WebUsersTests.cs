@@ -7,7 +7,8 @@ public sealed class WebUsersTests : DataFolderTestBase
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(56);
 
-    private static WebUser CreateInvitedUser(string name, string secret) => new(name, IsOperator: false, WebUsers.Hash(secret), "", Now.AddDays(30));
+    private static WebUser CreateInvitedUser(string name, string secret) =>
+        new(name, IsOperator: false, WebUsers.Hash(secret), "", Now.AddDays(30));
 
     [Fact]
     public void A_sign_in_link_can_be_used_only_once()

@@ -51,7 +51,8 @@ public sealed class ConnectionFaultTests : TrustTestBase
         await using var other = await TlsTestSeed.StartAsync();
         var foreignPeer = other.StartPeer(other.Folder.DashboardCertificate, PeerRoles.Dashboard);
         var errors = TlsTestSeed.CollectLinkErrors<AssociationErrorEvent>(foreignPeer);
-        foreignPeer.ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards)).Tell(new DashboardHello { Who = "stranger" }, ActorRefs.NoSender);
+        foreignPeer.ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards))
+            .Tell(new DashboardHello { Who = "stranger" }, ActorRefs.NoSender);
         await TlsTestSeed.WaitAsync(
             () => errors.Where(e => e.Contains("TLS refused: certificate not signed by this cluster's CA", StringComparison.Ordinal)));
 

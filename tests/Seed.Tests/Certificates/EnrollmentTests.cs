@@ -58,7 +58,8 @@ public sealed class EnrollmentTests : DataFolderTestBase
     public void Merging_revocations_gives_the_same_result_in_any_order()
     {
         CertificateEntry CreateEntry(string serial, string name, string role) => new(serial, name, role, "t", Now, Now.AddDays(365), null);
-        var issued = EnrollmentRegistry.Empty.AddCertificate(CreateEntry("01", "web", PeerRoles.Agent)).AddCertificate(CreateEntry("02", "b", PeerRoles.Seed));
+        var issued = EnrollmentRegistry.Empty.AddCertificate(CreateEntry("01", "web", PeerRoles.Agent))
+            .AddCertificate(CreateEntry("02", "b", PeerRoles.Seed));
         var (a, _) = issued.RevokeCertificates("web", Now);
         var (b, _) = issued.RevokeCertificates("b", Now);
 
@@ -174,7 +175,8 @@ public sealed class EnrollmentTests : DataFolderTestBase
     [Fact]
     public async Task The_registry_round_trips_through_its_file_without_storing_secrets()
     {
-        var registry = CreateRegistry(pattern: "web-*").AddCertificate(CreateCertificate("01", "web-1")).RevokeCertificates("01", Now).Document;
+        var registry = CreateRegistry(pattern: "web-*").AddCertificate(CreateCertificate("01", "web-1")).RevokeCertificates("01", Now)
+            .Document;
         Assert.True(await CreateStore().UpdateAsync(_ => (registry, true)));
         var read = CreateStore().Read();
         Assert.Equal(registry.Tokens, read.Tokens);

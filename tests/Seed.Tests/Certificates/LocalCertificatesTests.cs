@@ -180,7 +180,8 @@ public sealed class LocalCertificatesTests : DataFolderTestBase
 
     private void Prepare(DateTimeOffset now) => LocalCertificates.Prepare(Folder, "north", new FixedTimeProvider(now), _logs.Add);
 
-    private CertificateAuthority OpenAuthority(DateTimeOffset now) => CertificateAuthorityStore.LoadOrCreate(Folder, new FixedTimeProvider(now), _ => { });
+    private CertificateAuthority OpenAuthority(DateTimeOffset now) =>
+        CertificateAuthorityStore.LoadOrCreate(Folder, new FixedTimeProvider(now), _ => { });
 
     private IEnumerable<(CertificateFiles Files, string Name, string Role)> GetLeafCertificates() =>
     [

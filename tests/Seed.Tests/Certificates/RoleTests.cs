@@ -104,7 +104,8 @@ public sealed class RoleTests : TrustTestBase
     {
         var agent = await Seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);
         await Seed.SendHelloAsync(agent, "web-1", "id-1");
-        var (closed, refused) = (TlsTestSeed.CollectLinkErrors<LinkEnded>(agent), TlsTestSeed.CollectLinkErrors<AssociationErrorEvent>(agent));
+        var (closed, refused) = (TlsTestSeed.CollectLinkErrors<LinkEnded>(agent),
+            TlsTestSeed.CollectLinkErrors<AssociationErrorEvent>(agent));
         await Seed.SendHelloAsync(agent, "web-1", "id-1");
 
         await Seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", DateTimeOffset.UtcNow));

@@ -66,7 +66,8 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     {
         using var authority = CertificateAuthorityStore.LoadOrCreate(Folder, Time, _ => { });
         var token = JoinToken.Create(authority.Fingerprint);
-        await Store.UpdateAsync(registry => (registry.AddToken(token, role, "*", 1, TimeSpan.FromHours(1), createdAt ?? Time.GetUtcNow()), true));
+        await Store.UpdateAsync(
+            registry => (registry.AddToken(token, role, "*", 1, TimeSpan.FromHours(1), createdAt ?? Time.GetUtcNow()), true));
         return token;
     }
 
@@ -87,7 +88,8 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     public async Task<ActorSystem> JoinAndStartPeerAsync(string name, string nodeId, string role)
     {
         var files = CreateCertificateFiles(name);
-        using var enrolled = await JoinAsync(await CreateTokenAsync(role), name, nodeId, role == PeerRoles.Agent ? role : PeerRoles.Dashboard);
+        using var enrolled = await JoinAsync(
+            await CreateTokenAsync(role), name, nodeId, role == PeerRoles.Agent ? role : PeerRoles.Dashboard);
         LocalCertificateFile.Write(files, enrolled.Certificate, enrolled.Key, enrolled.CaCertificate, FileModes.OwnerFile);
         return StartPeer(files, role);
     }
@@ -134,9 +136,11 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         return errors;
     }
 
-    public Task<T> WaitForMessageAsync<T>(Func<T, bool>? predicate = null) => WaitAsync(() => _receivedMessages.OfType<T>().Where(predicate ?? (_ => true)));
+    public Task<T> WaitForMessageAsync<T>(Func<T, bool>? predicate = null) =>
+        WaitAsync(() => _receivedMessages.OfType<T>().Where(predicate ?? (_ => true)));
 
-    public Task<string> WaitForLogAsync(string substring) => WaitAsync(() => _logs.Where(n => n.Contains(substring, StringComparison.Ordinal)));
+    public Task<string> WaitForLogAsync(string substring) =>
+        WaitAsync(() => _logs.Where(n => n.Contains(substring, StringComparison.Ordinal)));
 
     public static async Task<T> WaitAsync<T>(Func<IEnumerable<T>> query)
     {

@@ -28,7 +28,8 @@ public sealed class TokenJoinTests : TrustTestBase
     public async Task Rejects_an_unknown_expired_or_revoked_token()
     {
         using var authority = CertificateAuthorityStore.LoadOrCreate(Seed.Folder, TimeProvider.System, _ => { });
-        await AssertJoinRejectedAsync(JoinToken.Create(authority.Fingerprint), "does not know the token; make one here with Seed token create");
+        await AssertJoinRejectedAsync(
+            JoinToken.Create(authority.Fingerprint), "does not know the token; make one here with Seed token create");
         await AssertJoinRejectedAsync(await Seed.CreateTokenAsync(createdAt: DateTimeOffset.UtcNow.AddHours(-2)), "expired at");
         var token = await Seed.CreateTokenAsync();
         await Seed.Store.UpdateAsync(registry => registry.RevokeToken(token.Id, DateTimeOffset.UtcNow));
@@ -99,7 +100,15 @@ public sealed class TokenJoinTests : TrustTestBase
     {
         var token = await Seed.CreateTokenAsync();
         var (code, error) = await TestCli.RunAgentAsync(
-            "join", Seed.Address.ToString(), "--token", token.ToSecretString(), "--data", "/proc/no-such-folder", "--name", "web-1", "--no-run");
+            "join",
+            Seed.Address.ToString(),
+            "--token",
+            token.ToSecretString(),
+            "--data",
+            "/proc/no-such-folder",
+            "--name",
+            "web-1",
+            "--no-run");
         Assert.Equal(ExitCodes.Failure, code);
         Assert.StartsWith("NodeAgent: can't write to /proc/no-such-folder", error, StringComparison.Ordinal);
         Assert.Single(error.Trim().Split('\n'));
@@ -114,7 +123,17 @@ public sealed class TokenJoinTests : TrustTestBase
         foreach (var expectedOutput in new[] { "joined as web-1", "has joined this cluster already" })
         {
             var (code, error) = await TestCli.RunAgentAsync(
-                "join", $"{Seed.Address}", "--token", token.ToSecretString(), "--data", data, "--name", "web-1", "--label", "rack=b2", "--no-run");
+                "join",
+                $"{Seed.Address}",
+                "--token",
+                token.ToSecretString(),
+                "--data",
+                data,
+                "--name",
+                "web-1",
+                "--label",
+                "rack=b2",
+                "--no-run");
             Assert.True(code == ExitCodes.Success, error);
             Assert.Contains(expectedOutput, error, StringComparison.Ordinal);
         }
@@ -141,7 +160,8 @@ public sealed class TokenJoinTests : TrustTestBase
 
         Assert.Contains("too many refused attempts from this address", text, StringComparison.Ordinal);
         await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason.Contains("does not know the token", StringComparison.Ordinal));
-        Assert.Single(Seed.ReceivedMessages.OfType<PeerRefused>(), r => r.Reason.Contains("does not know the token", StringComparison.Ordinal));
+        Assert.Single(
+            Seed.ReceivedMessages.OfType<PeerRefused>(), r => r.Reason.Contains("does not know the token", StringComparison.Ordinal));
     }
 
     /// <summary>Asserts that the join fails with a single-line error on both sides, raises an event and issues no certificate.</summary>

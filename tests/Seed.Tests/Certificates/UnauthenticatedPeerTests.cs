@@ -17,7 +17,8 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
         await using var other = await TlsTestSeed.StartAsync();
         var certificate = scenario == "agent" ? Seed.Folder.LocalAgentCertificate : other.Folder.SeedCertificate;
         using var interceptor = new ManInTheMiddle(Seed, certificate, scenario == "forger" ? other.Folder : null);
-        var e = await Assert.ThrowsAsync<UserError>(async () => await Seed.JoinAsync(await Seed.CreateTokenAsync(), address: interceptor.Address));
+        var e = await Assert.ThrowsAsync<UserError>(
+            async () => await Seed.JoinAsync(await Seed.CreateTokenAsync(), address: interceptor.Address));
         Assert.Contains(expectedError, e.Message, StringComparison.Ordinal);
         Assert.Contains(expectedDetail, e.Message, StringComparison.Ordinal);
         Assert.Equal(0, await interceptor.GetBytesReceivedAsync());

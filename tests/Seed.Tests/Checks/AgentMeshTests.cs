@@ -61,7 +61,8 @@ public sealed class AgentMeshTests
     [Fact]
     public void Loopback_addresses_are_pinged_only_by_agents_on_the_same_host()
     {
-        var plan = MeshPlan.Create([CreateAgent("beside", "127.0.0.1"), CreateAgent("too", "127.0.0.1"), CreateAgent("far", "10.0.0.7")], (_, _) => false);
+        var plan = MeshPlan.Create(
+            [CreateAgent("beside", "127.0.0.1"), CreateAgent("too", "127.0.0.1"), CreateAgent("far", "10.0.0.7")], (_, _) => false);
         Assert.Equal(["far", "too"], plan["id-beside"].Select(p => p.Name).Order());
         Assert.Empty(plan["id-far"]);
     }
@@ -140,7 +141,9 @@ public sealed class AgentMeshTests
             foreach (var task in _mesh.GetTasks("id-" + from))
             {
                 var elapsedUs = getRoundTripUs(from, task.Peer);
-                ReportResult("id-" + from, task, elapsedUs > 0 ? CheckOutcome.Good : CheckOutcome.Bad, elapsedUs > 0 ? "" : "no answer to 3 pings", elapsedUs, 1);
+                ReportResult("id-" + from, task, elapsedUs > 0 ? CheckOutcome.Good : CheckOutcome.Bad, elapsedUs > 0
+                    ? ""
+                    : "no answer to 3 pings", elapsedUs, 1);
             }
         }
 
@@ -148,5 +151,6 @@ public sealed class AgentMeshTests
     }
 
     private bool ReportResult(string from, CheckTask task, CheckOutcome outcome, string reason, long roundTripUs, int consecutiveCount) =>
-        _mesh.RecordResults(ChecksScenario.CreateReport(from, task, _now.WallMs + consecutiveCount, outcome, reason, consecutiveCount, roundTripUs), _now);
+        _mesh.RecordResults(
+            ChecksScenario.CreateReport(from, task, _now.WallMs + consecutiveCount, outcome, reason, consecutiveCount, roundTripUs), _now);
 }

@@ -38,14 +38,16 @@ public sealed class CheckPlanTests
             Assert.DoesNotContain(after.Values, locations => locations.Contains(removed));
         }
 
-        Assert.All(CreatePlan(FiveHundredChecks, [.. agents.AsEnumerable().Reverse()]), p => Assert.Equal(before[p.Key].ToHashSet(), [.. p.Value]));
+        Assert.All(CreatePlan(FiveHundredChecks, [.. agents.AsEnumerable().Reverse()]), p =>
+            Assert.Equal(before[p.Key].ToHashSet(), [.. p.Value]));
     }
 
     [Fact]
     public void Staggers_probes_across_locations_and_across_checks()
     {
         var plan = CreatePlan(FiveHundredChecks, CreateAgents(3));
-        var offsetsByCheck = FiveHundredChecks.Select(c => CheckPlan.CreateTasks(c, plan[c.Name]).Select(t => t.Task.OffsetMs).ToList()).ToList();
+        var offsetsByCheck = FiveHundredChecks.Select(c => CheckPlan.CreateTasks(c, plan[c.Name]).Select(t => t.Task.OffsetMs).ToList())
+            .ToList();
         foreach (var checkOffsets in offsetsByCheck)
         {
             int[] offsets = [.. checkOffsets.Order()];
@@ -68,8 +70,9 @@ public sealed class CheckPlanTests
         Assert.All(plan.Values, locations => Assert.Equal(["agent-1", "agent-3", "agent-4"], locations.Select(p => p.Name).Order()));
     }
 
-    private static Dictionary<string, ImmutableArray<ProbeLocation>> CreatePlan(IReadOnlyList<Check> checks, IReadOnlyCollection<ProbeLocation> agents) =>
-        CheckPlan.Create(checks, agents, (_, _) => true);
+    private static Dictionary<string, ImmutableArray<ProbeLocation>> CreatePlan(
+        IReadOnlyList<Check> checks, IReadOnlyCollection<ProbeLocation> agents) =>
+            CheckPlan.Create(checks, agents, (_, _) => true);
 
     private static List<ProbeLocation> CreateAgents(int count) => [.. Enumerable.Range(1, count).Select(i =>
         new ProbeLocation($"id-{i}", $"agent-{i}", ImmutableSortedDictionary<string, string>.Empty, 1, "")

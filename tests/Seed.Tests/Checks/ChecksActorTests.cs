@@ -143,7 +143,8 @@ public sealed class ChecksActorTests : DataFolderTestBase
         }
 
         public void ReportResult(string id, CheckTask task, CheckOutcome outcome, string reason, int consecutiveCount) =>
-            Checks.Tell(ChecksScenario.CreateReport(id, task, _probeTimeMs, outcome, reason, consecutiveCount, durationUs: 7_000), TestActor);
+            Checks.Tell(
+                ChecksScenario.CreateReport(id, task, _probeTimeMs, outcome, reason, consecutiveCount, durationUs: 7_000), TestActor);
 
         public NodeStanding WaitForState(AvailabilityState state) =>
             Alerts.FishForMessage<CheckStatusChanged>(s => s.Status.State == state, WaitTimeout).Status;

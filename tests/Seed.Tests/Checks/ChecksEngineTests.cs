@@ -16,7 +16,8 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         Assert.Equal((AvailabilityUp, "fine from 5 places"), (scenario.State, scenario.Shop.Reason));
 
         scenario.Probe(FailInTokyo).Probe(FailInTokyo).Probe(FailInTokyo);
-        Assert.Equal((AvailabilityUp, "not reachable from tokyo: connect timed out; fine from 4 others"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal(
+            (AvailabilityUp, "not reachable from tokyo: connect timed out; fine from 4 others"), (scenario.State, scenario.Shop.Reason));
         Assert.Equal(PlaceSays.Bad, scenario.Shop.LocationStates.Single(v => v.Location.Name == "tokyo").Status);
         Assert.DoesNotContain(scenario.Events, e => e is StateChanged { To: AvailabilityDown });
 
@@ -59,11 +60,13 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
     [Fact]
     public void Slow_responses_count_as_failures()
     {
-        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", slower-than = 800ms }", "tokyo", "paris", "oslo").ProbeSuccessfully();
+        var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", slower-than = 800ms }", "tokyo", "paris", "oslo")
+            .ProbeSuccessfully();
         scenario.Probe(_ => null, durationMs: 1_200);
         Assert.Equal(AvailabilityUp, scenario.State);
         scenario.Probe(_ => null, durationMs: 1_200);
-        Assert.Equal((AvailabilityDown, "answers only after 1.2s (limit 800ms) (from oslo, paris, tokyo)"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal(
+            (AvailabilityDown, "answers only after 1.2s (limit 800ms) (from oslo, paris, tokyo)"), (scenario.State, scenario.Shop.Reason));
     }
 
     [Fact]
@@ -107,7 +110,8 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         var task = Assert.Single(scenario.Engine.GetAssignments([])["id-a"].Tasks);
         Assert.Equal("a", Assert.Single(scenario.Engine.GetLocations(scenario.Shop.Check)).Name);
 
-        scenario.Engine.Apply(ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Good, "", 1, 50), scenario.Now);
+        scenario.Engine.Apply(
+            ChecksScenario.CreateReport("id-a", task, scenario.Now.WallMs + 1, CheckOutcome.Good, "", 1, 50), scenario.Now);
 
         Assert.Equal(AvailabilityUp, scenario.Advance().ProbeSuccessfully().State);
     }
@@ -183,10 +187,12 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
     public void Failing_check_is_expected_off_until_maintenance_ends()
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
-        scenario.Engine.ApplyMaintenance(scenario.Shop, new SetMaintenance { ForMs = 60_000, Why = "new shelves", Who = "anna" }, scenario.Now);
+        scenario.Engine.ApplyMaintenance(
+            scenario.Shop, new SetMaintenance { ForMs = 60_000, Why = "new shelves", Who = "anna" }, scenario.Now);
         Assert.Equal(AvailabilityUp, scenario.State);
         scenario.Probe(_ => "refused").Probe(_ => "refused");
-        Assert.Equal((AvailabilityExpectedOff, "maintenance (new shelves); refused (from a, b, c)"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal(
+            (AvailabilityExpectedOff, "maintenance (new shelves); refused (from a, b, c)"), (scenario.State, scenario.Shop.Reason));
         scenario.Probe(_ => "refused").Probe(_ => "refused").Probe(_ => "refused").Probe(_ => "refused");
         Assert.Equal(AvailabilityDown, scenario.State);
     }
@@ -203,7 +209,8 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         Assert.Equal(AvailabilityLeft, scenario.ChecksState.Services["shop"].State);
         var frame = scenario.Engine.CreateFrame(knownVersion, 0);
         Assert.Equal((true, "other"), (frame.Full, Assert.Single(frame.Services).Name));
-        Assert.Equal((false, 0), (scenario.Engine.CreateFrame(frame.Version, 0).Full, scenario.Engine.CreateFrame(frame.Version, 0).Services.Count));
+        Assert.Equal(
+            (false, 0), (scenario.Engine.CreateFrame(frame.Version, 0).Full, scenario.Engine.CreateFrame(frame.Version, 0).Services.Count));
     }
 
     [Fact]
@@ -214,7 +221,8 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         Assert.Equal("its check is called store now", scenario.ChecksState.Services["shop"].Transitions[^1].Reason);
         var query = new StateTimelinesQuery(0, scenario.Now.WallMs + 1);
         Assert.Equal(["shop", "store"], scenario.ChecksState.GetTimelines(query).Timelines.Select(l => l.Name));
-        Assert.Equal(["store", "store"], scenario.ChecksState.GetTimelines(query with { UseHistoricalIdentity = true }).Timelines.Select(l => l.Name));
+        Assert.Equal(["store", "store"], scenario.ChecksState.GetTimelines(query with { UseHistoricalIdentity = true })
+            .Timelines.Select(l => l.Name));
     }
 
     /// <summary>Also verifies that replaying the journal produces the same state.</summary>

@@ -28,7 +28,8 @@ public sealed class ChecksFileTests : DataFolderTestBase
     {
         System.IO.File.WriteAllText(FilePath, Text);
         Assert.True(ChecksFile.Remove(FilePath, name, _ => null, out _));
-        Assert.Equal((removed.Length == 0 ? Text : Text.Replace(removed, "", StringComparison.Ordinal)) + added, System.IO.File.ReadAllText(FilePath));
+        Assert.Equal((removed.Length == 0 ? Text : Text.Replace(removed, "", StringComparison.Ordinal))
+            + added, System.IO.File.ReadAllText(FilePath));
         Assert.False(ChecksFile.Remove(FilePath, name, _ => null, out var remaining));
         Assert.Equal(4, remaining.Count);
         Assert.Single(Directory.GetFiles(Folder.Path));

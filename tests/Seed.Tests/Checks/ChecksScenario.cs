@@ -95,7 +95,9 @@ internal sealed class ChecksScenario
             var key = (node, reason is null ? "good" : "bad");
             _consecutiveCounts.Remove((node, reason is null ? "bad" : "good"));
             _consecutiveCounts[key] = _consecutiveCounts.GetValueOrDefault(key) + 1;
-            Engine.Apply(CreateReport(view.Location.NodeId, Shop.Check.Task, Now.WallMs, outcome, reason ?? "", _consecutiveCounts[key], durationMs * 1_000), Now);
+            Engine.Apply(
+                CreateReport(view.Location.NodeId, Shop.Check.Task, Now.WallMs, outcome, reason
+                    ?? "", _consecutiveCounts[key], durationMs * 1_000), Now);
         }
 
         return Advance();

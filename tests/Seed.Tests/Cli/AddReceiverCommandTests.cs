@@ -14,7 +14,8 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
     {
         await using var telegram = new FakeTelegramServer();
         await File.WriteAllTextAsync(Folder.RulesFile, ExistingRules);
-        var line = $"telegram --name ops --token {FakeTelegramServer.Token} --chat {FakeTelegramServer.ChatId} --url {telegram.Url}".Split(' ');
+        var line = $"telegram --name ops --token {FakeTelegramServer.Token} --chat {FakeTelegramServer.ChatId} --url {telegram.Url}".Split(
+            ' ');
 
         var (code, output, error) = await RunAsync(line);
 
@@ -29,8 +30,11 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
         Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(secretPath) == FileModes.OwnerFile);
 
         // Load the receiver the same way the seed does.
-        var receiver = ReceiverSet.Read(HoconFile.Read(Folder.RulesFile, _ => null).Find(["receivers"]), NotificationTestData.CreateDependencies()).ByName["ops"];
-        Assert.Equal(DeliveryOutcome.Delivered, (await receiver.TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Outcome);
+        var receiver = ReceiverSet.Read(
+            HoconFile.Read(Folder.RulesFile, _ => null).Find(["receivers"]), NotificationTestData.CreateDependencies()).ByName["ops"];
+        Assert.Equal(
+            DeliveryOutcome.Delivered,
+            (await receiver.TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Outcome);
 
         var secondRun = await RunAsync(line);
         Assert.Contains("there is receivers.ops already", secondRun.Error, StringComparison.Ordinal);
@@ -158,7 +162,8 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
     public async Task Adds_each_receiver_type_non_interactively(string line)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", "{}");
-        var commandLine = line.Replace("URL", server.Url, StringComparison.Ordinal).Replace("FOLDER", Folder.Path, StringComparison.Ordinal);
+        var commandLine = line.Replace("URL", server.Url, StringComparison.Ordinal)
+            .Replace("FOLDER", Folder.Path, StringComparison.Ordinal);
 
         var (code, _, error) = await RunAsync(commandLine.Split(' '));
 

@@ -30,7 +30,8 @@ public sealed class DocumentationExampleTests
     private static readonly Regex SettingRegex = new(@"\A(#.*\n)?[a-z][\w.-]* (=|\{) ");
 
     public static TheoryData<string> DocumentPaths() =>
-        [.. Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "docs"), "*.md").Select(f => "docs/" + Path.GetFileName(f)).Append("README.md")];
+        [.. Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "docs"), "*.md").Select(f => "docs/" + Path.GetFileName(f))
+            .Append("README.md")];
 
     [Theory]
     [MemberData(nameof(DocumentPaths))]
@@ -110,5 +111,6 @@ public sealed class DocumentationExampleTests
         CodeBlockRegex.Matches(ReadDocument(path)).Where(m => m.Groups["language"].Length == 0).Select(m => m.Groups["text"].Value);
 
     /// <summary>Reads a document and strips launcher prefixes, so that commands start with the installed program name.</summary>
-    private static string ReadDocument(string path) => LauncherPrefixRegex.Replace(File.ReadAllText(Path.Combine(RepositoryPaths.Root, path)), "");
+    private static string ReadDocument(string path) =>
+        LauncherPrefixRegex.Replace(File.ReadAllText(Path.Combine(RepositoryPaths.Root, path)), "");
 }

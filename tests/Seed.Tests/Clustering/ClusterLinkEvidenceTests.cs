@@ -203,14 +203,21 @@ public sealed class ClusterLinkEvidenceTests : IDisposable
 
         _evidence.RecordLink("web", moved, other);
         _evidence.RecordMemberEvent(new MemberStatusChanged(moved, MemberStatus.Up, IsSeed: false), other);
-        Assert.Equal(new ClusterMember { Address = moved.ToString(), Status = "up", Roles = { "agent" } }, Assert.Single(_evidence.Members));
+        Assert.Equal(
+            new ClusterMember { Address = moved.ToString(), Status = "up", Roles = { "agent" } }, Assert.Single(_evidence.Members));
     }
 
     [Fact]
     public void Combines_warnings_and_history_sizes_of_all_seeds()
     {
         _evidence.RecordReport(_localReporter, new SeedSight { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
-        _evidence.RecordReport(new RemoteActorRefStub(), new SeedSight { Address = "b:1", HistoryBytes = 101, HistoryExpectedBytes = 200, Warnings = { "x" } });
+        _evidence.RecordReport(new RemoteActorRefStub(), new SeedSight
+        {
+            Address = "b:1",
+            HistoryBytes = 101,
+            HistoryExpectedBytes = 200,
+            Warnings = { "x" },
+        });
         Assert.Equal((101, 500, "seed b:1: x"), (_evidence.HistorySize.Bytes, _evidence.HistorySize.ExpectedBytes, _evidence.Warnings));
     }
 

@@ -26,7 +26,8 @@ public sealed class SampleStreamTests
             {
                 var previous = random.Next(10) > 0 ? latestByNode.GetValueOrDefault(id) : null;
                 var schema = previous?.Schema ?? Schemas[random.Next(2)];
-                long[] values = [.. schema.Descriptors.Select(_ => random.GetItems([0, long.MinValue, long.MaxValue, random.Next()], 1)[0])];
+                long[] values = [.. schema.Descriptors.Select(
+                    _ => random.GetItems([0, long.MinValue, long.MaxValue, random.Next()], 1)[0])];
                 var sample = new Sample(1_800_000_000_000 + (second * 1000), values, [], (SampleFlags)random.Next(2));
                 var vitals = VitalsReader.ForSchema(schema).Read(sample, previous?.Sample);
                 vitals.TakenToSeedMs = random.Next(-50, 50);
@@ -40,7 +41,8 @@ public sealed class SampleStreamTests
                 writer.Add(sent[^1]);
             }
 
-            Assert.Equal(sent.Select(Format), _reader.Read(SampleBatch.Parser.ParseFrom(writer.CompleteBatch().ToByteArray()))!.Select(Format));
+            Assert.Equal(
+                sent.Select(Format), _reader.Read(SampleBatch.Parser.ParseFrom(writer.CompleteBatch().ToByteArray()))!.Select(Format));
         }
     }
 
@@ -58,6 +60,13 @@ public sealed class SampleStreamTests
 
     private static string Format(NodeSampled s) => string.Join(
         ' ',
-        s.NodeId, s.Incarnation, s.Schema.Hash, s.Sample.TimeMs, s.Sample.Flags, string.Join(',', s.Sample.Values), s.Vitals, s.ReceivedAtMs,
+        s.NodeId,
+        s.Incarnation,
+        s.Schema.Hash,
+        s.Sample.TimeMs,
+        s.Sample.Flags,
+        string.Join(',', s.Sample.Values),
+        s.Vitals,
+        s.ReceivedAtMs,
         s.SkewMs, s.DroppedSamples, string.Join(',', s.FailedCollectors));
 }

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Akka.Remote.Transport;
 using ClusterMonitor.Seed.Clustering.Sharding;
 

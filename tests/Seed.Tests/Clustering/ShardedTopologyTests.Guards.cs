@@ -186,7 +186,14 @@ public sealed partial class ShardedTopologyTests
     {
         var joinArguments = (await RunAsync(SeedCommand.Build, "a", "token", "create", "--role", "seed")).Split(' ', '\n');
         await RunAsync(
-            SeedCommand.Build, name, "join", first.Address.ToString(), "--token", joinArguments[Array.IndexOf(joinArguments, "--token") + 1], "--name", name,
+            SeedCommand.Build,
+            name,
+            "join",
+            first.Address.ToString(),
+            "--token",
+            joinArguments[Array.IndexOf(joinArguments, "--token") + 1],
+            "--name",
+            name,
             "--host", "127.0.0.1", "--no-run");
     }
 }

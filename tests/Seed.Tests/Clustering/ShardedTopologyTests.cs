@@ -53,7 +53,8 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
         using var server = new PostgresSchema();
         using var other = HistoryDatabase.CreatePostgres(server.ConnectionString + ";Pooling=false").Open();
         await StartAndWriteAsync();
-        server.Execute($"DO $$ BEGIN EXECUTE (SELECT format('ALTER TABLE journal DROP CONSTRAINT %I', conname) {UniqueConstraintSql}); END $$");
+        server.Execute(
+            $"DO $$ BEGIN EXECUTE (SELECT format('ALTER TABLE journal DROP CONSTRAINT %I', conname) {UniqueConstraintSql}); END $$");
         await StartAndWriteAsync();
         Assert.Equal(1, HistoryDatabase.QueryInt64(other, $"SELECT COUNT(*) {UniqueConstraintSql}"));
 
@@ -133,7 +134,8 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
             ("MONITOR_DATA", GetDataFolder("a").Path), ("MONITOR_NAME", "web"), ("MONITOR_AGENT_SEEDS", seed.ToString()));
         using var identity = AgentIdentity.Open(GetDataFolder("a"), "web", new Random(2));
         using var state = AgentCommand.CreateState(AgentOptions.FromSettings(settings, "web"), identity, TimeProvider.System, _ => { });
-        await new AgentHost(AgentOptions.FromSettings(settings, "web"), state, new AgentEnvironment(TimeProvider.System, new Random(3), null))
+        await new AgentHost(
+            AgentOptions.FromSettings(settings, "web"), state, new AgentEnvironment(TimeProvider.System, new Random(3), null))
             .RunAsync(stop);
     }
 
@@ -158,7 +160,8 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
     {
         using var output = new StringWriter();
         Assert.True(
-            await program(CreateContext(output)).RunAsync([.. arguments, "--data", GetDataFolder(folder).Path]) == ExitCodes.Success, _log.ToString());
+            await program(CreateContext(output)).RunAsync([.. arguments, "--data", GetDataFolder(folder).Path]) == ExitCodes.Success,
+            _log.ToString());
         return output.ToString();
     }
 

@@ -67,7 +67,8 @@ public sealed class ConfigCommandHandlerTests : TestKit
         _handler.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1", Who = "ann@desk" }));
         _handler.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 2", Who = "ann@desk" }));
         AwaitAssert(
-            () => Assert.Equal("1", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high.above")).Text),
+            () => Assert.Equal(
+                "1", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high.above")).Text),
             Timeout);
         _peers.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
     }
@@ -87,7 +88,8 @@ public sealed class ConfigCommandHandlerTests : TestKit
         Ask<OperatorDone>(new KeepReceiver { Name = "chat", Receiver = webhook, Who = "ann@desk" });
         var rules = HoconFile.Read(_folder.RulesFile, _ => null);
         var receivers = ReceiverSet.Read(rules.Find(["receivers"]), NotificationTestData.CreateDependencies());
-        var delivery = await receivers.ByName["chat"].TrySendAsync(TestNotification.Create("chat", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
+        var delivery = await receivers.ByName["chat"].TrySendAsync(
+            TestNotification.Create("chat", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
         Assert.Equal("the server answered 403", delivery.Reason);
     }
 
@@ -166,7 +168,8 @@ public sealed class ConfigCommandHandlerTests : TestKit
     public void Tests_a_receiver_both_before_and_after_it_is_saved()
     {
         const string UnreachableWebhook = "type = webhook, url = \"http://127.0.0.1:1/x\"";
-        Assert.Contains("127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops", Receiver = UnreachableWebhook }), StringComparison.Ordinal);
+        Assert.Contains(
+            "127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops", Receiver = UnreachableWebhook }), StringComparison.Ordinal);
         Assert.False(File.Exists(_folder.RulesFile));
         Ask<OperatorDone>(new KeepReceiver { Name = "ops", Receiver = UnreachableWebhook });
         Assert.Contains("127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops" }), StringComparison.Ordinal);
@@ -197,7 +200,8 @@ public sealed class ConfigCommandHandlerTests : TestKit
     private IActorRef CreateHandler(HoconObject config)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), config);
-        var dependencies = new ConfigCommandDependencies(_folder, settings, _folder.RulesFile, _ => null, TimeProvider.System, new Random(1))
+        var dependencies = new ConfigCommandDependencies(
+            _folder, settings, _folder.RulesFile, _ => null, TimeProvider.System, new Random(1))
         {
             Peers = _peers.Ref,
         };

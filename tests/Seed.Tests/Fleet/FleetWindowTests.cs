@@ -16,7 +16,8 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
     [Fact]
     public void Ten_thousand_nodes_use_no_more_bandwidth_than_one_thousand()
     {
-        var (smallFleetBytes, largeFleetBytes) = (new DashboardHarness(1_000).Advance(Seconds), new DashboardHarness(10_000).Advance(Seconds));
+        var (smallFleetBytes, largeFleetBytes) = (new DashboardHarness(1_000).Advance(Seconds),
+            new DashboardHarness(10_000).Advance(Seconds));
         output.WriteLine($"bytes a second: {smallFleetBytes / Seconds} of 1,000 nodes, {largeFleetBytes / Seconds} of 10,000");
         Assert.InRange(largeFleetBytes, 1, smallFleetBytes);
     }
@@ -97,7 +98,8 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
             Cpu = [.. Enumerable.Range(0, nodes).Select(_ => _random.NextSingle() * 0.9f)];
             for (var i = 0; i < nodes; i++)
             {
-                Table.Apply(new NodeStatusChanged($"n{i}", new NodeIdentity { Name = $"n{i}" }, new NodeStanding { State = AvailabilityUp }));
+                Table.Apply(
+                    new NodeStatusChanged($"n{i}", new NodeIdentity { Name = $"n{i}" }, new NodeStanding { State = AvailabilityUp }));
             }
 
             List.SortBy(NodeColumn.FromSummary(SummaryColumn.Cpu));

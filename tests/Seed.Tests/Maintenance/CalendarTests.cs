@@ -47,7 +47,8 @@ public sealed class CalendarTests
     [InlineData("sunday", "02:00", "03:00", "2026-10-20T00:00Z", "2026-10-25T00:00Z", "2026-10-25T02:00Z")]
     [InlineData("saturday", "22:00", "06:00", "2026-10-20T00:00Z", "2026-10-24T20:00Z", "2026-10-25T05:00Z")]
     [InlineData("02-29", "00:00", "00:00", "2026-10-20T00:00Z", "2028-02-28T23:00Z", "2028-02-29T23:00Z")]
-    public void Windows_follow_local_time_across_DST_changes_and_leap_days(string days, string from, string to, string after, string expectedStart, string expectedEnd)
+    public void Windows_follow_local_time_across_DST_changes_and_leap_days(
+        string days, string from, string to, string after, string expectedStart, string expectedEnd)
     {
         var hours = new CalendarHours(
             CalendarDays.TryParse([days], out _)!, ParseTime(from), ParseTime(to), TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));

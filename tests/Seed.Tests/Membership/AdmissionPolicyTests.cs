@@ -18,7 +18,8 @@ public sealed class AdmissionPolicyTests
     [Fact]
     public void Rejects_a_replaced_incarnation()
     {
-        var refusal = AdmissionPolicy.Evaluate(CreateHello(incarnation: 1, startedMs: 9_000), CreateRegistration(incarnation: 2, holdsName: false, replaced: 1), null);
+        var refusal = AdmissionPolicy.Evaluate(
+            CreateHello(incarnation: 1, startedMs: 9_000), CreateRegistration(incarnation: 2, holdsName: false, replaced: 1), null);
         Assert.Equal(HelloRefusal.StaleIncarnation, refusal?.Reason);
         Assert.Contains("copy of the other's data folder", refusal!.Text, StringComparison.Ordinal);
     }
@@ -27,7 +28,8 @@ public sealed class AdmissionPolicyTests
     [InlineData(false)]
     [InlineData(true)] // Old process still awaited.
     public void Admits_a_restarted_agent_after_its_clock_was_set_back(bool holdsName) =>
-        Assert.Null(AdmissionPolicy.Evaluate(CreateHello(startedMs: 500), CreateRegistration(holdsName: holdsName) with { IsConnected = false }, null));
+        Assert.Null(AdmissionPolicy.Evaluate(
+            CreateHello(startedMs: 500), CreateRegistration(holdsName: holdsName) with { IsConnected = false }, null));
 
     [Fact]
     public void Rejects_a_name_that_is_in_use_by_a_connected_node()

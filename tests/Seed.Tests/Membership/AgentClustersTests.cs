@@ -33,6 +33,7 @@ public sealed class AgentClustersTests
         Assert.Contains("quarantined", await terminationReason.Task, StringComparison.Ordinal);
         Assert.Equal([2, 2, 0], CountAgentsPerCluster());
 
-        IEnumerable<int> CountAgentsPerCluster() => clusters.All.Select(c => c.State.Members.Count(m => m.HasRole(AkkaConfig.AgentRole))).ToList();
+        IEnumerable<int> CountAgentsPerCluster() =>
+            clusters.All.Select(c => c.State.Members.Count(m => m.HasRole(AkkaConfig.AgentRole))).ToList();
     }
 }

@@ -13,7 +13,8 @@ public sealed class AvailabilityHistoryTests
         var history = new AvailabilityHistory();
         foreach (var (offsetMs, to) in transitions)
         {
-            history.Add(new StateChanged { NodeId = "id-b", TimeMs = StartMs + offsetMs, From = history.State, To = to, Reason = $"became {to}" });
+            history.Add(
+                new StateChanged { NodeId = "id-b", TimeMs = StartMs + offsetMs, From = history.State, To = to, Reason = $"became {to}" });
         }
 
         return history;
@@ -44,7 +45,8 @@ public sealed class AvailabilityHistoryTests
     public void Node_that_was_always_up_is_fully_available_in_every_window() =>
         Assert.All(
             AvailabilityHistory.WindowsMs,
-            w => Assert.Equal(1.0, CreateHistory((0, AvailabilityJoining), (400, AvailabilityUp)).GetTotals(w, StartMs + (2 * DayMs)).Availability));
+            w => Assert.Equal(
+                1.0, CreateHistory((0, AvailabilityJoining), (400, AvailabilityUp)).GetTotals(w, StartMs + (2 * DayMs)).Availability));
 
     [Fact]
     public void Suspect_counts_as_available_and_unreachable_and_down_do_not()
@@ -87,7 +89,8 @@ public sealed class AvailabilityHistoryTests
         var history = CreateHistory(
             (0, AvailabilityJoining), (1_000, AvailabilityUp), (10_000, AvailabilityDown), (20_000, AvailabilityJoining),
             (21_000, AvailabilityUp));
-        Assert.Equal([new Outage(StartMs + 10_000, StartMs + 21_000, "became AvailabilityDown")], history.GetOutages(HourMs, StartMs + 31_000));
+        Assert.Equal(
+            [new Outage(StartMs + 10_000, StartMs + 21_000, "became AvailabilityDown")], history.GetOutages(HourMs, StartMs + 31_000));
     }
 
     [Fact]

@@ -83,7 +83,8 @@ public sealed class AvailabilityTrackerTests
     [Theory]
     [InlineData(false, AvailabilityUnknown, AvailabilityDown)]
     [InlineData(true, AvailabilityUp, AvailabilityUnreachable)]
-    public void Extends_the_startup_grace_period_while_agents_keep_connecting(bool takesOver, AvailabilityState stateWhileWaiting, AvailabilityState finalState)
+    public void Extends_the_startup_grace_period_while_agents_keep_connecting(
+        bool takesOver, AvailabilityState stateWhileWaiting, AvailabilityState finalState)
     {
         var ids = Enumerable.Range(0, 21).Select(n => $"n{n}").ToList();
         foreach (var (n, id) in ids.Index())
@@ -187,12 +188,14 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b", incarnation: 1, startedMs: 90_000_000), AddressB);
         SendSample("id-b");
         Assert.Null(Admit(CreateHello("id-b", "b", incarnation: 2, startedMs: 1_000), AddressB));
-        Assert.Equal(HelloRefusal.StaleIncarnation, Admit(CreateHello("id-b", "b", incarnation: 1, startedMs: 90_000_000), AddressB)?.Reason);
+        Assert.Equal(
+            HelloRefusal.StaleIncarnation, Admit(CreateHello("id-b", "b", incarnation: 1, startedMs: 90_000_000), AddressB)?.Reason);
         SendSample("id-b", incarnation: 2);
         Assert.Equal(
             HelloRefusal.StaleIncarnation,
             Admit(
-                CreateHello("id-b", "b", incarnation: 3, startedMs: 500), new Address("akka.ssl.tcp", "clustermonitor", "10.0.0.2", 4101))?.Reason);
+                CreateHello("id-b", "b", incarnation: 3, startedMs: 500),
+                new Address("akka.ssl.tcp", "clustermonitor", "10.0.0.2", 4101))?.Reason);
     }
 
     [Fact]
@@ -233,7 +236,8 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b"), AddressB);
         _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
         RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
-        var effects = RecordEffects(_tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
+        var effects = RecordEffects(
+            _tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
         Assert.Null(refusal);
         Assert.Equal([new AgentTerminated("id-b", 1)], effects.TerminatedAgents);
         Assert.Equal([AddressB], effects.MembersToDown);
@@ -257,7 +261,8 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-b", "b"), AddressB);
         SendSample("id-b");
-        var effects = RecordEffects(_tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
+        var effects = RecordEffects(
+            _tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
         Assert.Equal(HelloRefusal.NotAuthorized, refusal?.Reason);
         var refusalEvent = Assert.Single(effects.Events.OfType<ClaimRefused>());
         Assert.Contains("10.0.0.3", refusalEvent.ClaimedBy, StringComparison.Ordinal);
@@ -399,7 +404,8 @@ public sealed class AvailabilityTrackerTests
         events.AddRange(_tracker.HandleHello(CreateHello("id-b", "b"), AddressB, _now, out _).Events);
         events.AddRange(_tracker.HandleLinkClosed(AddressB, "link closed", _now).Events);
         events.AddRange(_tracker.HandleHello(CreateHello("id-c", "b"), AddressC, _now, out _).Events);
-        events.AddRange(_tracker.HandleMaintenance(_tracker.State.Find("id-c")!, new SetMaintenance { ForMs = 5_000, Why = "disk" }, _now).Events);
+        events.AddRange(
+            _tracker.HandleMaintenance(_tracker.State.Find("id-c")!, new SetMaintenance { ForMs = 5_000, Why = "disk" }, _now).Events);
         events.AddRange(_tracker.HandleHello(CreateHello("id-d", "b"), AddressB, _now, out _).Events);
         events.ForEach(state.Apply);
         Assert.Equal(_tracker.State.ToSnapshot(_now.WallMs), state.ToSnapshot(_now.WallMs));

@@ -70,7 +70,8 @@ public sealed class MembershipActorTests : IDisposable
         harness.WaitForState(AvailabilitySuspect);
         harness.WaitForState(AvailabilityUnreachable);
         harness.AwaitAssert(() => Assert.Contains(MembershipHarness.AddressB, harness.DownedAddresses), TimeSpan.FromSeconds(10));
-        harness.Membership.Tell(new MemberStatusChanged(MembershipHarness.AddressB, MemberStatus.Removed, IsSeed: false), harness.TestActor);
+        harness.Membership.Tell(
+            new MemberStatusChanged(MembershipHarness.AddressB, MemberStatus.Removed, IsSeed: false), harness.TestActor);
         harness.WaitForState(AvailabilityDown);
         Assert.Equal(new AgentTerminated("id-b", 1), harness.Nodes.FishForMessage<AgentTerminated>(_ => true));
         Assert.Equal(
@@ -94,7 +95,8 @@ public sealed class MembershipActorTests : IDisposable
         Assert.Equal("b", second.WaitForState(AvailabilityUnknown).Identity?.Name);
         second.ConnectNode();
         Assert.Equal(
-            [AvailabilityUp, AvailabilityUnknown, AvailabilityUp, AvailabilityJoining], second.GetAvailability().Transitions.Select(t => t.To));
+            [AvailabilityUp, AvailabilityUnknown, AvailabilityUp, AvailabilityJoining],
+            second.GetAvailability().Transitions.Select(t => t.To));
     }
 
     [Fact]
@@ -122,7 +124,8 @@ public sealed class MembershipActorTests : IDisposable
         harness.Membership.Tell(new ForgetNode { Node = "id-b" }, harness.TestActor);
         Assert.Contains("stop its agent", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
 
-        harness.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), harness.TestActor);
+        harness.Membership.Tell(
+            new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), harness.TestActor);
         harness.Membership.Tell(new ForgetNode { Node = "id-b" }, harness.TestActor);
         harness.ExpectMsg<OperatorDone>();
         harness.Fleet.FishForMessage<NodeRemoved>(_ => true);
@@ -144,7 +147,8 @@ public sealed class MembershipActorTests : IDisposable
     public async Task Raises_a_warning_and_refuses_queries_when_the_journal_is_corrupt()
     {
         Directory.CreateDirectory(_directory);
-        await File.WriteAllTextAsync(Path.Combine(_directory, "journal.db"), string.Concat(Enumerable.Repeat("this is no database\n", 500)));
+        await File.WriteAllTextAsync(
+            Path.Combine(_directory, "journal.db"), string.Concat(Enumerable.Repeat("this is no database\n", 500)));
         var harness = Start();
 
         // Akka.NET can retry for up to 30 seconds before it reports the failure.

@@ -44,7 +44,8 @@ public sealed class MembershipJournalTests : IDisposable
         var expected = harness.GetAvailability().Transitions.Select(t => (t.From, t.To, t.TimeMs, t.Reason)).ToList();
         harness.Stop();
         var restarted = Start();
-        Assert.Equal(expected, restarted.GetAvailability().Transitions.TakeLast(expected.Count).Select(t => (t.From, t.To, t.TimeMs, t.Reason)));
+        Assert.Equal(
+            expected, restarted.GetAvailability().Transitions.TakeLast(expected.Count).Select(t => (t.From, t.To, t.TimeMs, t.Reason)));
         Assert.DoesNotContain(expected, t => t.To == AvailabilityUnknown);
     }
 

@@ -268,7 +268,8 @@ public sealed class NodeStateMachineTests
     [Fact]
     public void Seed_pause_does_not_make_a_node_suspect()
     {
-        var node = NodeScenario.CreateUp().AdvanceWithoutTicks(6_000).Apply(new NodeInput.MonitoringResumed(6_000), NodeInput.Tick.Instance).Advance(2_600);
+        var node = NodeScenario.CreateUp().AdvanceWithoutTicks(6_000).Apply(new NodeInput.MonitoringResumed(6_000), NodeInput.Tick.Instance)
+            .Advance(2_600);
         Assert.Equal(AvailabilityUp, node.State);
         node.Advance(200);
         Assert.Equal(AvailabilitySuspect, node.State);

@@ -120,7 +120,8 @@ public sealed class RecurringMaintenanceTests
         "days = friday, from = \"18:00\", for = 62h, zone = Europe/Berlin", "2026-10-26T06:00Z", "2026-10-23T16:00Z", "2026-10-26T07:00Z")]
     public void Lists_adjacent_windows_as_one(string schedule, string now, string from, string to)
     {
-        var listed = AlertScenario.ParseRules($"maintenance.a {{ {schedule} }}").Maintenance.Single().ToProto(ParseClockReading(now).WallMs);
+        var listed = AlertScenario.ParseRules($"maintenance.a {{ {schedule} }}").Maintenance.Single()
+            .ToProto(ParseClockReading(now).WallMs);
         Assert.Equal((ParseClockReading(from).WallMs, ParseClockReading(to).WallMs), (listed.FromMs, listed.ToMs));
     }
 
@@ -129,7 +130,8 @@ public sealed class RecurringMaintenanceTests
     {
         var command = new Client.Fleet.MaintenanceDraft("web-*", "friday", "18:00", "48h", "UTC", "").ToCommand("a", "ann", out _)!;
         var listed = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").Maintenance.Single().ToProto(_now.WallMs);
-        Assert.Equal((ParseClockReading("2026-12-04T18:00Z").WallMs, ParseClockReading("2026-12-06T18:00Z").WallMs), (listed.FromMs, listed.ToMs));
+        Assert.Equal(
+            (ParseClockReading("2026-12-04T18:00Z").WallMs, ParseClockReading("2026-12-06T18:00Z").WallMs), (listed.FromMs, listed.ToMs));
         Assert.Equal("friday 18:00 for 48h, UTC", listed.When);
     }
 

@@ -38,14 +38,17 @@ public abstract class ArchiveTestBase : IDisposable
     {
         var toSequenceNr = 0L;
         await NodeRegistryHarness.WaitUntilAsync(
-            async () => (toSequenceNr = (await Harness.AskAsync<CompactionLimit>(new GetCompactionLimit("n1", boundaryMs))).ToSequenceNr) > 0);
+            async () =>
+                (toSequenceNr = (await Harness.AskAsync<CompactionLimit>(new GetCompactionLimit("n1", boundaryMs))).ToSequenceNr) > 0);
         return toSequenceNr;
     }
 
-    private protected ArchiveChange? PrepareCompaction(long toSequenceNr, long boundaryMs, long nowMs = NodeTestData.T0 + 86_400_000 - 7_200_000)
+    private protected ArchiveChange? PrepareCompaction(
+        long toSequenceNr, long boundaryMs, long nowMs = NodeTestData.T0 + 86_400_000 - 7_200_000)
     {
         using var session = History.Open();
-        var job = new CompactionJob("n1", toSequenceNr, new Dictionary<ulong, MetricSchema> { [NodeTestData.Schema.Hash] = NodeTestData.Schema });
+        var job = new CompactionJob(
+            "n1", toSequenceNr, new Dictionary<ulong, MetricSchema> { [NodeTestData.Schema.Hash] = NodeTestData.Schema });
         return new NodeCompaction(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, nowMs);
     }
 

@@ -90,7 +90,8 @@ public sealed class ArchiveTests : ArchiveTestBase
         Assert.Equal(before, await Harness.QueryAllTiersAsync());
 
         Harness.Registry.Tell(new CompactionCompleted("n1", change!.CompactedTo, NextDayMs), ActorRefs.NoSender);
-        await NodeRegistryHarness.WaitUntilAsync(() => Harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);
+        await NodeRegistryHarness.WaitUntilAsync(
+            () => Harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);
         Assert.Equal(before, await Harness.QueryAllTiersAsync());
     }
 
@@ -103,7 +104,8 @@ public sealed class ArchiveTests : ArchiveTestBase
             "UPDATE history_row SET data = CAST(substr(data, 1, length(data) / 2) || x'FF' || substr(data, length(data) / 2 + 2) AS BLOB) "
                 + "WHERE tier = 1 AND start_ms = (SELECT MIN(start_ms) FROM history_row WHERE tier = 1)");
 
-        var query = NodeTestData.CreateQuery(T0, T0 + 7_200_000, 1000, NodeTestData.CreateSelector("system.disk.io_time", ("device", "sda")));
+        var query = NodeTestData.CreateQuery(
+            T0, T0 + 7_200_000, 1000, NodeTestData.CreateSelector("system.disk.io_time", ("device", "sda")));
         Assert.InRange((await Harness.AskAsync<HistoryAnswer>(query)).Series[0].TimeMs.Count, 100, 6900);
     }
 
@@ -155,7 +157,8 @@ public sealed class ArchiveTests : ArchiveTestBase
         var (nodes, fleet, history, clock) = (Harness.Registry, Harness.Fleet.Ref, History, Harness.Clock);
         Harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock)));
 
-        await NodeRegistryHarness.WaitUntilAsync(() => Harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);
+        await NodeRegistryHarness.WaitUntilAsync(
+            () => Harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);
 
         Assert.Equal(before, await Harness.QueryAllTiersAsync());
         Assert.InRange(Harness.Fleet.FishForMessage<HistorySizeReport>(_ => true, WaitTimeout).Bytes, 1, 100_000_000);
@@ -180,7 +183,8 @@ public sealed class ArchiveTests : ArchiveTestBase
     {
         using var session = History.Open();
         var row = session
-            .ReadRows("n1", ArchiveTier.Minutes, ArchiveTimes.Floor(minuteMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Minutes)), minuteMs + 1)
+            .ReadRows(
+                "n1", ArchiveTier.Minutes, ArchiveTimes.Floor(minuteMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Minutes)), minuteMs + 1)
             .Single();
         var reader = Assert.Single(
             RollupRow.Parser.ParseFrom(row.Data.Span).Runs.Select(r => new RollupRunReader(r, NodeTestData.Schema)),

@@ -14,11 +14,13 @@ public sealed class HistoryReaderTests
     private readonly Dictionary<ulong, MetricSchema> _schemas = new() { [NodeTestData.Schema.Hash] = NodeTestData.Schema };
 
     private async Task<object> QueryAsync(MetricSelector selector, long fromMs = T0, long toMs = T0 + 60_000, long stepMs = 0) =>
-        await new HistoryReader(_journal, _warnings.Add).QueryAsync(NodeTestData.CreateQuery(fromMs, toMs, stepMs, selector), CreateContext());
+        await new HistoryReader(_journal, _warnings.Add)
+            .QueryAsync(NodeTestData.CreateQuery(fromMs, toMs, stepMs, selector), CreateContext());
 
     /// <summary>Stores the next block of agent incarnation 7.</summary>
     private void StoreBlock(long first, int count) =>
-        _journal.Add(NodeTestData.CreateBlock(7, _journal.Blocks.Count(b => !b.SealedBySeed) + 1, NodeTestData.CreateSamples(first, count)));
+        _journal.Add(
+            NodeTestData.CreateBlock(7, _journal.Blocks.Count(b => !b.SealedBySeed) + 1, NodeTestData.CreateSamples(first, count)));
 
     private HistoryContext CreateContext()
     {
@@ -27,8 +29,9 @@ public sealed class HistoryReaderTests
         return new HistoryContext("n1", "web", _schemas, NodeTestData.Schema, hot, _tail) { OldestMs = T0, NewestMs = end, NowMs = end };
     }
 
-    private async Task<HistorySeries> QuerySeriesAsync(MetricSelector selector, long fromMs = T0, long toMs = T0 + 60_000, long stepMs = 0) =>
-        Assert.Single(Assert.IsType<HistoryAnswer>(await QueryAsync(selector, fromMs, toMs, stepMs)).Series);
+    private async Task<HistorySeries> QuerySeriesAsync(
+        MetricSelector selector, long fromMs = T0, long toMs = T0 + 60_000, long stepMs = 0) =>
+            Assert.Single(Assert.IsType<HistoryAnswer>(await QueryAsync(selector, fromMs, toMs, stepMs)).Series);
 
     private static IEnumerable<long> GetSeconds(HistorySeries series) => series.TimeMs.Select(t => (t - T0) / 1000);
 
@@ -120,7 +123,8 @@ public sealed class HistoryReaderTests
         var other = new MetricSchema(NodeTestData.Schema.Descriptors.Reverse());
         _schemas.Add(other.Hash, other);
         StoreBlock(0, 10);
-        _journal.Add(NodeTestData.CreateBlock(7, 2, [.. NodeTestData.CreateSamples(10, 10).Select(s => s with { Values = [.. s.Values.Reverse()] })], other));
+        _journal.Add(NodeTestData.CreateBlock(
+            7, 2, [.. NodeTestData.CreateSamples(10, 10).Select(s => s with { Values = [.. s.Values.Reverse()] })], other));
 
         var net = await QuerySeriesAsync(NodeTestData.CreateSelector("system.network.io", ("direction", "receive")));
 
@@ -173,7 +177,8 @@ public sealed class HistoryReaderTests
     [InlineData(200_000, 300_000, 0, QueryRefusal.BadRange)]
     public async Task Rejects_an_invalid_range(long from, long to, long step, QueryRefusal reason)
     {
-        var refused = Assert.IsType<QueryRefused>(await QueryAsync(NodeTestData.CreateSelector("system.cpu.utilization"), T0 + from, T0 + to, step));
+        var refused = Assert.IsType<QueryRefused>(
+            await QueryAsync(NodeTestData.CreateSelector("system.cpu.utilization"), T0 + from, T0 + to, step));
         Assert.Equal(reason, refused.Reason);
         Assert.NotEmpty(refused.Text);
     }
@@ -186,7 +191,8 @@ public sealed class HistoryReaderTests
             StoreBlock(b * 10, 10);
         }
 
-        var query = NodeTestData.CreateQuery(T0, T0 + 22_000_000, 0, NodeTestData.CreateSelector("system.network.io", ("direction", "receive")));
+        var query = NodeTestData.CreateQuery(
+            T0, T0 + 22_000_000, 0, NodeTestData.CreateSelector("system.network.io", ("direction", "receive")));
         var context = CreateContext() with { NewestMs = T0 + 21_999_000, NowMs = T0 + 22_000_000 };
         var parts = await new HistoryReader(_journal, _warnings.Add).StreamAsync(query, context).ToListAsync();
 

@@ -53,7 +53,8 @@ public sealed class PostgresHistoryTests
         var expected = new List<string>();
         foreach (var timeMs in seconds.Select(s => NodeTestData.T0 + (s * 1000)))
         {
-            var context = await harness.AskAsync<HistoryContext>(new GetHistoryContext("n1", timeMs - InstantReader.LookbackMs, timeMs + 1));
+            var context = await harness.AskAsync<HistoryContext>(
+                new GetHistoryContext("n1", timeMs - InstantReader.LookbackMs, timeMs + 1));
             using var session = history.Open();
             expected.Add(Format(new InstantReader(warnings.Add).Read(session, context, timeMs, CancellationToken.None)));
         }
@@ -67,8 +68,10 @@ public sealed class PostgresHistoryTests
             PollInterval = TimeSpan.FromMilliseconds(50),
         };
         harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, ActorRefs.Nobody, history, clock)));
-        await NodeRegistryHarness.WaitUntilAsync(() => harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE NOT deleted AND manifest = 'j8'") == 0);
-        Assert.Equal(2, harness.QueryScalar("SELECT COUNT(*) FROM history_row WHERE tier = 0 AND get_byte(data, 0) = 34")); // Tag of protobuf field 4.
+        await NodeRegistryHarness.WaitUntilAsync(
+            () => harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE NOT deleted AND manifest = 'j8'") == 0);
+        // Tag of protobuf field 4.
+        Assert.Equal(2, harness.QueryScalar("SELECT COUNT(*) FROM history_row WHERE tier = 0 AND get_byte(data, 0) = 34"));
         Assert.Equal(expected, await ReadInstantsAsync());
 
         harness.Execute("UPDATE history_row SET data = substring(data FROM get_byte(data, 1) + 3) WHERE tier = 0");

@@ -8,7 +8,8 @@ public sealed class RollupLayoutTests
     [Fact]
     public void Sums_match_the_column_sets_that_selectors_resolve_to()
     {
-        var schema = new MetricSchema([.. NodeTestData.Schema.Descriptors, .. CreateSchema("container.disk.io", "container", 6).Descriptors]);
+        var schema = new MetricSchema(
+            [.. NodeTestData.Schema.Descriptors, .. CreateSchema("container.disk.io", "container", 6).Descriptors]);
         var expected = schema.Descriptors
             .SelectMany(metric => Enumerable.Range(0, 1 << metric.Attributes.Length).Select(mask => NodeTestData.CreateSelector(
                 metric.Name, [.. metric.Attributes.Where((_, a) => (mask & (1 << a)) != 0).Select(a => (a.Key, a.Value))])))

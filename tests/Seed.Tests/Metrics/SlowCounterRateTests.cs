@@ -25,7 +25,8 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         aggregate.Tell(s_schema.ToProto(), Harness.Agent.Ref);
         for (var block = 0; block < 12; block++)
         {
-            aggregate.Tell(NodeTestData.CreateBlock(7, block + 1, [.. Enumerable.Range(block * 10, 10).Select(CreateSample)], s_schema), Harness.Agent.Ref);
+            aggregate.Tell(NodeTestData.CreateBlock(
+                7, block + 1, [.. Enumerable.Range(block * 10, 10).Select(CreateSample)], s_schema), Harness.Agent.Ref);
             Harness.WaitForAck(block + 1);
         }
 
@@ -33,7 +34,8 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         ArchiveChange change;
         using (var session = History.Open())
         {
-            var job = new CompactionJob("n1", await WaitForCompactionLimitAsync(NextDayMs), new Dictionary<ulong, MetricSchema> { [s_schema.Hash] = s_schema });
+            var job = new CompactionJob(
+                "n1", await WaitForCompactionLimitAsync(NextDayMs), new Dictionary<ulong, MetricSchema> { [s_schema.Hash] = s_schema });
             change = new NodeCompaction(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs)!;
         }
 
@@ -62,7 +64,10 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     {
         var state = Evaluate(
             $"rules.any {{ metric = {DiskIoMetric}, above = 0 }}",
-            [(new([s_read]), new Sample(NodeTestData.T0, [0], [])), (new([s_write, s_read]), new Sample(NodeTestData.T0 + 1000, [0, 1], []))]);
+            [
+                (new([s_read]), new Sample(NodeTestData.T0, [0], [])),
+                (new([s_write, s_read]), new Sample(NodeTestData.T0 + 1000, [0, 1], [])),
+            ]);
         Assert.Equal("read", Assert.Single(state.Open.Values).Attributes["direction"]);
     }
 
@@ -70,15 +75,19 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     public void Live_values_include_the_rate_and_total_but_no_rate_columns()
     {
         var (buffer, detail) = (new LiveSampleBuffer(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
-        buffer.Add(new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, s_schema, VitalsReader.ForSchema(s_schema));
+        buffer.Add(
+            new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, s_schema, VitalsReader.ForSchema(
+                s_schema));
         buffer.PopulateDetail(detail);
-        Assert.Equal([(DiskIoMetric, 10, 50), (DiskIoMetric, 30, 150)], new NodeDetailDto(detail).Metrics.Select(m => (m.Name, m.Value, m.Total)));
+        Assert.Equal(
+            [(DiskIoMetric, 10, 50), (DiskIoMetric, 30, 150)], new NodeDetailDto(detail).Metrics.Select(m => (m.Name, m.Value, m.Total)));
     }
 
     [Fact]
     public void Outputs_include_the_rate_or_total_but_no_rate_columns()
     {
-        var sample = new OutputSample(new NodeIdentity(), CreateSampledEvent(s_schema, CreateSample(7)), CreateSampledEvent(s_schema, CreateSample(6)));
+        var sample = new OutputSample(
+            new NodeIdentity(), CreateSampledEvent(s_schema, CreateSample(7)), CreateSampledEvent(s_schema, CreateSample(6)));
         using var json = JsonDocument.Parse(SampleJson.Write(sample));
         Assert.Equal([10, 30], json.RootElement.GetProperty("metrics").EnumerateArray().Select(m => m.GetProperty("value").GetDouble()));
         var metric = Assert.Single(OtlpMetrics.CreateRequests([sample]).Single().ResourceMetrics[0].ScopeMetrics[0].Metrics);
@@ -91,7 +100,8 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     private static Sample CreateSample(int second) =>
         new(NodeTestData.T0 + (second * 1000), [second / 5 * 50, second / 5 * 150, 10_000_000, 30_000_000], []);
 
-    private static NodeSampled CreateSampledEvent(MetricSchema schema, Sample sample) => NodeSampledFactory.Create("n1", schema, sample, [], sample.TimeMs);
+    private static NodeSampled CreateSampledEvent(MetricSchema schema, Sample sample) =>
+        NodeSampledFactory.Create("n1", schema, sample, [], sample.TimeMs);
 
     private static AlertsState Evaluate(string rules, IEnumerable<(MetricSchema Schema, Sample Sample)> samples)
     {

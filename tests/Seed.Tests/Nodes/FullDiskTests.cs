@@ -30,7 +30,8 @@ public sealed class FullDiskTests : IDisposable
 
         // History still returns the stored samples, followed by the live tail.
         Assert.Equal(
-            Enumerable.Range(0, 10).Concat(Enumerable.Range(20, 10)).Select(s => (long)s), (await _harness.GetHistoryAsync()).Select(p => p.Second));
+            Enumerable.Range(0, 10).Concat(Enumerable.Range(20, 10)).Select(s => (long)s),
+            (await _harness.GetHistoryAsync()).Select(p => p.Second));
 
         FreeDisk();
         var writable = _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout);
@@ -63,7 +64,8 @@ public sealed class FullDiskTests : IDisposable
         var aggregate = _harness.ConnectAgent();
         _harness.SendLiveSamples(aggregate, 0, count: 5);
         _harness.Registry.Tell(new AgentDisconnected("n1", 7), _harness.Membership.Ref);
-        await NodeRegistryHarness.WaitUntilAsync(async () => (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == 1);
+        await NodeRegistryHarness.WaitUntilAsync(
+            async () => (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == 1);
         await _harness.RestartWithNodeAsync();
         await _harness.AssertHistoryAsync(0, 5);
 

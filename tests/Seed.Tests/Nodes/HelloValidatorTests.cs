@@ -2,7 +2,8 @@ namespace ClusterMonitor.Seed.Tests.Nodes;
 
 public sealed class HelloValidatorTests
 {
-    private static NodeHello CreateValidHello() => new() { NodeId = "a-B_9", Name = "web-1", Incarnation = 1, Schema = NodeTestData.Schema.ToProto() };
+    private static NodeHello CreateValidHello() =>
+        new() { NodeId = "a-B_9", Name = "web-1", Incarnation = 1, Schema = NodeTestData.Schema.ToProto() };
 
     [Fact]
     public void Accepts_a_valid_hello() => Assert.Null(HelloValidator.Validate(CreateValidHello()));

@@ -34,7 +34,8 @@ public sealed class NodeAggregateTests : IDisposable
         Assert.Equal(8UL, _harness.Membership.ExpectMsg<AdmitAgent>(WaitTimeout).Hello.Incarnation);
 
         // Once the pending hello is answered, the next hello is forwarded again.
-        _harness.Registry.Tell(new AgentAdmitted(NodeRegistryHarness.CreateHello(incarnation: 8), _harness.Agent.Ref), _harness.Membership.Ref);
+        _harness.Registry.Tell(
+            new AgentAdmitted(NodeRegistryHarness.CreateHello(incarnation: 8), _harness.Agent.Ref), _harness.Membership.Ref);
         _harness.Agent.FishForMessage<HelloAccepted>(_ => true, WaitTimeout);
         _harness.Registry.Tell(NodeRegistryHarness.CreateHello(incarnation: 8), _harness.Agent.Ref);
         Assert.Equal(8UL, _harness.Membership.ExpectMsg<AdmitAgent>(WaitTimeout).Hello.Incarnation);
@@ -46,7 +47,8 @@ public sealed class NodeAggregateTests : IDisposable
         _harness.Registry.Tell(NodeRegistryHarness.CreateHello(), _harness.Agent.Ref);
         var admission = _harness.Membership.FishForMessage<AdmitAgent>(_ => true, WaitTimeout);
         _harness.Registry.Tell(
-            new AgentRefused(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "taken" }, admission.Agent), _harness.Membership.Ref);
+            new AgentRefused(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "taken" }, admission.Agent),
+            _harness.Membership.Ref);
 
         Assert.Equal("taken", _harness.Agent.ExpectMsg<HelloRefused>(WaitTimeout).Text);
     }
@@ -70,7 +72,8 @@ public sealed class NodeAggregateTests : IDisposable
 
         Assert.Equal(0.12, vitals.Cpu, 5);
         Assert.Equal(50, vitals.TakenToSeedMs);
-        Assert.Equal(("n1", 7ul, NodeTestData.T0 + 10_050, 300L), (sampled.NodeId, sampled.Incarnation, sampled.ReceivedAtMs, sampled.SkewMs));
+        Assert.Equal(
+            ("n1", 7ul, NodeTestData.T0 + 10_050, 300L), (sampled.NodeId, sampled.Incarnation, sampled.ReceivedAtMs, sampled.SkewMs));
     }
 
     [Fact]
@@ -290,5 +293,6 @@ public sealed class NodeAggregateTests : IDisposable
     }
 
     private Task WaitForStoredBlocksAsync(long blocks) =>
-        NodeRegistryHarness.WaitUntilAsync(async () => (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == blocks);
+        NodeRegistryHarness.WaitUntilAsync(
+            async () => (await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"))).BlocksStored == blocks);
 }

@@ -42,7 +42,8 @@ internal sealed class NodeRegistryHarness : IDisposable
 
     public void Start()
     {
-        _kit = new TestKit(_postgres is null ? TestJournal.CreateSetup(_directory) : TestJournal.CreateSetup("PostgreSQL.15", _postgres.ConnectionString));
+        _kit = new TestKit(
+            _postgres is null ? TestJournal.CreateSetup(_directory) : TestJournal.CreateSetup("PostgreSQL.15", _postgres.ConnectionString));
         Membership = _kit.CreateTestProbe("membership");
         Fleet = _kit.CreateTestProbe("fleet");
         Agent = _kit.CreateTestProbe("agent");
@@ -80,7 +81,9 @@ internal sealed class NodeRegistryHarness : IDisposable
     }
 
     public SqlHistory OpenHistory(Action<string> onWarning) =>
-        new(_postgres is null ? HistoryDatabase.CreateSqlite($"Data Source={DatabasePath}") : HistoryDatabase.CreatePostgres(_postgres.ConnectionString), onWarning);
+        new(_postgres is null
+            ? HistoryDatabase.CreateSqlite($"Data Source={DatabasePath}")
+            : HistoryDatabase.CreatePostgres(_postgres.ConnectionString), onWarning);
 
     public static NodeHello CreateHello(ulong incarnation = 7, string id = "n1") =>
         new() { NodeId = id, Name = "web-1", Incarnation = incarnation, Schema = NodeTestData.Schema.ToProto() };
@@ -169,7 +172,8 @@ internal sealed class NodeRegistryHarness : IDisposable
     /// <summary>Returns each stored second, relative to <see cref="NodeTestData.T0"/>, with its user CPU percentage.</summary>
     public async Task<List<(long Second, double User)>> GetHistoryAsync(long toMs = NodeTestData.T0 + 3_600_000)
     {
-        var query = NodeTestData.CreateQuery(NodeTestData.T0, toMs, 0, NodeTestData.CreateSelector("system.cpu.utilization", ("state", "user")));
+        var query = NodeTestData.CreateQuery(
+            NodeTestData.T0, toMs, 0, NodeTestData.CreateSelector("system.cpu.utilization", ("state", "user")));
         var series = Assert.Single(Assert.IsType<HistoryAnswer>(await AskAsync<object>(query)).Series);
         return [.. series.TimeMs.Select((t, i) => ((t - NodeTestData.T0) / 1000, Math.Round(series.MaxOf(i) * 100, 6)))];
     }

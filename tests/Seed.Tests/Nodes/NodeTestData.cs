@@ -54,19 +54,21 @@ internal static class NodeTestData
         return sample with { Values = values };
     }
 
-    public static List<Sample> CreateSamples(long from, long count) => [.. Enumerable.Range(0, (int)count).Select(i => CreateSample(from + i))];
+    public static List<Sample> CreateSamples(long from, long count) =>
+        [.. Enumerable.Range(0, (int)count).Select(i => CreateSample(from + i))];
 
-    public static BlockOffered CreateBlock(ulong incarnation, long sequence, IReadOnlyList<Sample> samples, MetricSchema? schema = null) => new()
-    {
-        NodeId = "n1",
-        Incarnation = incarnation,
-        Sequence = sequence,
-        FirstMs = samples[0].TimeMs,
-        LastMs = samples[^1].TimeMs,
-        Samples = samples.Count,
-        SchemaHash = (schema ?? Schema).Hash,
-        Block = ByteString.CopyFrom(SampleBlock.Encode(schema ?? Schema, samples)),
-    };
+    public static BlockOffered CreateBlock(ulong incarnation, long sequence, IReadOnlyList<Sample> samples, MetricSchema? schema = null) =>
+        new()
+        {
+            NodeId = "n1",
+            Incarnation = incarnation,
+            Sequence = sequence,
+            FirstMs = samples[0].TimeMs,
+            LastMs = samples[^1].TimeMs,
+            Samples = samples.Count,
+            SchemaHash = (schema ?? Schema).Hash,
+            Block = ByteString.CopyFrom(SampleBlock.Encode(schema ?? Schema, samples)),
+        };
 
     public static HistoryQuery CreateQuery(long fromMs, long toMs, long stepMs, params MetricSelector[] selectors) =>
         new() { Node = "n1", FromMs = fromMs, ToMs = toMs, StepMs = stepMs, Selectors = { selectors } };

@@ -31,7 +31,8 @@ public sealed class OutboxToSeedTests
     public void Counts_every_sample_that_a_full_outbox_drops() =>
         Prop.ForAll(StepSequences, steps =>
         {
-            var link = new SimulatedLink(new OutboxLimits(SamplesPerBlock: 2, MaxBytes: 1500, DownsampleBlockCount: 3, DownsampleFactor: 2));
+            var link = new SimulatedLink(
+                new OutboxLimits(SamplesPerBlock: 2, MaxBytes: 1500, DownsampleBlockCount: 3, DownsampleFactor: 2));
             link.Run(steps);
             link.Drain();
             var counters = link.Outbox.Counters;
@@ -173,7 +174,8 @@ public sealed class OutboxToSeedTests
         {
             switch (message)
             {
-                case BlockOffered block when _seed.Watermarks.Offer(Incarnation, block.Sequence) is var decision and not BlockDecision.InFlight:
+                case BlockOffered block
+                    when _seed.Watermarks.Offer(Incarnation, block.Sequence) is var decision and not BlockDecision.InFlight:
                     if (decision == BlockDecision.Store)
                     {
                         _pendingWrites.Enqueue(block);
@@ -221,7 +223,8 @@ public sealed class OutboxToSeedTests
             }
         }
 
-        private void Ack() => _toAgent.Add(new BlockAcked { Incarnation = Incarnation, Sequence = _seed.Watermarks.GetAckedSequence(Incarnation) });
+        private void Ack() =>
+            _toAgent.Add(new BlockAcked { Incarnation = Incarnation, Sequence = _seed.Watermarks.GetAckedSequence(Incarnation) });
 
         /// <summary>
         /// Picks an arbitrary message to deliver. It may stay in the list as a duplicate, and another message may be dropped.

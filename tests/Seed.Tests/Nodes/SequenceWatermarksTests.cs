@@ -20,7 +20,8 @@ public sealed class SequenceWatermarksTests
     public void Limits_in_flight_blocks_to_the_window_size()
     {
         var watermarks = new SequenceWatermarks(window: 2);
-        Assert.Equal([BlockDecision.Store, BlockDecision.Store, BlockDecision.OutOfOrder], new[] { 1L, 2, 3 }.Select(n => watermarks.Offer(7, n)));
+        Assert.Equal(
+            [BlockDecision.Store, BlockDecision.Store, BlockDecision.OutOfOrder], new[] { 1L, 2, 3 }.Select(n => watermarks.Offer(7, n)));
         watermarks.MarkStored(7, 1, 1000);
         Assert.Equal(BlockDecision.Store, watermarks.Offer(7, 3));
     }

@@ -18,7 +18,8 @@ public sealed class VitalsReaderTests
     }
 
     [Fact]
-    public void Disk_is_the_highest_utilization_of_any_local_mount() => Assert.Equal(0.77, _reader.Read(NodeTestData.CreateSample(10), null).Disk, 5);
+    public void Disk_is_the_highest_utilization_of_any_local_mount() =>
+        Assert.Equal(0.77, _reader.Read(NodeTestData.CreateSample(10), null).Disk, 5);
 
     [Fact]
     public void Missing_metrics_are_NaN()
@@ -39,7 +40,8 @@ public sealed class VitalsReaderTests
     [Fact]
     public void Counter_reset_does_not_produce_a_spike()
     {
-        var reset = NodeTestData.CreateSample(10).With(NodeTestData.IndexOf("system.network.io", ("device", "eth1"), ("direction", "receive")), 3);
+        var reset = NodeTestData.CreateSample(10)
+            .With(NodeTestData.IndexOf("system.network.io", ("device", "eth1"), ("direction", "receive")), 3);
         var vitals = _reader.Read(reset, NodeTestData.CreateSample(9));
         Assert.True(double.IsNaN(vitals.RxBytesPerS));
         Assert.Equal(250, vitals.TxBytesPerS);

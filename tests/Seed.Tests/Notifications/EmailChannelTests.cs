@@ -18,7 +18,8 @@ public sealed class EmailChannelTests
     {
         var notification = NotificationTestData.CreateWithInjectionPayload() with { Key = CreateUniqueKey() };
 
-        var delivery = await CreateRealServerReceiver("\"ops@mail.test\", \"boss@mail.test\"").TrySendAsync(notification, CreateDependencies());
+        var delivery = await CreateRealServerReceiver("\"ops@mail.test\", \"boss@mail.test\"")
+            .TrySendAsync(notification, CreateDependencies());
 
         Assert.Equal(DeliveryResult.Delivered(), delivery);
         var id = GetMessageId(notification);
@@ -48,8 +49,10 @@ public sealed class EmailChannelTests
     [FactRequires(SmtpServerVariable)]
     public async Task Reports_recipients_that_a_real_server_rejects_as_unknown()
     {
-        var allRejected = await CreateRealServerReceiver("\"nobody@mail.test\"").TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
-        var partiallyRejected = await CreateRealServerReceiver("\"nobody@mail.test\", \"ops@mail.test\"").TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
+        var allRejected = await CreateRealServerReceiver("\"nobody@mail.test\"")
+            .TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
+        var partiallyRejected = await CreateRealServerReceiver("\"nobody@mail.test\", \"ops@mail.test\"")
+            .TrySendAsync(NotificationTestData.Create(CreateUniqueKey()), CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Rejected, allRejected.Outcome);
         Assert.Contains("nobody@mail.test: 550 there is no such user", allRejected.Reason, StringComparison.Ordinal);
@@ -61,9 +64,11 @@ public sealed class EmailChannelTests
     public async Task Retries_when_a_real_server_requires_authentication()
     {
         var parts = FactRequiresAttribute.GetServerSettings(SmtpServerVariable);
-        var anonymousConfig = $"type = email, server = \"{parts[0]}\", from = \"monitor@mail.test\", to = \"ops@mail.test\", tls-ca = \"{parts[1]}\"";
+        var anonymousConfig =
+            $"type = email, server = \"{parts[0]}\", from = \"monitor@mail.test\", to = \"ops@mail.test\", tls-ca = \"{parts[1]}\"";
 
-        var delivery = await NotificationTestData.TrySendAsync(anonymousConfig, CreateDependencies(), NotificationTestData.Create(CreateUniqueKey()));
+        var delivery = await NotificationTestData.TrySendAsync(
+            anonymousConfig, CreateDependencies(), NotificationTestData.Create(CreateUniqueKey()));
 
         Assert.Equal(DeliveryResult.Retry("the server refused ops@mail.test: 550 log in first"), delivery);
     }
@@ -71,8 +76,10 @@ public sealed class EmailChannelTests
     [FactRequires(SmtpServerVariable)]
     public async Task Reports_and_retries_a_wrong_password_or_an_untrusted_certificate()
     {
-        var wrongPassword = await CreateRealServerReceiver("\"ops@mail.test\"").TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "not sesame")));
-        var untrustedCertificate = await NotificationTestData.TrySendAsync(FormatConfig(FactRequiresAttribute.GetServerSettings(SmtpServerVariable)[0], "\"ops@mail.test\""), CreateDependencies());
+        var wrongPassword = await CreateRealServerReceiver("\"ops@mail.test\"")
+            .TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "not sesame")));
+        var untrustedCertificate = await NotificationTestData.TrySendAsync(
+            FormatConfig(FactRequiresAttribute.GetServerSettings(SmtpServerVariable)[0], "\"ops@mail.test\""), CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, wrongPassword.Outcome);
         Assert.Contains("refused the login: 535", wrongPassword.Reason, StringComparison.Ordinal);
@@ -86,7 +93,8 @@ public sealed class EmailChannelTests
     {
         await using var server = new ScriptedServer(t => ServeSmtpAsync(t));
 
-        var delivery = await NotificationTestData.TrySendAsync(FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\""), CreateDependencies());
+        var delivery = await NotificationTestData.TrySendAsync(
+            FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\""), CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
         Assert.Contains("offers no STARTTLS", delivery.Reason, StringComparison.Ordinal);
@@ -112,7 +120,8 @@ public sealed class EmailChannelTests
         });
 
         var delivery = await NotificationTestData.TrySendAsync(
-            $"type = email, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\"{login}", CreateDependencies());
+            $"type = email, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\"{login}",
+            CreateDependencies());
 
         Assert.Contains("the certificate of the server", delivery.Reason, StringComparison.Ordinal);
         Assert.Equal(hasHint, delivery.Reason.Contains("--tls none", StringComparison.Ordinal));
@@ -131,7 +140,8 @@ public sealed class EmailChannelTests
             _receivedCommands.Enqueue(await t.ReceiveAsync());
         });
 
-        var delivery = await NotificationTestData.TrySendAsync(FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\"") + ", timeout = 2s", CreateDependencies());
+        var delivery = await NotificationTestData.TrySendAsync(
+            FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\"") + ", timeout = 2s", CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
         Assert.Equal("STARTTLS", _receivedCommands.First());
@@ -164,7 +174,8 @@ public sealed class EmailChannelTests
         var responseOverrides = new Dictionary<string, string> { ["EHLO"] = "250-mail.test\r\n250 ENHANCEDSTATUSCODES", [step] = response };
         await using var server = new ScriptedServer(t => ServeSmtpAsync(t, responseOverrides));
 
-        var delivery = await CreatePlaintextReceiver(server, response == "stall" ? "1s" : "30s").TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
+        var delivery = await CreatePlaintextReceiver(server, response == "stall" ? "1s" : "30s")
+            .TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies());
 
         Assert.Equal(outcome, delivery.Outcome);
         Assert.NotEmpty(delivery.Reason);
@@ -221,7 +232,11 @@ public sealed class EmailChannelTests
             }
         });
 
-        Assert.Contains(expectedError, (await CreatePlaintextReceiver(server).TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            expectedError,
+            (await CreatePlaintextReceiver(server)
+                .TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Reason,
+            StringComparison.Ordinal);
     }
 
     /// <summary>Runs an SMTP session that accepts every command, except for steps that have a response override.</summary>

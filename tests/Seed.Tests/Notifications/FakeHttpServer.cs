@@ -14,7 +14,9 @@ internal sealed record RecordedRequest(string Method, string Target, IReadOnlyDi
         Body.Split('&').Select(p => p.Split('=')).ToDictionary(p => p[0], p => WebUtility.UrlDecode(p[1]));
 }
 
-/// <summary>An HTTP server that records requests. <see cref="AcceptedRequests"/> contains one successful request per Idempotency-Key.</summary>
+/// <summary>
+/// An HTTP server that records requests. <see cref="AcceptedRequests"/> contains one successful request per Idempotency-Key.
+/// </summary>
 /// <param name="handler">
 /// Returns the status (for example, <c>200 OK</c>) and the body, or null to close the connection without a response. The status
 /// <c>stall</c> never responds.
@@ -72,6 +74,7 @@ internal sealed class FakeHttpServer(Func<RecordedRequest, int, (string Status, 
         }
 
         await session.SendAsync(
-            $"HTTP/1.1 {response.Status}\r\nContent-Length: {Encoding.UTF8.GetByteCount(response.Body)}\r\nConnection: close\r\n\r\n{response.Body}");
+            $"HTTP/1.1 {response.Status}\r\nContent-Length: {Encoding.UTF8.GetByteCount(response.Body)}\r\nConnection: "
+                + $"close\r\n\r\n{response.Body}");
     }
 }

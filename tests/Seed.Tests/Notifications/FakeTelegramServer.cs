@@ -63,7 +63,8 @@ internal sealed class FakeTelegramServer : IAsyncDisposable
             : ("", true);
         if (RetryAfterSeconds > 0)
         {
-            return CreateError(429, $"Too Many Requests: retry after {RetryAfterSeconds}", $",\"parameters\":{{\"retry_after\":{RetryAfterSeconds}}}");
+            return CreateError(
+                429, $"Too Many Requests: retry after {RetryAfterSeconds}", $",\"parameters\":{{\"retry_after\":{RetryAfterSeconds}}}");
         }
 
         if (body.GetProperty("chat_id").ToString() != ChatId)

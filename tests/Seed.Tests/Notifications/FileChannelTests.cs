@@ -20,7 +20,8 @@ public sealed class FileChannelTests : IDisposable
         var receiver = NotificationTestData.ParseReceiver($"type = atom, file = \"{FeedPath}\", entries = 3");
         foreach (var key in new[] { "k1", "k2", "k3", "k4", "k4", "k3" })
         {
-            Assert.Equal(DeliveryResult.Delivered(), await receiver.TrySendAsync(NotificationTestData.Create(key, title: key), NotificationTestData.CreateDependencies()));
+            Assert.Equal(DeliveryResult.Delivered(), await receiver.TrySendAsync(
+                NotificationTestData.Create(key, title: key), NotificationTestData.CreateDependencies()));
         }
 
         var feed = XDocument.Load(FeedPath).Root!;
@@ -54,7 +55,8 @@ public sealed class FileChannelTests : IDisposable
     [Fact]
     public async Task Feed_escapes_markup_in_names()
     {
-        await NotificationTestData.TrySendAsync($"type = atom, file = \"{FeedPath}\"", notification: NotificationTestData.CreateWithInjectionPayload());
+        await NotificationTestData.TrySendAsync(
+            $"type = atom, file = \"{FeedPath}\"", notification: NotificationTestData.CreateWithInjectionPayload());
 
         var entry = Assert.Single(XDocument.Load(FeedPath).Root!.Elements(Atom + "entry"));
         Assert.Contains("<script>", entry.Element(Atom + "title")!.Value, StringComparison.Ordinal);
@@ -92,12 +94,15 @@ public sealed class FileChannelTests : IDisposable
     [Fact]
     public async Task Command_receives_the_notification_on_stdin_and_an_isolated_environment()
     {
-        var dependencies = NotificationTestData.CreateDependencies(("PATH", "/usr/bin:/bin"), ("SECRET_OF_THE_SEED", "x"), ("TOKEN", "t0ken"));
+        var dependencies = NotificationTestData.CreateDependencies(
+            ("PATH", "/usr/bin:/bin"), ("SECRET_OF_THE_SEED", "x"), ("TOKEN", "t0ken"));
         var script = WriteScript("cat > $OUT/stdin; env > $OUT/env; printf '%s' \"$1\" > $OUT/argument");
         var extraConfig = $"environment {{ OUT = \"{_folder}\", TOKEN = \"env:TOKEN\" }}";
 
         var delivery = await NotificationTestData.TrySendAsync(
-            $"type = command, command = [\"/bin/sh\", \"{script}\", \"; rm -rf $HOME\"], {extraConfig}", dependencies, NotificationTestData.CreateWithInjectionPayload());
+            $"type = command, command = [\"/bin/sh\", \"{script}\", \"; rm -rf $HOME\"], {extraConfig}",
+            dependencies,
+            NotificationTestData.CreateWithInjectionPayload());
 
         Assert.Equal(DeliveryResult.Delivered(), delivery);
         var notification = JsonDocument.Parse(File.ReadAllText(Path.Combine(_folder, "stdin"))).RootElement;
@@ -122,7 +127,10 @@ public sealed class FileChannelTests : IDisposable
         var dependencies = NotificationTestData.CreateDependencies(("PATH", "/usr/bin:/bin"), ("TOKEN", "t0ken"));
         var extraConfig = $"environment {{ TOKEN = \"env:TOKEN\" }}, timeout = {(body == "sleep 60" ? "1s" : "30s")}";
 
-        var delivery = await NotificationTestData.TrySendAsync($"type = command, command = [\"/bin/sh\", \"{WriteScript(body)}\"], {extraConfig}", dependencies, NotificationTestData.CreateWithAlerts(500));
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = command, command = [\"/bin/sh\", \"{WriteScript(body)}\"], {extraConfig}",
+            dependencies,
+            NotificationTestData.CreateWithAlerts(500));
 
         Assert.Equal(outcome, delivery.Outcome);
         Assert.Contains(expectedError, delivery.Reason, StringComparison.Ordinal);

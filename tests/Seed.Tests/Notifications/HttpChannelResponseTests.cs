@@ -60,7 +60,8 @@ public sealed class HttpChannelResponseTests
     [InlineData(Opsgenie, 422, """{"message":"Request body is not processable."}""", true)]
     [InlineData(Opsgenie, 403, """{"message":"Could not authenticate"}""", false)]
     [InlineData(Opsgenie, 429, """{"message":"You are making too many requests!"}""", false)]
-    public async Task Payload_errors_are_permanent_and_config_errors_are_retried(string type, int status, string responseBody, bool isPermanent)
+    public async Task Payload_errors_are_permanent_and_config_errors_are_retried(
+        string type, int status, string responseBody, bool isPermanent)
     {
         await using var server = FakeHttpServer.WithResponse($"{status} No", responseBody);
 
@@ -131,7 +132,8 @@ public sealed class HttpChannelResponseTests
     {
         await using var server = FakeHttpServer.WithResponse("200 OK");
 
-        await NotificationTestData.TrySendAsync($"type = webhook, url = \"{server.Url}\"", notification: NotificationTestData.Create("a\"b\\c ü"));
+        await NotificationTestData.TrySendAsync(
+            $"type = webhook, url = \"{server.Url}\"", notification: NotificationTestData.Create("a\"b\\c ü"));
 
         Assert.Equal("\"a\\\"b\\\\c %C3%BC\"", Assert.Single(server.Requests).Headers["Idempotency-Key"]);
     }

@@ -17,7 +17,8 @@ public sealed class HttpChannelTests
         await using var server = FakeHttpServer.WithResponse("204 No Content");
         var dependencies = NotificationTestData.CreateDependencies(("AUTH", "Bearer xyz"));
 
-        var delivery = await NotificationTestData.TrySendAsync($"type = webhook, url = \"{server.Url}/hook?a=b\", authorization = \"env:AUTH\"", dependencies);
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = webhook, url = \"{server.Url}/hook?a=b\", authorization = \"env:AUTH\"", dependencies);
 
         Assert.Equal(DeliveryResult.Delivered(), delivery);
         var request = Assert.Single(server.Requests);
@@ -51,12 +52,14 @@ public sealed class HttpChannelTests
     [InlineData("http://x.example", "http:\u200b//x.example")]
     [InlineData("snake_case at 20:15:00 on db:5432", "snake_case at 20:15:00 on db:5432")]
     public void Slack_text_renders_markup_in_labels_literally(string title, string expectedText) =>
-        Assert.StartsWith($"*CRITICAL: {expectedText}*\n", FormatChatText("slack", NotificationTestData.Create(title: title)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"*CRITICAL: {expectedText}*\n", FormatChatText("slack", NotificationTestData.Create(title: title)), StringComparison.Ordinal);
 
     [Fact]
     public void Mattermost_text_contains_no_mentions_or_links()
     {
-        var text = FormatChatText("mattermost", NotificationTestData.CreateWithInjectionPayload() with { Title = "[x](http://evil) `@all`" });
+        var text = FormatChatText(
+            "mattermost", NotificationTestData.CreateWithInjectionPayload() with { Title = "[x](http://evil) `@all`" });
 
         Assert.DoesNotContain("@all", text, StringComparison.Ordinal);
         Assert.Contains("\\[x\\]\\(http:\u200b//evil", text, StringComparison.Ordinal);
@@ -80,7 +83,8 @@ public sealed class HttpChannelTests
     [Fact]
     public void Chat_message_does_not_repeat_the_subject_in_the_body()
     {
-        var text = FormatChatText("slack", NotificationTestData.Create(alerts: NotificationTestData.CreateAlert(text: "/var is 93 % full")));
+        var text = FormatChatText(
+            "slack", NotificationTestData.Create(alerts: NotificationTestData.CreateAlert(text: "/var is 93 % full")));
 
         Assert.Equal("*CRITICAL: web-1: /var is 93 % full*\nTo take it on: Tui ack a1", text);
     }
@@ -91,7 +95,11 @@ public sealed class HttpChannelTests
     public async Task Delayed_notification_includes_its_original_timestamp(int minutes, string subject)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK");
-        var dependencies = NotificationTestData.CreateDependencies() with { Clock = new FixedTimeProvider(NotificationTestData.Timestamp.AddMinutes(minutes)) };
+        var dependencies = NotificationTestData.CreateDependencies() with
+        {
+            Clock = new FixedTimeProvider(
+            NotificationTestData.Timestamp.AddMinutes(minutes))
+        };
 
         var delivery = await NotificationTestData.TrySendAsync($"type = webhook, format = slack, url = \"{server.Url}\"", dependencies);
 
@@ -171,7 +179,8 @@ public sealed class HttpChannelTests
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", "{}");
 
-        var delivery = await NotificationTestData.TrySendAsync($"type = ntfy, topic = ops, token = \"env:TOKEN\", url = \"{server.Url}\"", Dependencies);
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = ntfy, topic = ops, token = \"env:TOKEN\", url = \"{server.Url}\"", Dependencies);
 
         Assert.Equal(DeliveryOutcome.Delivered, delivery.Outcome);
         var request = Assert.Single(server.Requests);
@@ -186,7 +195,8 @@ public sealed class HttpChannelTests
     [Fact]
     public void Ntfy_message_is_truncated_to_the_display_limit()
     {
-        var alerts = Enumerable.Range(0, 100).Select(i => NotificationTestData.CreateAlert($"a{i}", new string('ü', 200), new string('€', 500)));
+        var alerts = Enumerable.Range(0, 100)
+            .Select(i => NotificationTestData.CreateAlert($"a{i}", new string('ü', 200), new string('€', 500)));
 
         Assert.InRange(MeasureNtfyBody(NotificationTestData.Create(alerts: [.. alerts])).OfMessage, 3_000, 3_900);
     }
@@ -260,8 +270,11 @@ public sealed class HttpChannelTests
         using var closedPort = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closedPort.Bind(new IPEndPoint(IPAddress.Loopback, 0)); // Reserves the port without listening.
 
-        Assert.Equal(DeliveryResult.Retry("no answer within 1 s"), await NotificationTestData.TrySendAsync($"type = webhook, url = \"{stallingServer.Url}\", timeout = 1s"));
-        Assert.Equal(DeliveryOutcome.Retry, (await NotificationTestData.TrySendAsync($"type = webhook, url = \"{disconnectingServer.Url}\", timeout = 30s")).Outcome);
+        Assert.Equal(DeliveryResult.Retry("no answer within 1 s"), await NotificationTestData.TrySendAsync(
+            $"type = webhook, url = \"{stallingServer.Url}\", timeout = 1s"));
+        Assert.Equal(
+            DeliveryOutcome.Retry,
+            (await NotificationTestData.TrySendAsync($"type = webhook, url = \"{disconnectingServer.Url}\", timeout = 30s")).Outcome);
         var refused = await NotificationTestData.TrySendAsync($"type = webhook, url = \"http://{closedPort.LocalEndPoint}\"");
         Assert.Equal(DeliveryOutcome.Retry, refused.Outcome);
         Assert.Contains("refused", refused.Reason, StringComparison.Ordinal);

@@ -31,7 +31,8 @@ public sealed class IrcChannelTests
         using var listener = await ChannelListener.JoinAsync("#many");
         using var nickOwner = await ChannelListener.JoinAsync("#many", "takenname");
 
-        var delivery = await CreateRealServerReceiver("to = \"#many\", nick = takenname, lines = 6").TrySendAsync(NotificationTestData.CreateWithAlerts(5), CreateDependencies());
+        var delivery = await CreateRealServerReceiver("to = \"#many\", nick = takenname, lines = 6")
+            .TrySendAsync(NotificationTestData.CreateWithAlerts(5), CreateDependencies());
 
         Assert.Equal(DeliveryResult.Delivered(), delivery);
         var messages = await listener.ReadMessagesAsync(6);
@@ -41,9 +42,12 @@ public sealed class IrcChannelTests
     [FactRequires(IrcServerVariable)]
     public async Task Reports_rejections_from_a_real_server()
     {
-        var withoutKey = await CreateRealServerReceiver("to = \"#closed\"").TrySendAsync(NotificationTestData.Create(), CreateDependencies());
-        var wrongPassword = await CreateRealServerReceiver("to = \"#ops\"").TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "wrong"), ("KEY", "ajar")));
-        var withKey = await CreateRealServerReceiver("to = \"#closed\", channel-key = \"env:KEY\"").TrySendAsync(NotificationTestData.Create(), CreateDependencies());
+        var withoutKey = await CreateRealServerReceiver("to = \"#closed\"")
+            .TrySendAsync(NotificationTestData.Create(), CreateDependencies());
+        var wrongPassword = await CreateRealServerReceiver("to = \"#ops\"")
+            .TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies(("PASSWORD", "wrong"), ("KEY", "ajar")));
+        var withKey = await CreateRealServerReceiver("to = \"#closed\", channel-key = \"env:KEY\"")
+            .TrySendAsync(NotificationTestData.Create(), CreateDependencies());
         var unknownNick = await CreateRealServerReceiver("to = ghost").TrySendAsync(NotificationTestData.Create(), CreateDependencies());
 
         Assert.Contains("475", withoutKey.Reason, StringComparison.Ordinal);
@@ -70,7 +74,8 @@ public sealed class IrcChannelTests
         var channel = (IrcChannel)NotificationTestData.ParseReceiver("type = irc, server = x, to = \"#ops\", lines = 8").Channel;
 
         var lines = channel.FormatLines(NotificationTestData.CreateWithAlerts(40));
-        var multibyteLines = channel.FormatLines(NotificationTestData.Create(alerts: NotificationTestData.CreateAlert(text: new string('€', 1_000))));
+        var multibyteLines = channel.FormatLines(
+            NotificationTestData.Create(alerts: NotificationTestData.CreateAlert(text: new string('€', 1_000))));
 
         Assert.Equal(8, lines.Count);
         Assert.Equal("and 34 more", lines[^1]);
@@ -168,7 +173,8 @@ public sealed class IrcChannelTests
 
         for (var notification = 1; notification <= 3; notification++)
         {
-            Assert.Equal(DeliveryResult.Delivered(), await receiver.TrySendAsync(NotificationTestData.Create($"notification-{notification}"), NotificationTestData.CreateDependencies()));
+            Assert.Equal(DeliveryResult.Delivered(), await receiver.TrySendAsync(
+                NotificationTestData.Create($"notification-{notification}"), NotificationTestData.CreateDependencies()));
         }
 
         await receiver.Channel.DisconnectAsync();
@@ -233,7 +239,8 @@ public sealed class IrcChannelTests
         await session.RegisterAsync("monitor", null, IrcSession.EncodeSaslPlain("ann", password), timeout.Token);
     }
 
-    private static Task<DeliveryResult> SendAsync(ScriptedServer server, string extraConfig) => CreateScriptedReceiver(server, extraConfig).TrySendAsync(NotificationTestData.Create(), CreateDependencies());
+    private static Task<DeliveryResult> SendAsync(ScriptedServer server, string extraConfig) =>
+        CreateScriptedReceiver(server, extraConfig).TrySendAsync(NotificationTestData.Create(), CreateDependencies());
 
     private static Receiver CreateScriptedReceiver(ScriptedServer server, string extraConfig) => NotificationTestData.ParseReceiver(
         $"type = irc, tls = off, server = \"127.0.0.1:{server.Port}\", to = \"#ops\", timeout = 30s, {extraConfig}", CreateDependencies());
@@ -242,10 +249,12 @@ public sealed class IrcChannelTests
     {
         var parts = FactRequiresAttribute.GetServerSettings(IrcServerVariable);
         return NotificationTestData.ParseReceiver(
-            $"type = irc, server = \"{parts[0]}\", tls-ca = \"{parts[1]}\", password = \"env:PASSWORD\", stay = 0s, {extraConfig}", CreateDependencies());
+            $"type = irc, server = \"{parts[0]}\", tls-ca = \"{parts[1]}\", password = \"env:PASSWORD\", stay = 0s, {extraConfig}",
+            CreateDependencies());
     }
 
-    private static ChannelDependencies CreateDependencies() => NotificationTestData.CreateDependencies(("PASSWORD", "letmein"), ("KEY", "ajar"));
+    private static ChannelDependencies CreateDependencies() =>
+        NotificationTestData.CreateDependencies(("PASSWORD", "letmein"), ("KEY", "ajar"));
 
     /// <summary>An IRC client that joins a channel on the real server and reads its messages.</summary>
     private sealed class ChannelListener : IDisposable

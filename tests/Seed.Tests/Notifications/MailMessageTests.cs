@@ -16,7 +16,8 @@ public sealed class MailMessageTests
         Assert.Equal("ops@example.org", mail.GetHeader("To"));
         Assert.Equal("Sat, 21 Nov 2026 20:15:00 +0000", mail.GetHeader("Date"));
         Assert.Matches("^<[0-9a-f]{32}@example.org>$", mail.GetHeader("Message-ID"));
-        Assert.Contains("web-1: /var is 93 % full, and full in 3 h at this pace (mountpoint=/var)\n", mail.TextBody, StringComparison.Ordinal);
+        Assert.Contains(
+            "web-1: /var is 93 % full, and full in 3 h at this pace (mountpoint=/var)\n", mail.TextBody, StringComparison.Ordinal);
         Assert.Contains(
             "firing since 2026-11-21 20:10:00 UTC, rule filesystem-full, alert a1, rack=b4", mail.TextBody, StringComparison.Ordinal);
         Assert.Contains("Tui ack a1", mail.TextBody, StringComparison.Ordinal);
@@ -28,7 +29,8 @@ public sealed class MailMessageTests
     [Fact]
     public void Escapes_header_html_and_smtp_injection_in_alert_fields()
     {
-        var bytes = ParsedMail.Serialize(MailMessage.Create(NotificationTestData.CreateWithInjectionPayload(), "monitor@example.org", ["ops@example.org"]));
+        var bytes = ParsedMail.Serialize(
+            MailMessage.Create(NotificationTestData.CreateWithInjectionPayload(), "monitor@example.org", ["ops@example.org"]));
 
         var mail = ParsedMail.Parse(bytes);
         Assert.Equal(
@@ -75,11 +77,13 @@ public sealed class MailMessageTests
         [
             NotificationTestData.Create("i1-1f/ops/0") with { GroupId = "i1" },
             NotificationTestData.Create("i2-1f/ops/0", alerts: NotificationTestData.CreateAlert("a2")) with { GroupId = "i2" },
-            NotificationTestData.Create("i1-1f/ops/1", kind: NotificationKind.Firing, alerts: NotificationTestData.CreateAlert("a3")) with { GroupId = "i1" },
+            NotificationTestData.Create(
+                "i1-1f/ops/1", kind: NotificationKind.Firing, alerts: NotificationTestData.CreateAlert("a3")) with { GroupId = "i1" },
             NotificationTestData.Create("i1-1f/ops/2", kind: NotificationKind.Resolved) with { GroupId = "i1" },
             NotificationTestData.Create("i1-2a/ops/0") with { GroupId = "i1" }, // New data directory; IDs restart.
         ];
-        var mails = notifications.Select((p, i) => CreateSummary(MailMessage.Create(p with { Title = $"title {i}" }, "m@x.y", ["o@x.y"]), i));
+        var mails = notifications.Select(
+            (p, i) => CreateSummary(MailMessage.Create(p with { Title = $"title {i}" }, "m@x.y", ["o@x.y"]), i));
 
         var threads = mails.Thread(ThreadingAlgorithm.References);
 
@@ -90,7 +94,8 @@ public sealed class MailMessageTests
     public void Uses_one_subject_per_alert_group_when_configured()
     {
         string GetSubject(string key, NotificationKind kind) =>
-            ParsedMail.Parse(MailMessage.Create(NotificationTestData.Create(key, kind: kind) with { GroupId = "i1" }, "m@x.y", ["o@x.y"], MailSubject.AlertGroup))
+            ParsedMail.Parse(MailMessage.Create(
+                NotificationTestData.Create(key, kind: kind) with { GroupId = "i1" }, "m@x.y", ["o@x.y"], MailSubject.AlertGroup))
                 .GetHeader("Subject");
 
         Assert.Equal("Alert i1", GetSubject("i1-1f/ops/0", NotificationKind.Firing));
@@ -110,13 +115,15 @@ public sealed class MailMessageTests
     [InlineData(500, 9_500, "and 9,500 more")]
     public void Lists_up_to_500_alerts_and_reports_the_omitted_count(int listedCount, int omittedCount, string? expectedLastLine)
     {
-        var lines = RoundTrip(NotificationTestData.CreateWithAlerts(listedCount) with { TruncatedAlerts = omittedCount }).TextBody.Split('\n');
+        var lines = RoundTrip(NotificationTestData.CreateWithAlerts(listedCount) with { TruncatedAlerts = omittedCount })
+            .TextBody.Split('\n');
 
         Assert.Equal(listedCount, lines.Count(l => l.StartsWith("node-00", StringComparison.Ordinal)));
         Assert.Equal(expectedLastLine, lines.SingleOrDefault(l => l.Contains("more", StringComparison.Ordinal)));
     }
 
-    private static ParsedMail RoundTrip(Notification notification) => ParsedMail.Parse(MailMessage.Create(notification, "m@x.y", ["o@x.y"]));
+    private static ParsedMail RoundTrip(Notification notification) =>
+        ParsedMail.Parse(MailMessage.Create(notification, "m@x.y", ["o@x.y"]));
 
     private static MessageSummary CreateSummary(MimeMessage mail, int index)
     {

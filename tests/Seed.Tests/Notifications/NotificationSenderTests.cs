@@ -121,7 +121,8 @@ public sealed class NotificationSenderTests : TestKit
     [Fact]
     public void Drops_a_rejected_notification_and_marks_the_receiver_as_failed()
     {
-        SetReceivers(("mail", new FakeChannel { Handler = p => p.Key == "bad" ? DeliveryResult.Rejected("550 no such user") : DeliveryResult.Delivered() }));
+        SetReceivers(("mail",
+            new FakeChannel { Handler = p => p.Key == "bad" ? DeliveryResult.Rejected("550 no such user") : DeliveryResult.Delivered() }));
         Send("bad");
         Assert.Equal("550 no such user", _alerts.FishForMessage<ReceiverFailed>(_ => true).Error);
         Assert.Equal(new NotificationEnded("bad", "mail", false, "550 no such user"), ExpectCompleted("bad"));
@@ -188,7 +189,8 @@ public sealed class NotificationSenderTests : TestKit
 
     private void WaitUntil(Func<bool> condition) => AwaitCondition(condition, WaitTimeout);
 
-    private void Send(string key, string receiver = "mail") => _sender.Tell(new SendNotification(NotificationTestData.Create(key, receiver)), _alerts.Ref);
+    private void Send(string key, string receiver = "mail") =>
+        _sender.Tell(new SendNotification(NotificationTestData.Create(key, receiver)), _alerts.Ref);
 
     private NotificationEnded ExpectCompleted(string key) => _alerts.FishForMessage<NotificationEnded>(e => e.Key == key, WaitTimeout);
 

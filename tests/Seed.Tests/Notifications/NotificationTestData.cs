@@ -46,11 +46,13 @@ internal static class NotificationTestData
     public static ReceiverSet ParseReceivers(string text, ChannelDependencies? dependencies = null) =>
         ReceiverSet.Read(HoconReader.Read(text, "rules.conf"), dependencies ?? CreateDependencies());
 
-    public static Receiver ParseReceiver(string config, ChannelDependencies? dependencies = null) => ParseReceivers($"it {{ {config} }}", dependencies).ByName["it"];
+    public static Receiver ParseReceiver(string config, ChannelDependencies? dependencies = null) =>
+        ParseReceivers($"it {{ {config} }}", dependencies).ByName["it"];
 
     /// <summary>Parses the receiver configuration and makes a single delivery attempt.</summary>
-    public static Task<DeliveryResult> TrySendAsync(string config, ChannelDependencies? dependencies = null, Notification? notification = null) =>
-        ParseReceiver(config, dependencies).TrySendAsync(notification ?? Create(), dependencies ?? CreateDependencies());
+    public static Task<DeliveryResult> TrySendAsync(
+        string config, ChannelDependencies? dependencies = null, Notification? notification = null) =>
+            ParseReceiver(config, dependencies).TrySendAsync(notification ?? Create(), dependencies ?? CreateDependencies());
 
     public static ChannelDependencies CreateDependencies(params (string Name, string Value)[] variables)
     {

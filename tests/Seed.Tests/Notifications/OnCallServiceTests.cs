@@ -23,7 +23,8 @@ public sealed class OnCallServiceTests
     public void Resolves_an_open_alert_during_quiet_hours_without_a_later_summary(string type)
     {
         var scenario = CreateScenario($"type = {type}, quiet {{ from = \"22:00\", to = \"07:00\" }}").AddNodes("x", "y");
-        scenario.StepClock(new DateTimeOffset(2026, 3, 1, 21, 50, 0, TimeSpan.Zero) - DateTimeOffset.FromUnixTimeMilliseconds(scenario.WallMs));
+        scenario.StepClock(
+            new DateTimeOffset(2026, 3, 1, 21, 50, 0, TimeSpan.Zero) - DateTimeOffset.FromUnixTimeMilliseconds(scenario.WallMs));
         scenario.SetDiskUsage("x", 0.95).Advance(900, stepMs: 1000).SetDiskUsage("y", 0.95).Advance(60);
 
         scenario.SetDiskUsage("x", 0.1).SetDiskUsage("y", 0.1).Advance(5);
@@ -41,7 +42,8 @@ public sealed class OnCallServiceTests
     {
         await using var server = FakeHttpServer.WithResponse("202 Accepted", "{}");
         var scenario = CreateScenario($"type = pagerduty, url = \"{server.Url}\"").AddNodes("x");
-        scenario.SetDiskUsage("x", 0.95).Advance(5).SetNodeState("x", AvailabilityUnreachable).Advance(40).Restart(TimeSpan.Zero, fromSnapshot);
+        scenario.SetDiskUsage("x", 0.95).Advance(5).SetNodeState("x", AvailabilityUnreachable).Advance(40)
+            .Restart(TimeSpan.Zero, fromSnapshot);
         scenario.SetNodeState("x", AvailabilityUp).SetDiskUsage("x", 0.1).Advance(5);
 
         var key = await SendAllAsync(scenario);
@@ -88,7 +90,8 @@ public sealed class OnCallServiceTests
     {
         foreach (var planned in scenario.Notifications)
         {
-            var delivery = await scenario.Rules.Channels.ByName["ops"].TrySendAsync(NotificationBuilder.Build(planned, scenario.EngineState), Dependencies);
+            var delivery = await scenario.Rules.Channels.ByName["ops"].TrySendAsync(
+                NotificationBuilder.Build(planned, scenario.EngineState), Dependencies);
             Assert.Equal(DeliveryOutcome.Delivered, delivery.Outcome);
         }
 

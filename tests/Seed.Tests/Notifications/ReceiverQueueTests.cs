@@ -32,11 +32,19 @@ public sealed class ReceiverQueueTests
         {
             now += TimeSpan.FromHours(1);
             Assert.NotNull(_queue.StartNextAttempt(now));
-            events.Add(_queue.CompleteAttempt(i < 5 ? RetryableFailure : DeliveryResult.Delivered(), now, NotificationTestData.Timestamp + now, 0.5).Event);
+            events.Add(_queue.CompleteAttempt(
+                i < 5 ? RetryableFailure : DeliveryResult.Delivered(), now, NotificationTestData.Timestamp + now, 0.5).Event);
         }
 
         Assert.Equal(
-            [null, null, new ReceiverFailed("mail", "refused", NotificationTestData.Timestamp.AddHours(1)), null, null, new ReceiverRecovered("mail")], events);
+            [
+                null,
+                null,
+                new ReceiverFailed("mail", "refused", NotificationTestData.Timestamp.AddHours(1)),
+                null,
+                null,
+                new ReceiverRecovered("mail"),
+            ], events);
     }
 
     [Fact]
@@ -69,7 +77,8 @@ public sealed class ReceiverQueueTests
     public void Failing_notification_blocks_only_later_notifications_for_the_same_alert()
     {
         _queue.Add(NotificationTestData.Create("bad", alerts: NotificationTestData.CreateAlert("a1")), TimeSpan.Zero);
-        _queue.Add(NotificationTestData.Create("resolved", kind: NotificationKind.Resolved, alerts: NotificationTestData.CreateAlert("a1")), TimeSpan.Zero);
+        _queue.Add(NotificationTestData.Create(
+            "resolved", kind: NotificationKind.Resolved, alerts: NotificationTestData.CreateAlert("a1")), TimeSpan.Zero);
         _queue.Add(NotificationTestData.Create("other", alerts: NotificationTestData.CreateAlert("a2")), TimeSpan.Zero);
 
         Assert.Equal("bad", _queue.StartNextAttempt(TimeSpan.Zero)!.Key);
@@ -89,7 +98,8 @@ public sealed class ReceiverQueueTests
         _queue.CompleteAttempt(RetryableFailure, TimeSpan.Zero, NotificationTestData.Timestamp, 0.5);
         _queue.ResetBackoff();
         Assert.NotNull(_queue.StartNextAttempt(TimeSpan.Zero));
-        Assert.Null(_queue.CompleteAttempt(RetryableFailure, Policy.MaxRetryDuration - TimeSpan.FromSeconds(1), NotificationTestData.Timestamp, 0.5).Completed);
+        Assert.Null(_queue.CompleteAttempt(
+            RetryableFailure, Policy.MaxRetryDuration - TimeSpan.FromSeconds(1), NotificationTestData.Timestamp, 0.5).Completed);
         _queue.ResetBackoff();
         _queue.StartNextAttempt(Policy.MaxRetryDuration);
 
@@ -112,7 +122,8 @@ public sealed class ReceiverQueueTests
                 var queue = new ReceiverQueue(Policy);
                 for (var i = 0; i < alerts.Length; i++)
                 {
-                    queue.Add(NotificationTestData.Create($"k{i:d4}", alerts: NotificationTestData.CreateAlert($"a{alerts[i] % 3}")), TimeSpan.Zero);
+                    queue.Add(NotificationTestData.Create(
+                        $"k{i:d4}", alerts: NotificationTestData.CreateAlert($"a{alerts[i] % 3}")), TimeSpan.Zero);
                 }
 
                 var completed = new List<Notification>();
@@ -122,7 +133,13 @@ public sealed class ReceiverQueueTests
                     now += TimeSpan.FromMinutes(15);
                     Assert.NotNull(queue.StartNextAttempt(now));
                     var outcome = i < outcomes.Length ? outcomes[i] % 3 : 0;
-                    var delivery = outcome switch { 0 => DeliveryResult.Delivered(), 1 => RetryableFailure, _ => DeliveryResult.Rejected("no") };
+                    var delivery = outcome switch
+                    {
+                        0 => DeliveryResult.Delivered(),
+                        1 => RetryableFailure,
+                        _ =>
+                        DeliveryResult.Rejected("no")
+                    };
                     if (queue.CompleteAttempt(delivery, now, NotificationTestData.Timestamp, 0.5).Completed is { } notification)
                     {
                         completed.Add(notification);
@@ -132,7 +149,8 @@ public sealed class ReceiverQueueTests
                 Assert.Equal(alerts.Length, completed.Select(p => p.Key).Distinct().Count());
                 foreach (var alertNotifications in completed.GroupBy(p => p.Alerts[0].Id))
                 {
-                    Assert.Equal(alertNotifications.Select(p => p.Key).Order(StringComparer.Ordinal), alertNotifications.Select(p => p.Key));
+                    Assert.Equal(
+                        alertNotifications.Select(p => p.Key).Order(StringComparer.Ordinal), alertNotifications.Select(p => p.Key));
                 }
             }));
 }

@@ -71,7 +71,8 @@ internal sealed class ScriptedServer : IAsyncDisposable
 
         public int ConnectionNumber => connectionNumber;
 
-        public async Task<string> ReceiveAsync() => await _reader.ReadLineAsync(cancellationToken) ?? throw new IOException("the other side left");
+        public async Task<string> ReceiveAsync() =>
+            await _reader.ReadLineAsync(cancellationToken) ?? throw new IOException("the other side left");
 
         /// <summary>Reads a body whose length is given in UTF-8 bytes.</summary>
         public async Task<string> ReceiveAsync(int length)
@@ -79,7 +80,9 @@ internal sealed class ScriptedServer : IAsyncDisposable
             var (text, buffer) = (new StringBuilder(), new char[1]);
             while (length > 0)
             {
-                _ = await _reader.ReadAsync(buffer, cancellationToken) == 1 ? text.Append(buffer) : throw new IOException("the other side left");
+                _ = await _reader.ReadAsync(buffer, cancellationToken) == 1
+                    ? text.Append(buffer)
+                    : throw new IOException("the other side left");
                 length -= buffer[0] < 0x80 ? 1 : buffer[0] < 0x800 || char.IsSurrogate(buffer[0]) ? 2 : 3;
             }
 
@@ -93,7 +96,8 @@ internal sealed class ScriptedServer : IAsyncDisposable
             await using var tls = new SslStream(stream, leaveInnerStreamOpen: true);
             try
             {
-                await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = certificate }, cancellationToken);
+                await tls.AuthenticateAsServerAsync(
+                    new SslServerAuthenticationOptions { ServerCertificate = certificate }, cancellationToken);
             }
             catch (AuthenticationException e)
             {

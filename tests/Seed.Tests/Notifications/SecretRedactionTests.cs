@@ -19,7 +19,8 @@ public sealed class SecretRedactionTests
         await using var server = FakeHttpServer.WithResponse("401 Unauthorized", $"rejected {echoed} today");
         var dependencies = NotificationTestData.CreateDependencies(("TOKEN", secret));
 
-        var delivery = await NotificationTestData.TrySendAsync($"type = pagerduty, key = \"env:TOKEN\", url = \"{server.Url}\"", dependencies);
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = pagerduty, key = \"env:TOKEN\", url = \"{server.Url}\"", dependencies);
 
         Assert.Equal("the server answered 401: rejected *** today", delivery.Reason);
     }
@@ -38,7 +39,8 @@ public sealed class SecretRedactionTests
     [Fact]
     public void Omits_the_path_of_an_invalid_url_from_the_error()
     {
-        var error = Assert.Throws<HoconException>(() => NotificationTestData.ParseReceiver("type = webhook, url = \"htps://chat.example/hooks/t0ken\""));
+        var error = Assert.Throws<HoconException>(
+            () => NotificationTestData.ParseReceiver("type = webhook, url = \"htps://chat.example/hooks/t0ken\""));
 
         Assert.Contains("receivers.it.url is \"htps://chat.example/…\"; it must be", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("t0ken", error.Message, StringComparison.Ordinal);

@@ -6,7 +6,8 @@ namespace ClusterMonitor.Seed.Tests.Notifications;
 public sealed class ServiceChannelTests
 {
     private const string Link = "https://monitor.example/alerts?id=a1";
-    private static readonly ChannelDependencies Dependencies = NotificationTestData.CreateDependencies(("TOKEN", "s3cret"), ("USER", "u-1"));
+    private static readonly ChannelDependencies Dependencies = NotificationTestData.CreateDependencies(
+        ("TOKEN", "s3cret"), ("USER", "u-1"));
 
     private static readonly Notification ResolvedNotification = NotificationTestData.Create("i1-5/ops/2", kind: NotificationKind.Resolved);
 
@@ -19,7 +20,8 @@ public sealed class ServiceChannelTests
     [InlineData("matrix, token = \"env:TOKEN\", room = \"!r:example.org\"", int.MaxValue, 65_536)]
     [InlineData("pagerduty, key = \"env:TOKEN\"", int.MaxValue, 512 * 1024)]
     [InlineData("opsgenie, key = \"env:TOKEN\"", 15_000, int.MaxValue)]
-    public async Task Largest_message_stays_within_service_limits_for_multibyte_and_escaped_text(string type, int maxTextLength, int maxBodyBytes)
+    public async Task Largest_message_stays_within_service_limits_for_multibyte_and_escaped_text(
+        string type, int maxTextLength, int maxBodyBytes)
     {
         foreach (var word in new[] { "Привет_", "磁盘快满了", "🔥\"\n<&*" })
         {
@@ -27,7 +29,8 @@ public sealed class ServiceChannelTests
             var text = string.Concat(Enumerable.Repeat(word, 100));
             var alerts = Enumerable.Range(0, 500).Select(i => NotificationTestData.CreateAlert($"a{i}", $"node-{i}", text)).ToArray();
 
-            await NotificationTestData.ParseReceiver($"type = {type}, url = \"{server.Url}\"", Dependencies).TrySendAsync(NotificationTestData.Create(title: text, alerts: alerts), Dependencies);
+            await NotificationTestData.ParseReceiver($"type = {type}, url = \"{server.Url}\"", Dependencies)
+                .TrySendAsync(NotificationTestData.Create(title: text, alerts: alerts), Dependencies);
 
             var body = Assert.Single(server.Requests).Body;
             Assert.InRange(Encoding.UTF8.GetByteCount(body), 1_500, maxBodyBytes);
@@ -40,7 +43,8 @@ public sealed class ServiceChannelTests
     public async Task Discord_edits_the_first_message_and_posts_a_new_one_on_resolve()
     {
         await using var discord = new FakeHttpServer((_, requestNumber) => ("200 OK", $$"""{"id":"{{requestNumber}}","content":"…"}"""));
-        var receiver = NotificationTestData.ParseReceiver($"type = discord, url = \"{discord.Url}/api/webhooks/7/abc?thread_id=9\"", Dependencies);
+        var receiver = NotificationTestData.ParseReceiver(
+            $"type = discord, url = \"{discord.Url}/api/webhooks/7/abc?thread_id=9\"", Dependencies);
 
         var first = await receiver.TrySendAsync(NotificationTestData.Create("i1-5/ops/1") with { Link = Link }, Dependencies);
         await receiver.TrySendAsync(ResolvedNotification with { FirstMessageId = first.MessageId }, Dependencies);
@@ -65,7 +69,8 @@ public sealed class ServiceChannelTests
             : ("200 OK", """{"id":"2"}"""));
         var receiver = NotificationTestData.ParseReceiver($"type = discord, url = \"{discord.Url}\"");
 
-        var delivery = await receiver.TrySendAsync(ResolvedNotification with { FirstMessageId = $"{receiver.Channel.Destination}: 1" }, Dependencies);
+        var delivery = await receiver.TrySendAsync(
+            ResolvedNotification with { FirstMessageId = $"{receiver.Channel.Destination}: 1" }, Dependencies);
 
         Assert.Equal((DeliveryOutcome.Delivered, 2), (delivery.Outcome, discord.Requests.Count));
     }
@@ -93,7 +98,8 @@ public sealed class ServiceChannelTests
         var queue = new ReceiverQueue(RetryPolicy.Default);
         queue.Add(NotificationTestData.Create(), TimeSpan.Zero);
 
-        var delivery = await NotificationTestData.TrySendAsync($"type = discord, url = \"{discord.Url}\"", notification: queue.StartNextAttempt(TimeSpan.Zero));
+        var delivery = await NotificationTestData.TrySendAsync(
+            $"type = discord, url = \"{discord.Url}\"", notification: queue.StartNextAttempt(TimeSpan.Zero));
 
         Assert.IsType<ReceiverFailed>(queue.CompleteAttempt(delivery, TimeSpan.Zero, NotificationTestData.Timestamp, 0.5).Event);
         Assert.Null(queue.StartNextAttempt(TimeSpan.FromMinutes(59)));
@@ -106,9 +112,11 @@ public sealed class ServiceChannelTests
     {
         // The fake server derives the event ID from the transaction ID, because Matrix deduplicates requests by transaction ID.
         await using var matrix = new FakeHttpServer((r, _) => ("200 OK", $$"""{"event_id":"${{r.Target.Split('/')[^1]}}"}"""));
-        var receiver = NotificationTestData.ParseReceiver($"type = matrix, token = \"env:TOKEN\", room = \"!r:example.org\", url = \"{matrix.Url}/\"", Dependencies);
+        var receiver = NotificationTestData.ParseReceiver(
+            $"type = matrix, token = \"env:TOKEN\", room = \"!r:example.org\", url = \"{matrix.Url}/\"", Dependencies);
 
-        var first = await receiver.TrySendAsync(NotificationTestData.Create("i1-5/ops/1", title: "@ann:example.org <b>") with { Link = Link }, Dependencies);
+        var first = await receiver.TrySendAsync(
+            NotificationTestData.Create("i1-5/ops/1", title: "@ann:example.org <b>") with { Link = Link }, Dependencies);
         await receiver.TrySendAsync(ResolvedNotification with { FirstMessageId = first.MessageId }, Dependencies);
 
         var (firingRequest, resolvedRequest) = (matrix.Requests[0], matrix.Requests[1]);
@@ -119,7 +127,8 @@ public sealed class ServiceChannelTests
         Assert.StartsWith("<code>CRITICAL: @ann:example.org &lt;b&gt;</code>", html, StringComparison.Ordinal);
         Assert.Equal("{}", firingRequest.Json.GetProperty("m.mentions").GetRawText());
         Assert.False(firingRequest.Json.TryGetProperty("m.relates_to", out _));
-        Assert.Equal("$i1-5-ops-1", resolvedRequest.Json.GetProperty("m.relates_to").GetProperty("m.in_reply_to").GetProperty("event_id").GetString());
+        Assert.Equal("$i1-5-ops-1", resolvedRequest.Json.GetProperty("m.relates_to").GetProperty("m.in_reply_to").GetProperty("event_id")
+            .GetString());
     }
 
     [Fact]
@@ -162,7 +171,9 @@ public sealed class ServiceChannelTests
         await using var pushover = FakeHttpServer.WithResponse("200 OK", """{"status":1}""");
         var receiver = CreatePushoverReceiver(pushover);
 
-        await receiver.TrySendAsync(NotificationTestData.Create("i1-5/ops/1", alerts: [.. NotificationTestData.CreateWithAlerts(500).Alerts]) with { Link = Link }, Dependencies);
+        await receiver.TrySendAsync(NotificationTestData.Create(
+            "i1-5/ops/1", alerts: [.. NotificationTestData.CreateWithAlerts(500).Alerts]) with
+        { Link = Link }, Dependencies);
         await receiver.TrySendAsync(ResolvedNotification, Dependencies);
 
         Assert.Equal(
@@ -190,7 +201,8 @@ public sealed class ServiceChannelTests
     public async Task PagerDuty_triggers_and_resolves_with_the_same_dedup_key()
     {
         await using var pagerDuty = FakeHttpServer.WithResponse("202 Accepted", """{"status":"success"}""");
-        var receiver = NotificationTestData.ParseReceiver($"type = pagerduty, key = \"env:TOKEN\", url = \"{pagerDuty.Url}\"", Dependencies);
+        var receiver = NotificationTestData.ParseReceiver(
+            $"type = pagerduty, key = \"env:TOKEN\", url = \"{pagerDuty.Url}\"", Dependencies);
 
         await receiver.TrySendAsync(NotificationTestData.Create("i1-5/ops/1") with { Link = Link }, Dependencies);
         await receiver.TrySendAsync(ResolvedNotification, Dependencies);
@@ -211,7 +223,8 @@ public sealed class ServiceChannelTests
     public async Task Opsgenie_closes_the_alert_by_its_alias()
     {
         await using var opsgenie = FakeHttpServer.WithResponse("202 Accepted", """{"result":"Request will be processed"}""");
-        var receiver = NotificationTestData.ParseReceiver($"type = opsgenie, key = \"env:TOKEN\", url = \"{opsgenie.Url}/jsm/ops/integration\"", Dependencies);
+        var receiver = NotificationTestData.ParseReceiver(
+            $"type = opsgenie, key = \"env:TOKEN\", url = \"{opsgenie.Url}/jsm/ops/integration\"", Dependencies);
 
         await receiver.TrySendAsync(NotificationTestData.Create("i1-5/ops/1", title: new string('x', 200)), Dependencies);
         await receiver.TrySendAsync(ResolvedNotification, Dependencies);

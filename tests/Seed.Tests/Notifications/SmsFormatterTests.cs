@@ -7,7 +7,8 @@ public sealed class SmsFormatterTests
     [Fact]
     public void Fits_two_GSM7_segments_and_truncates_with_an_ASCII_ellipsis()
     {
-        var text = SmsFormatter.Format(NotificationTestData.Create(title: "web-1: " + new string('x', 190), alerts: NotificationTestData.CreateAlert(text: new string('y', 60))), 306);
+        var text = SmsFormatter.Format(NotificationTestData.Create(
+            title: "web-1: " + new string('x', 190), alerts: NotificationTestData.CreateAlert(text: new string('y', 60))), 306);
         Assert.InRange(text.Length, 250, 306);
 
         var truncated = SmsFormatter.Format(NotificationTestData.Create(title: new string('x', 400)), 153);
@@ -32,7 +33,9 @@ public sealed class SmsFormatterTests
     [Fact]
     public void Applies_UCS2_segment_limits_to_non_GSM7_text()
     {
-        Assert.InRange(SmsFormatter.Format(NotificationTestData.Create(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 306).Length, 120, 134);
-        Assert.InRange(SmsFormatter.Format(NotificationTestData.Create(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 160).Length, 60, 70);
+        Assert.InRange(SmsFormatter.Format(NotificationTestData.Create(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 306)
+            .Length, 120, 134);
+        Assert.InRange(SmsFormatter.Format(NotificationTestData.Create(title: string.Concat(Enumerable.Repeat("диск полон ", 18))), 160)
+            .Length, 60, 70);
     }
 }

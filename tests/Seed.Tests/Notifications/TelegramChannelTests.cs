@@ -26,7 +26,8 @@ public sealed class TelegramChannelTests
         await using var telegram = new FakeTelegramServer();
         var otherChatMessageId = "Telegram chat -5 by https://api.telegram.org: 41";
 
-        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.Create() with { FirstMessageId = otherChatMessageId }, Dependencies);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies)
+            .TrySendAsync(NotificationTestData.Create() with { FirstMessageId = otherChatMessageId }, Dependencies);
 
         Assert.Equal("", Assert.Single(telegram.Messages).ReplyToId);
     }
@@ -36,8 +37,10 @@ public sealed class TelegramChannelTests
     {
         await using var telegram = new FakeTelegramServer();
 
-        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.CreateWithInjectionPayload(), Dependencies);
-        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.CreateWithAlerts(500) with { Link = "http://monitor:8080/alerts?id=i1" }, Dependencies);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies)
+            .TrySendAsync(NotificationTestData.CreateWithInjectionPayload(), Dependencies);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies)
+            .TrySendAsync(NotificationTestData.CreateWithAlerts(500) with { Link = "http://monitor:8080/alerts?id=i1" }, Dependencies);
 
         Assert.All(telegram.Messages, message =>
         {
@@ -54,7 +57,8 @@ public sealed class TelegramChannelTests
         await using var telegram = new FakeTelegramServer();
         var link = "https://monitor.example/alerts?id=a1";
 
-        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.Create() with { Link = link }, Dependencies);
+        await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies)
+            .TrySendAsync(NotificationTestData.Create() with { Link = link }, Dependencies);
 
         var body = Assert.Single(telegram.Messages).Body;
         var button = body.GetProperty("reply_markup").GetProperty("inline_keyboard")[0][0];
@@ -69,7 +73,8 @@ public sealed class TelegramChannelTests
         var longText = string.Concat(Enumerable.Repeat("🔥<&", 100));
         var alerts = Enumerable.Range(0, 100).Select(i => NotificationTestData.CreateAlert($"a{i}", $"node-{i}", longText)).ToArray();
 
-        var delivery = await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies).TrySendAsync(NotificationTestData.Create(title: longText, alerts: alerts), Dependencies);
+        var delivery = await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies)
+            .TrySendAsync(NotificationTestData.Create(title: longText, alerts: alerts), Dependencies);
 
         Assert.Equal(DeliveryOutcome.Delivered, delivery.Outcome);
         var text = Assert.Single(telegram.Messages).Body.GetProperty("text").GetString()!;
@@ -83,11 +88,13 @@ public sealed class TelegramChannelTests
         await using var telegram = new FakeTelegramServer { RetryAfterSeconds = 37 };
         var rateLimited = await NotificationTestData.TrySendAsync(telegram.ReceiverConfig, Dependencies);
         telegram.RetryAfterSeconds = 0;
-        var unknownChat = await NotificationTestData.TrySendAsync(telegram.ReceiverConfig.Replace(FakeTelegramServer.ChatId, "@ops_room", StringComparison.Ordinal), Dependencies);
+        var unknownChat = await NotificationTestData.TrySendAsync(
+            telegram.ReceiverConfig.Replace(FakeTelegramServer.ChatId, "@ops_room", StringComparison.Ordinal), Dependencies);
 
         Assert.Equal(
             DeliveryResult.Retry("the server answered 429: Too Many Requests: retry after 37", TimeSpan.FromSeconds(37)),
             rateLimited with { RestrictedReason = null });
-        Assert.Equal(DeliveryResult.Retry("the server answered 400: Bad Request: chat not found"), unknownChat with { RestrictedReason = null });
+        Assert.Equal(
+            DeliveryResult.Retry("the server answered 400: Bad Request: chat not found"), unknownChat with { RestrictedReason = null });
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net.Sockets;
 
 namespace ClusterMonitor.Seed.Tests.Outputs;
 
@@ -43,7 +42,8 @@ internal sealed class FakeAmqpBroker : IAsyncDisposable
 
     private static byte[] EncodeShortString(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
 
-    private static byte[] EncodeMethod(int classId, int method, params byte[] arguments) => [.. EncodeInt16(classId), .. EncodeInt16(method), .. arguments];
+    private static byte[] EncodeMethod(int classId, int method, params byte[] arguments) =>
+        [.. EncodeInt16(classId), .. EncodeInt16(method), .. arguments];
 
     private static byte[] EncodeClose(int classId, int method, int code, string text) =>
         EncodeMethod(classId, method, [.. EncodeInt16(code), .. EncodeShortString(text), .. EncodeInt32(0)]);

@@ -41,7 +41,8 @@ internal sealed class FakeOtlpCollector(Func<int, HttpContext, (int Status, byte
         var headers = context.Request.Headers;
         var encoding = headers.ContentEncoding.ToString();
         using var body = new MemoryStream();
-        await (encoding == "gzip" ? new GZipStream(context.Request.Body, CompressionMode.Decompress) : context.Request.Body).CopyToAsync(body);
+        await (encoding == "gzip" ? new GZipStream(context.Request.Body, CompressionMode.Decompress) : context.Request.Body).CopyToAsync(
+            body);
         Assert.Equal("application/x-protobuf", context.Request.ContentType);
         var metrics = ExportMetricsServiceRequest.Parser.ParseFrom(body.ToArray());
         _requests.Enqueue(new RecordedExportRequest(context.Request.Path.Value!, encoding, headers.Authorization.ToString(), metrics));

@@ -44,8 +44,9 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
         var request = Assert.Single(OtlpMetrics.CreateRequests(
             [new OutputSample(new NodeIdentity { Name = "web-1", BootedMs = 1_000, StartedMs = 5_000 }, sampled, null)]));
         var lines = request.ResourceMetrics[0].ScopeMetrics[0].Metrics.SelectMany(m => (m.Sum?.DataPoints ?? m.Gauge.DataPoints)
-            .Select(p => $"{m.Name}{{{string.Join(",", p.Attributes.Select(a => $"{a.Key}={FormatValue(a.Value)}"))}}} {p.AsDouble} {m.Unit} "
-                + $"{(m.Sum is not { } sum ? "gauge" : sum.IsMonotonic ? "counter" : "sum")} from {p.StartTimeUnixNano / 1_000_000}"));
+            .Select(
+                p => $"{m.Name}{{{string.Join(",", p.Attributes.Select(a => $"{a.Key}={FormatValue(a.Value)}"))}}} {p.AsDouble} {m.Unit} "
+                    + $"{(m.Sum is not { } sum ? "gauge" : sum.IsMonotonic ? "counter" : "sum")} from {p.StartTimeUnixNano / 1_000_000}"));
         Assert.Equal(
             [
                 "system.cpu.utilization{cpu.logical_number=0,cpu.mode=user} 0.25 1 gauge from 0",
@@ -58,7 +59,8 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
             ],
             lines);
 
-        static string FormatValue(AnyValue value) => value.ValueCase == AnyValue.ValueOneofCase.IntValue ? $"{value.IntValue}" : value.StringValue;
+        static string FormatValue(AnyValue value) =>
+            value.ValueCase == AnyValue.ValueOneofCase.IntValue ? $"{value.IntValue}" : value.StringValue;
     }
 
     [Theory]
@@ -157,7 +159,8 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
     public async Task Logs_the_rejected_data_point_count_of_a_partial_success()
     {
         var partialSuccess = new ExportMetricsPartialSuccess { RejectedDataPoints = 3, ErrorMessage = "out of order" };
-        await using var server = new FakeOtlpCollector((_, _) => (200, new ExportMetricsServiceResponse { PartialSuccess = partialSuccess }.ToByteArray()));
+        await using var server = new FakeOtlpCollector(
+            (_, _) => (200, new ExportMetricsServiceResponse { PartialSuccess = partialSuccess }.ToByteArray()));
         var log = await RunAsync(server, "", () => server.Requests.Count >= 2);
         Assert.EndsWith("it refused 3 values: out of order", Assert.Single(log), StringComparison.Ordinal);
     }
@@ -171,7 +174,8 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
         var config = HoconReader.Read($"url = \"{url}\", samples = 1s, {extraConfig}", "seed.conf");
         var kind = OtlpOutput.FromConfig(new ReceiverFields("a", config), channels);
         var eventSources = new OutputEventSources(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody);
-        var dependencies = new OutputDependencies(_source, eventSources, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), channels)
+        var dependencies = new OutputDependencies(
+            _source, eventSources, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), channels)
         {
             Log = (_, text) => log.Enqueue(text),
         };

@@ -161,7 +161,8 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
             lock (_lock)
             {
                 return _changes.Select(c => (Subject: $"node:{c.NodeId}", Text: $"node.{c.To.Word()}.{c.Name}"))
-                    .Concat(_alertEvents.Select(s => s.Split(' ')).Select(s => (Subject: $"alert:{s[0]}", Text: $"alert.{s[1]}.warning.r.n")))
+                    .Concat(
+                        _alertEvents.Select(s => s.Split(' ')).Select(s => (Subject: $"alert:{s[0]}", Text: $"alert.{s[1]}.warning.r.n")))
                     .GroupBy(t => t.Subject)
                     .ToDictionary(g => g.Key, g => g.Select(t => t.Text).ToList());
             }

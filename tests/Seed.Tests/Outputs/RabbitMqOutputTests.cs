@@ -45,7 +45,8 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
     {
         await using var broker = new FakeAmqpBroker { DeniesQueues = true };
 
-        var error = await Assert.ThrowsAsync<OutputException>(() => CreateOutput(broker).TestAsync(new SecretRedactor(_ => null), CancellationToken.None));
+        var error = await Assert.ThrowsAsync<OutputException>(
+            () => CreateOutput(broker).TestAsync(new SecretRedactor(_ => null), CancellationToken.None));
 
         Assert.Contains("ACCESS_REFUSED", error.Message, StringComparison.Ordinal);
     }
@@ -64,7 +65,12 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
         source.Tell(new NodeSampled("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals()), null);
         var eventSource = Sys.ActorOf(Props.Create(() => new EmptyEventSource()));
         var dependencies = new OutputDependencies(
-            source, new OutputEventSources(eventSource, eventSource, eventSource), ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), s_channelDependencies)
+            source,
+            new OutputEventSources(eventSource, eventSource, eventSource),
+            ActorRefs.Nobody,
+            ActorRefs.Nobody,
+            OutputCheckpoints.CreateStore(_folder),
+            s_channelDependencies)
         {
             Log = (_, text) => _log.Enqueue(text),
         };

@@ -18,8 +18,11 @@ public sealed class ComponentUptimeTests
     [InlineData(ServiceState.Maintenance, 2, AvailabilityUp, AvailabilityExpectedOff)]
     [InlineData(ServiceState.Unknown, 1, AvailabilityUnknown, AvailabilityDown)]
     [InlineData(ServiceState.Unknown, 1)]
-    public void Component_state_depends_on_node_states_and_the_required_node_count(ServiceState expected, int minUp, params AvailabilityState[] nodes) =>
-        Assert.Equal(expected, ComponentUptime.BuildHistory(nodes.Select(state => new StateInterval(state, 0, HourMs, "")), minUp, HourMs).GetCurrentState());
+    public void Component_state_depends_on_node_states_and_the_required_node_count(
+        ServiceState expected, int minUp, params AvailabilityState[] nodes) =>
+            Assert.Equal(
+                expected, ComponentUptime.BuildHistory(nodes.Select(state => new StateInterval(state, 0, HourMs, "")), minUp, HourMs)
+                    .GetCurrentState());
 
     [Fact]
     public void Outage_lasts_until_enough_nodes_are_up_again()
@@ -37,7 +40,8 @@ public sealed class ComponentUptimeTests
     [Fact]
     public void Initial_node_setup_does_not_count_as_an_outage()
     {
-        var history = ReadHistory(Shop, 4, CreateTimeline("a", "web", (2, AvailabilityUp)), CreateTimeline("b", "web", (3, AvailabilityUp)));
+        var history = ReadHistory(
+            Shop, 4, CreateTimeline("a", "web", (2, AvailabilityUp)), CreateTimeline("b", "web", (3, AvailabilityUp)));
         Assert.Empty(history.Spells);
         Assert.Equal((2 * HourMs, 1.0), (history.SinceMs, history.GetAvailability(0, 4 * HourMs)));
     }
@@ -60,7 +64,11 @@ public sealed class ComponentUptimeTests
     {
         var search = new ServiceParts { Check = "search", Needs = 1 };
         var nodes = new[] { CreateTimeline("search", "web", (0, AvailabilityUp)) };
-        var checks = new[] { CreateTimeline("search", "", (0, AvailabilityUp), (1, AvailabilityDown)), CreateTimeline("mail", "", (0, AvailabilityUp)) };
+        var checks = new[]
+        {
+            CreateTimeline("search", "", (0, AvailabilityUp), (1, AvailabilityDown)),
+            CreateTimeline("mail", "", (0, AvailabilityUp)),
+        };
         Assert.Equal([(ServiceState.Down, 1, 0)], GetIntervals(ReadHistory(search, 4, nodes, checks)));
         checks[0] = CreateTimeline("search", "", (0, AvailabilityUp), (1, AvailabilityLeft));
         Assert.Equal([(ServiceState.Unknown, 1, 0)], GetIntervals(ReadHistory(search, 4, nodes, checks)));
@@ -70,7 +78,8 @@ public sealed class ComponentUptimeTests
     private static IEnumerable<(ServiceState State, long From, long To)> GetIntervals(ServicePast history) =>
         history.Spells.Select(s => (s.State, s.FromMs / HourMs, s.ToMs / HourMs));
 
-    private static ServicePast ReadHistory(ServiceParts component, int hours, params StateTimeline[] nodes) => ReadHistory(component, hours, nodes, []);
+    private static ServicePast ReadHistory(ServiceParts component, int hours, params StateTimeline[] nodes) =>
+        ReadHistory(component, hours, nodes, []);
 
     private static ServicePast ReadHistory(ServiceParts component, int hours, StateTimeline[] nodes, StateTimeline[] checks) =>
         Assert.Single(ComponentUptime.Calculate(new ServicesQuery { Services = { component } }, nodes, checks, hours * HourMs).Services);

@@ -17,6 +17,10 @@ internal sealed class EmptyNodeHistory : INodeHistory
         Task.FromResult<IReadOnlyDictionary<string, NodeAtInstant>>(new Dictionary<string, NodeAtInstant>());
 
     public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
-        IReadOnlyCollection<string> nodeIds, long fromMs, long toMs, Func<NodeHistoryReader, T?> read, CancellationToken cancellationToken = default)
+        IReadOnlyCollection<string> nodeIds,
+        long fromMs,
+        long toMs,
+        Func<NodeHistoryReader, T?> read,
+        CancellationToken cancellationToken = default)
         where T : class => Task.FromResult<IReadOnlyDictionary<string, T>>(new Dictionary<string, T>());
 }

@@ -48,7 +48,8 @@ public sealed class MonthlyReportSimulationTests : TestKit
         Schedule("03-15 11:00", () => _tracker.RemoveNode(_state.Find("gone")!, "ann", _now));
 
         // The node is off for the last 90 minutes of a two-hour maintenance window and for 10 minutes after it.
-        Schedule("03-12 02:00", () => _tracker.HandleMaintenance(_state.Find("db")!, new SetMaintenance { ForMs = 2 * 3_600_000, Why = "disks" }, _now));
+        Schedule("03-12 02:00", () =>
+            _tracker.HandleMaintenance(_state.Find("db")!, new SetMaintenance { ForMs = 2 * 3_600_000, Why = "disks" }, _now));
         ScheduleOutage("db", "03-12 02:30", "03-12 04:10");
 
         // The seed is stopped for three hours during a node outage that lasts one hour longer.

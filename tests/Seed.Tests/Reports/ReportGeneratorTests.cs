@@ -58,7 +58,8 @@ public sealed class ReportGeneratorTests : TestKit
     {
         _generator.Tell(new ReportQuery { Period = month, Zone = zone }, TestActor);
         var query = _membership.ExpectMsg<StateTimelinesQuery>();
-        _membership.Reply(new StateTimelines([new StateTimeline("id", "web-1", [new StateInterval(AvailabilityUp, query.FromMs, query.ToMs, "")])]));
+        _membership.Reply(
+            new StateTimelines([new StateTimeline("id", "web-1", [new StateInterval(AvailabilityUp, query.FromMs, query.ToMs, "")])]));
         var node = Assert.Single(ExpectMsg<ReportAnswer>().Nodes);
         Assert.Equal(TimeSpan.FromHours(hours), TimeSpan.FromMilliseconds(node.UpMs));
         Assert.Equal(Enumerable.Repeat(1f, days), node.Days);

@@ -17,7 +17,8 @@ public sealed class ReportRenderingTests
         var html = ReportMail.RenderHtml(report, ReportTestData.Berlin);
         Assert.Contains("omits 1,234", html, StringComparison.Ordinal);
         Assert.DoesNotContain("in the tables for spreadsheets", html, StringComparison.Ordinal);
-        Assert.Contains("omits 1,234", new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.Outages), StringComparison.Ordinal);
+        Assert.Contains(
+            "omits 1,234", new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.Outages), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,7 +71,8 @@ public sealed class ReportRenderingTests
     public void Csv_uses_decimal_commas_and_semicolons_when_configured()
     {
         var report = ReportTestData.CreateReport(nodes: 3);
-        var (pointSheets, commaSheets) = (new ReportCsvWriter(report, ReportTestData.Berlin), new ReportCsvWriter(report, ReportTestData.Berlin, useDecimalComma: true));
+        var (pointSheets, commaSheets) = (new ReportCsvWriter(report, ReportTestData.Berlin),
+            new ReportCsvWriter(report, ReportTestData.Berlin, useDecimalComma: true));
         var (pointCsv, commaCsv) = (pointSheets.Write(ReportCsvWriter.Nodes), commaSheets.Write(ReportCsvWriter.Nodes));
         Assert.Contains('.', pointCsv.Split("\r\n")[3].Split(',')[2]);
         Assert.Equal(pointCsv.Split("\r\n")[3].Split(',').Select(c => c.Replace('.', ',')), commaCsv.Split("\r\n")[3].Split(';'));

@@ -50,7 +50,14 @@ internal static class ReportTestData
     private static ReportedThing CreateEntry(string name, int downMinutes, Random random)
     {
         var (downMs, totalMs) = (downMinutes * 60_000L, 30 * DayMs);
-        var entry = new ReportedThing { Name = name, UpMs = totalMs - downMs, DownMs = downMs, Outages = downMs > 0 ? 1 : 0, LongestMs = downMs };
+        var entry = new ReportedThing
+        {
+            Name = name,
+            UpMs = totalMs - downMs,
+            DownMs = downMs,
+            Outages = downMs > 0 ? 1 : 0,
+            LongestMs = downMs,
+        };
         var outageDay = random.Next(30);
         entry.Days.Add(Enumerable.Range(0, 30).Select(d => d == outageDay ? 1 - ((float)downMs / DayMs) : 1f));
         return entry;

@@ -21,12 +21,15 @@ public sealed class UptimeCalculatorTests
             var history = new AvailabilityHistory();
             for (long atMinute = random.Next(0, 3_000); atMinute < 10_000; atMinute += random.Next(1, 900))
             {
-                history.Add(new StateChanged { TimeMs = atMinute * MinuteMs, From = history.State, To = States[random.Next(States.Length)] });
+                history.Add(
+                    new StateChanged { TimeMs = atMinute * MinuteMs, From = history.State, To = States[random.Next(States.Length)] });
             }
 
             var (from, to) = (random.Next(0, 4_000), random.Next(5_000, 12_000));
-            var days = Enumerable.Range(0, 1 + ((to - from) / 1440)).Select(d => (from + (d * 1440)) * MinuteMs).Append(to * MinuteMs).ToList();
-            var calculator = new UptimeCalculator(new StateTimeline("id", "n", [.. history.GetReportIntervals(0, from * MinuteMs, to * MinuteMs)]), days);
+            var days = Enumerable.Range(0, 1 + ((to - from) / 1440)).Select(d => (from + (d * 1440)) * MinuteMs).Append(to * MinuteMs)
+                .ToList();
+            var calculator = new UptimeCalculator(
+                new StateTimeline("id", "n", [.. history.GetReportIntervals(0, from * MinuteMs, to * MinuteMs)]), days);
 
             var first = history.Transitions.FirstOrDefault(t => t.To != AvailabilityJoining)?.TimeMs ?? long.MaxValue;
             var (up, down, upByDay, downByDay) = (0, 0, new int[days.Count], new int[days.Count]);
@@ -45,7 +48,8 @@ public sealed class UptimeCalculatorTests
             var totals = history.GetTotals((to - from) * MinuteMs, to * MinuteMs);
             Assert.Equal(
                 (totals.Available, totals.Unavailable, totals.Excluded),
-                (calculator.Summary.UpMs, calculator.Summary.DownMs, calculator.Summary.OffMs + calculator.Summary.MaintenanceMs + calculator.Summary.UnwatchedMs));
+                (calculator.Summary.UpMs, calculator.Summary.DownMs,
+                    calculator.Summary.OffMs + calculator.Summary.MaintenanceMs + calculator.Summary.UnwatchedMs));
             Assert.Equal(
                 history.GetOutages((to - from) * MinuteMs, to * MinuteMs).Select(o => (o.FromMs, o.ToMs)),
                 calculator.Outages.Select(o => (o.FromMs, o.ToMs)));
@@ -78,7 +82,8 @@ public sealed class UptimeCalculatorTests
     {
         var history = new AvailabilityHistory();
         history.Add(new StateChanged { TimeMs = 100 * MinuteMs, From = AvailabilityUp, To = AvailabilityDown });
-        var calculator = new UptimeCalculator(new StateTimeline("id", "n", [.. history.GetReportIntervals(30 * MinuteMs, 0, 120 * MinuteMs)]), [0, 120 * MinuteMs]);
+        var calculator = new UptimeCalculator(
+            new StateTimeline("id", "n", [.. history.GetReportIntervals(30 * MinuteMs, 0, 120 * MinuteMs)]), [0, 120 * MinuteMs]);
         Assert.Equal((70, 20), (calculator.Summary.UnwatchedMs / MinuteMs, calculator.Summary.DownMs / MinuteMs));
     }
 }

@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Storage;

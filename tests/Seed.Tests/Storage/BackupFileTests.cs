@@ -26,7 +26,8 @@ public sealed class BackupFileTests : DataFolderTestBase
         CreateFileOfSize("seed/enrolment.json", 3 << 20);
         CreateFileOfSize("film", 3 << 20);
         CreateFileOfSize("secrets/mail", 9);
-        Assert.Equal([$"{SourceFolder.Path}/film: larger than 1 MiB"], BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context).Skipped);
+        Assert.Equal([$"{SourceFolder.Path}/film: larger than 1 MiB"], BackupFile.Write(
+            SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context).Skipped);
 
         BackupFile.Restore(TargetFolder, TargetFolder.SeedDatabaseFile, BackupPath, Context);
         Assert.Equal(3 << 20, new FileInfo(Path.Combine(TargetFolder.Path, "seed/enrolment.json")).Length);
@@ -127,7 +128,8 @@ public sealed class BackupFileTests : DataFolderTestBase
         CreateDatabase();
         File.WriteAllBytes(Path.Combine(Folder.Path, "film"), new byte[3 << 20]);
         File.CreateSymbolicLink(Path.Combine(SourceFolder.Path, "film"), Path.Combine(Folder.Path, "film"));
-        Assert.Equal([$"{SourceFolder.Path}/film: larger than 1 MiB"], BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context).Skipped);
+        Assert.Equal([$"{SourceFolder.Path}/film: larger than 1 MiB"], BackupFile.Write(
+            SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context).Skipped);
     }
 
     [Fact]
@@ -144,7 +146,8 @@ public sealed class BackupFileTests : DataFolderTestBase
         Assert.All(InstalledFiles, file => Assert.Equal("old", ReadFile(TargetFolder, file)));
         Assert.False(File.Exists(TargetFolder.SeedDatabaseFile));
         Assert.Contains("PostgreSQL", (await TestCli.RunSeedAsync(["check", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
-        Assert.Contains("nothing to move", (await TestCli.RunSeedAsync(["move", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "nothing to move", (await TestCli.RunSeedAsync(["move", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -238,7 +241,8 @@ public sealed class BackupFileTests : DataFolderTestBase
         Assert.Equal("2", BackupFile.QueryScalar(copy, "PRAGMA auto_vacuum"));
     }
 
-    private static void WriteInstalledFiles(DataFolder folder, string content) => Array.ForEach(InstalledFiles, file => WriteFile(folder, file, content));
+    private static void WriteInstalledFiles(DataFolder folder, string content) =>
+        Array.ForEach(InstalledFiles, file => WriteFile(folder, file, content));
 
     private static string ReadFile(DataFolder folder, string file) => File.ReadAllText(Path.Combine(folder.Path, file));
 

@@ -15,7 +15,8 @@ public sealed class DeletedDatabaseRecoveryTests : TestKit
         File.WriteAllText(_folder.RulesFile, "rules.x { process = x }");
         _connection = new SqliteConnection($"Data Source={_folder.SeedDatabaseFile};Pooling=False");
         _connection.Open();
-        ExecuteSql("PRAGMA journal_mode=WAL; CREATE TABLE journal(n INTEGER); CREATE TABLE snapshot(n INTEGER); INSERT INTO journal VALUES (1)");
+        ExecuteSql(
+            "PRAGMA journal_mode=WAL; CREATE TABLE journal(n INTEGER); CREATE TABLE snapshot(n INTEGER); INSERT INTO journal VALUES (1)");
     }
 
     protected override void Dispose(bool disposing)
@@ -59,7 +60,8 @@ public sealed class DeletedDatabaseRecoveryTests : TestKit
         Sys.ActorOf(Props.Create(() => new DatabaseWatch(recovery, _folder, fleetRef, TimeSpan.FromMilliseconds(20))));
         fleet.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
         Delete("database");
-        var warning = fleet.FishForMessage<WarningRaised>(w => w.Text.Contains("restore", StringComparison.Ordinal), TimeSpan.FromSeconds(20));
+        var warning = fleet.FishForMessage<WarningRaised>(
+            w => w.Text.Contains("restore", StringComparison.Ordinal), TimeSpan.FromSeconds(20));
         Assert.Contains(_folder.SeedDatabaseFile, warning.Text, StringComparison.Ordinal);
         Assert.Contains($"Seed restore {recovery.BackupPath}", warning.Text, StringComparison.Ordinal);
     }

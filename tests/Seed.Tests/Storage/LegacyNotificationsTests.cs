@@ -16,7 +16,8 @@ public sealed class LegacyNotificationsTests : AlertsActorTestBase
             key = notification.Key;
             legacy.ConfirmDelivery(notification);
             WriteLegacyJournal(legacy, new NotificationsSnapshot { Settled = { new PageSettled { Key = "old", Delivered = true } } });
-            WriteLegacyJournal(legacy, CreateQueuedEvent(key), CreateQueuedEvent("done"), new PageSettled { Key = "done", Delivered = true });
+            WriteLegacyJournal(
+                legacy, CreateQueuedEvent(key), CreateQueuedEvent("done"), new PageSettled { Key = "done", Delivered = true });
         }
 
         using (var upgraded = new AlertsTestKit(Folder))

@@ -68,7 +68,8 @@ public sealed class LegacyStatusPageTests() : WebTestKit(new RecordedTimeProvide
         {
             (int Seconds, AvailabilityState State)[] states = [(30 * 86_400, AvailabilityUp), .. changes];
             var ends = states.Skip(1).Select(s => s.Seconds).Append(0);
-            return new StateTimeline(name, name, [.. states.Zip(ends, (s, end) => new StateInterval(s.State, SecondsAgo(s.Seconds), SecondsAgo(end), ""))])
+            return new StateTimeline(
+                name, name, [.. states.Zip(ends, (s, end) => new StateInterval(s.State, SecondsAgo(s.Seconds), SecondsAgo(end), ""))])
             {
                 Identity = new NodeIdentity { Name = name, Labels = { ["role"] = role } },
             };

@@ -103,7 +103,8 @@ public sealed partial class RecordedDataTests : IDisposable
         }
 
         // Both alerts and the silence on one of them must be restored even though their nodes are not reporting.
-        Assert.Equal(GetPersistedAlerts(_data.ReadExpected("alerts.jsonl")), GetPersistedAlerts(await QueryAsync(seed, "alerts", "--json")));
+        Assert.Equal(
+            GetPersistedAlerts(_data.ReadExpected("alerts.jsonl")), GetPersistedAlerts(await QueryAsync(seed, "alerts", "--json")));
     }
 
     private static JsonElement GetNodes(string status) => JsonElement.Parse(status).GetProperty("nodes");
@@ -155,7 +156,8 @@ public sealed partial class RecordedDataTests : IDisposable
     private async Task<string> RunAsync(Func<ProgramContext, ProgramRunner> program, params string[] arguments)
     {
         using var output = new StringWriter();
-        Assert.True(await program(CreateContext(output)).RunAsync([.. arguments, "--data", _data.Seed.Path]) == ExitCodes.Success, _log.ToString());
+        Assert.True(
+            await program(CreateContext(output)).RunAsync([.. arguments, "--data", _data.Seed.Path]) == ExitCodes.Success, _log.ToString());
         return output.ToString();
     }
 

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
-using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Tests.Certificates;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Json.Schema;
@@ -55,7 +54,8 @@ public sealed class ApiTests() : WebTestKit(new FixedTimeProvider(DateTimeOffset
             var recorded = lines[i + 1].Split(' ', 2);
             lines[i + 1] = $"{(int)response.StatusCode} {text}";
             errors.AddRange(recorded[0] == lines[i + 1][..3] ? [] : [$"{lines[i]} had status {recorded[0]}, has {lines[i + 1][..3]}"]);
-            errors.AddRange(JsonCompatibility.FindBreakingChanges(JsonDocument.Parse(recorded[1]).RootElement, JsonDocument.Parse(text).RootElement, lines[i]));
+            errors.AddRange(JsonCompatibility.FindBreakingChanges(
+                JsonDocument.Parse(recorded[1]).RootElement, JsonDocument.Parse(text).RootElement, lines[i]));
         }
 
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })

@@ -1,6 +1,5 @@
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Web.Live;
-using ClusterMonitor.Tests;
 using Jint;
 using Jint.Native;
 
@@ -71,7 +70,8 @@ public sealed class FilterScriptTests : IDisposable
     {
         var nodeFilter = NodeFilter.Parse(filter);
         Assert.Equal(
-            string.Join(", ", _fleet.Rows.Where(nodeFilter.Matches).Select(r => r.Name)), _engine.Invoke(_getNames, _frame, filter).AsString());
+            string.Join(", ", _fleet.Rows.Where(nodeFilter.Matches).Select(r => r.Name)),
+            _engine.Invoke(_getNames, _frame, filter).AsString());
     }
 
     private static FleetNode CreateNode(string name, AvailabilityState state, params (string Key, string Value)[] labels)

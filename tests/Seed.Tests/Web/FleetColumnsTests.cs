@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.Live;

@@ -30,11 +30,13 @@ public sealed class LiveFeedTests : TestKit
         Assert.Equal(0, _router.ExpectMsg<AlertsPull>().MaxWaitMs);
         _router.Reply(new AlertsFrame { Full = true, Version = 1, Counts = new AlertCounts { Critical = 1 } });
         var firstTick = await first;
-        Assert.Equal("1 alert fires; nobody is on it", Decompress(_feed.GetFleetMessage(0)).GetProperty("answer").GetProperty("text").GetString());
+        Assert.Equal(
+            "1 alert fires; nobody is on it", Decompress(_feed.GetFleetMessage(0)).GetProperty("answer").GetProperty("text").GetString());
         Assert.Equal(1, Decompress(_feed.GetHeaderMessage()).GetProperty("firing").GetInt32());
 
         // Two waiting clients share a single poll.
-        var (next, concurrent) = (_feed.GetNextFrameAsync(firstTick, CancellationToken.None), _feed.GetNextFrameAsync(firstTick, CancellationToken.None));
+        var (next, concurrent) = (_feed.GetNextFrameAsync(firstTick, CancellationToken.None),
+            _feed.GetNextFrameAsync(firstTick, CancellationToken.None));
         Assert.Equal(1, _router.ExpectMsg<FleetPull>().KnownVersion);
         _router.Reply(CreateFrame(1));
         Assert.Equal(1, _router.ExpectMsg<FleetPull>().KnownVersion);

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Xml.Linq;
-using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Web;
@@ -49,7 +48,8 @@ public sealed class StatusPageServiceTests : WebTestKit
         var now = DateTimeOffset.UtcNow;
         var opened = store.Update(incidents => incidents.Open(
             new(0, "Orders take long", ["Orders & bills"], "", now, null, null, [new(now, "We look <i>into</i> it.", "ann")]), now));
-        var html = await WaitForContentAsync("status", text => text.Contains("We look &lt;i&gt;into&lt;/i&gt; it.", StringComparison.Ordinal));
+        var html = await WaitForContentAsync(
+            "status", text => text.Contains("We look &lt;i&gt;into&lt;/i&gt; it.", StringComparison.Ordinal));
         Assert.DoesNotContain("ann", html, StringComparison.Ordinal);
 
         store.Update(incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
@@ -101,7 +101,9 @@ public sealed class StatusPageServiceTests : WebTestKit
     {
         var text = "";
         await AwaitConditionAsync(
-            async () => predicate(text = await Http.GetStringAsync(GetUrl(path))), TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
+            async () => predicate(text = await Http.GetStringAsync(GetUrl(path))),
+            TimeSpan.FromSeconds(30),
+            TimeSpan.FromMilliseconds(100));
         return text;
     }
 

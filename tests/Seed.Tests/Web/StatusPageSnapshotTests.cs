@@ -26,7 +26,8 @@ public sealed class StatusPageSnapshotTests
     [Fact]
     public void A_component_that_was_never_monitored_shows_no_outage_free_days()
     {
-        var history = EmptyHistory.Add("Website", Seed.Reports.ComponentUptime.CreateUnknownHistory(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
+        var history = EmptyHistory.Add(
+            "Website", Seed.Reports.ComponentUptime.CreateUnknownHistory(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
         Assert.DoesNotContain("no outage", RenderHtml(StatusIncidents.Empty, history), StringComparison.Ordinal);
     }
 
@@ -50,7 +51,8 @@ public sealed class StatusPageSnapshotTests
         var invalid = CreateMaintenance("2026-11-09T06:00+01:00", "Disks " + character, "Text " + character);
         var state = CreateState(StatusIncidents.Empty with { Incidents = [invalid] }, EmptyHistory);
         Assert.Contains("Disks", Encoding.UTF8.GetString(StatusPageRenderer.Render(state)), StringComparison.Ordinal);
-        Assert.StartsWith("Disks", RenderJson(state).GetProperty("incidents")[0].GetProperty("title").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Disks", RenderJson(state).GetProperty("incidents")[0].GetProperty("title").GetString(), StringComparison.Ordinal);
         Assert.Equal("Disks \ufffd", RenderFeed(state).Element(AtomFeed.Atom + "entry")!.Element(AtomFeed.Atom + "title")!.Value[..7]);
     }
 
@@ -92,12 +94,14 @@ public sealed class StatusPageSnapshotTests
         return EmptyHistory.Add("Website", new ServicePast { SinceMs = 1, Spells = { outage } });
     }
 
-    private static JsonElement RenderJson(StatusPageSnapshot state) => JsonDocument.Parse(Client.Dtos.Json.Serialize(StatusPageMapper.ToDto(state))).RootElement;
+    private static JsonElement RenderJson(StatusPageSnapshot state) =>
+        JsonDocument.Parse(Client.Dtos.Json.Serialize(StatusPageMapper.ToDto(state))).RootElement;
 
     private static List<string> GetFeedIds(StatusIncidents store) =>
         [.. RenderFeed(CreateState(store, EmptyHistory)).Descendants(AtomFeed.Atom + "id").Select(id => id.Value)];
 
-    private static XElement RenderFeed(StatusPageSnapshot state) => XDocument.Parse(Encoding.UTF8.GetString(StatusPageFeed.Write(state))).Root!;
+    private static XElement RenderFeed(StatusPageSnapshot state) =>
+        XDocument.Parse(Encoding.UTF8.GetString(StatusPageFeed.Write(state))).Root!;
 
     private static string RenderHtml(StatusIncidents incidents, Past history) =>
         Encoding.UTF8.GetString(StatusPageRenderer.Render(CreateState(incidents, history)));

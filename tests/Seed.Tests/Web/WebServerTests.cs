@@ -165,7 +165,8 @@ public sealed class WebServerTests : WebTestKit
     {
         using var first = await Http.GetAsync(GetUrl("/look.css"));
         using var request = new HttpRequestMessage(HttpMethod.Get, GetUrl("/look.css"));
-        request.Headers.TryAddWithoutValidation("If-None-Match", ifNoneMatch.Replace("TAG", first.Headers.ETag!.Tag, StringComparison.Ordinal));
+        request.Headers.TryAddWithoutValidation(
+            "If-None-Match", ifNoneMatch.Replace("TAG", first.Headers.ETag!.Tag, StringComparison.Ordinal));
         using var second = await Http.SendAsync(request);
         Assert.Equal(expected, second.StatusCode);
         Assert.Equal("Accept-Encoding", second.Headers.Vary.ToString());
@@ -247,7 +248,8 @@ public sealed class WebServerTests : WebTestKit
     public async Task A_client_with_a_different_version_is_disconnected_with_a_reload_hint()
     {
         SignIn();
-        Assert.Contains($"data-version=\"{ProgramContext.Version}\"", await Http.GetStringAsync(GetUrl("/alerts")), StringComparison.Ordinal);
+        Assert.Contains(
+            $"data-version=\"{ProgramContext.Version}\"", await Http.GetStringAsync(GetUrl("/alerts")), StringComparison.Ordinal);
         using var socket = new ClientWebSocket();
         socket.Options.SetRequestHeader("Authorization", Http.DefaultRequestHeaders.Authorization!.ToString());
         await socket.ConnectAsync(new Uri(GetLiveUrl(), "?version=0.0.1&ask=alerts"), CancellationToken.None);

@@ -16,7 +16,8 @@ public sealed class WebSettingsTests : WebTestKit
     [InlineData(false, "10.0.0.3")]
     [InlineData(false, "::ffff:10.0.0.3")]
     public void Trusts_only_loopback_and_configured_proxies(bool isProxy, string remoteAddress) =>
-        Assert.Equal(isProxy, new WebSettings(IPAddress.Any, 0, null, [IPAddress.Parse("10.0.0.2")]).IsTrustedProxy(IPAddress.Parse(remoteAddress)));
+        Assert.Equal(
+            isProxy, new WebSettings(IPAddress.Any, 0, null, [IPAddress.Parse("10.0.0.2")]).IsTrustedProxy(IPAddress.Parse(remoteAddress)));
 
     [Fact]
     public async Task Sets_a_Secure_cookie_behind_a_TLS_terminating_proxy()
@@ -48,7 +49,8 @@ public sealed class WebSettingsTests : WebTestKit
     {
         using var rootKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var intermediateKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var root = CreateCaRequest("root", rootKey).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        using var root = CreateCaRequest("root", rootKey)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
         using var intermediate = CreateCaRequest("middle", intermediateKey)
             .Create(root, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(8), [1])
             .CopyWithPrivateKey(intermediateKey);
@@ -65,7 +67,8 @@ public sealed class WebSettingsTests : WebTestKit
         await File.WriteAllTextAsync(certificate, "-----BEGIN CERT");
         Assert.Equal("03", await GetServedSerialAsync());
 
-        string CreateSymlink(string name) => File.CreateSymbolicLink(Path.Combine(Folder.Path, name), Path.Combine("..data", name)).FullName;
+        string CreateSymlink(string name) =>
+            File.CreateSymbolicLink(Path.Combine(Folder.Path, name), Path.Combine("..data", name)).FullName;
 
         void Renew(byte serial)
         {
@@ -116,7 +119,8 @@ public sealed class WebSettingsTests : WebTestKit
     public async Task Redirects_plain_HTTP_GET_requests_to_HTTPS_and_rejects_POST()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var site = CreateCaRequest("localhost", key).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        using var site = CreateCaRequest("localhost", key)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
         var (certificate, keyFile) = (Path.Combine(Folder.Path, "site.pem"), Path.Combine(Folder.Path, "site.key"));
         await File.WriteAllTextAsync(certificate, site.ExportCertificatePem());
         await File.WriteAllTextAsync(keyFile, key.ExportPkcs8PrivateKeyPem());
@@ -135,7 +139,8 @@ public sealed class WebSettingsTests : WebTestKit
     public async Task WebSockets_work_over_TLS_with_HTTP_1_1_and_HTTP_2(string version)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var site = CreateCaRequest("localhost", key).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
+        using var site = CreateCaRequest("localhost", key)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(9));
         var (certificate, keyFile) = (Path.Combine(Folder.Path, "site.pem"), Path.Combine(Folder.Path, "site.key"));
         await File.WriteAllTextAsync(certificate, site.ExportCertificatePem());
         await File.WriteAllTextAsync(keyFile, key.ExportPkcs8PrivateKeyPem());

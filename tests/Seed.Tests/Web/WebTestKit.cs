@@ -44,7 +44,9 @@ public abstract class WebTestKit : TestKit, IAsyncLifetime
     /// <param name="statusPageSettings">The status page settings, or null to disable the status page.</param>
     private protected async Task StartAsync(IActorRef router, StatusPageSettings? statusPageSettings = null, Uri? address = null)
     {
-        _statusPage = statusPageSettings is null ? null : new StatusPageService(statusPageSettings, router, Folder, _time, StatusPageWarnings.Enqueue);
+        _statusPage = statusPageSettings is null
+            ? null
+            : new StatusPageService(statusPageSettings, router, Folder, _time, StatusPageWarnings.Enqueue);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address };
         Server = await WebServer.StartAsync(settings, router, Users, _time, _statusPage, Warnings.Enqueue);
     }

@@ -18,13 +18,16 @@ internal sealed class NotificationDeliveryChecker : IChecker
     public IEnumerable<string> Check(RunRecord run)
     {
         var notifications = run.Entries.OfType<NotificationDelivered>().ToList();
-        return FindDuplicates(run, notifications).Concat(FindUnresolved(run, notifications)).Concat(FindResolvedWithoutFiring(notifications)).Concat(FindUnreportedOutages(run, notifications));
+        return FindDuplicates(run, notifications).Concat(FindUnresolved(run, notifications))
+            .Concat(FindResolvedWithoutFiring(notifications))
+            .Concat(FindUnreportedOutages(run, notifications));
     }
 
     private static IEnumerable<string> FindDuplicates(RunRecord run, List<NotificationDelivered> notifications) =>
         from alertGroup in notifications.GroupBy(p => (p.AlertId, p.IsResolved))
         from pair in alertGroup.Zip(alertGroup.Skip(1))
-        where (pair.First.IsAcknowledged || pair.First.Key != pair.Second.Key) && run.IsHealthy(Fleet.SeedHost, pair.First.At, pair.Second.At)
+        where (pair.First.IsAcknowledged || pair.First.Key != pair.Second.Key)
+            && run.IsHealthy(Fleet.SeedHost, pair.First.At, pair.Second.At)
         select $"{pair.First} comes again: {pair.Second}";
 
     /// <summary>
@@ -34,14 +37,16 @@ internal sealed class NotificationDeliveryChecker : IChecker
     private static IEnumerable<string> FindUnresolved(RunRecord run, List<NotificationDelivered> notifications) =>
         from notification in notifications
         where !notification.IsResolved
-            && !(run.FaultWindows.Any(t => t.Host == FaultWindow.Disk && t.From <= notification.At && t.To >= notification.At - s_diskFaultWindow)
+            && !(run.FaultWindows.Any(
+                t => t.Host == FaultWindow.Disk && t.From <= notification.At && t.To >= notification.At - s_diskFaultWindow)
                 && run.FaultWindows.Any(t => t.Host == Fleet.SeedHost && t.To >= notification.At))
         where !notifications.Exists(p => p.IsResolved && p.AlertId == notification.AlertId)
         select $"nobody heard that it is over: {notification}";
 
     private static IEnumerable<string> FindResolvedWithoutFiring(List<NotificationDelivered> notifications) =>
         notifications
-            .Where(resolved => resolved.IsResolved && !notifications.Exists(p => !p.IsResolved && p.AlertId == resolved.AlertId && p.At < resolved.At))
+            .Where(resolved =>
+                resolved.IsResolved && !notifications.Exists(p => !p.IsResolved && p.AlertId == resolved.AlertId && p.At < resolved.At))
             .Select(resolved => $"nobody heard that it had begun: {resolved}");
 
     private static IEnumerable<string> FindUnreportedOutages(RunRecord run, List<NotificationDelivered> notifications)
@@ -56,7 +61,8 @@ internal sealed class NotificationDeliveryChecker : IChecker
             else if (outageStarts.Remove(observation.Node, out var outageStart)
                 && observation.At - outageStart.At > s_deliveryDeadline
                 && run.IsHealthy(Fleet.SeedHost, outageStart.At, outageStart.At + s_deliveryDeadline)
-                && notifications.FindLast(p => p.At <= outageStart.At + s_deliveryDeadline && p.Node == observation.Node) is not { IsResolved: false })
+                && notifications.FindLast(
+                    p => p.At <= outageStart.At + s_deliveryDeadline && p.Node == observation.Node) is not { IsResolved: false })
             {
                 yield return $"nobody heard of it in time: {outageStart}";
             }

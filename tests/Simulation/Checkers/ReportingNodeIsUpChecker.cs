@@ -24,7 +24,8 @@ internal sealed class ReportingNodeIsUpChecker : IChecker
             }
             else if (entry is SampleObserved sample)
             {
-                if (!lastSampleByNode.TryGetValue(sample.Node, out var previous) || previous.SeedGeneration != sample.SeedGeneration || sample.At - previous.At > MaxSampleInterval)
+                if (!lastSampleByNode.TryGetValue(sample.Node, out var previous) || previous.SeedGeneration != sample.SeedGeneration
+                    || sample.At - previous.At > MaxSampleInterval)
                 {
                     streakStartByNode[sample.Node] = sample.At;
                 }

@@ -51,7 +51,8 @@ internal sealed record RunRecord(IReadOnlyList<TraceEntry> Entries)
 /// <param name="SampleCount">The number of samples collected. Samples are numbered from 1.</param>
 /// <param name="AckedSequence">The highest acknowledged block sequence number.</param>
 /// <param name="SealedSequence">The highest sealed block sequence number.</param>
-internal sealed record AgentRecord(string Host, ulong Incarnation, bool IsRunning, long SampleCount, long AckedSequence, long SealedSequence);
+internal sealed record AgentRecord(
+    string Host, ulong Incarnation, bool IsRunning, long SampleCount, long AckedSequence, long SealedSequence);
 
 /// <param name="Host">The host whose journal contains the block.</param>
 /// <param name="Sequence">The sequence number assigned by the agent.</param>

@@ -47,5 +47,6 @@ internal sealed class SampleDurabilityChecker : IChecker
         }
     }
 
-    private static bool IsConsecutiveFromOne(List<long> numbers) => numbers.SequenceEqual(Enumerable.Range(1, numbers.Count).Select(n => (long)n));
+    private static bool IsConsecutiveFromOne(List<long> numbers) =>
+        numbers.SequenceEqual(Enumerable.Range(1, numbers.Count).Select(n => (long)n));
 }

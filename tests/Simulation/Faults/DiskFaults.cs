@@ -6,7 +6,8 @@ internal static class DiskFaults
     public static void SlowCommits(Fleet fleet)
     {
         var commitMs = fleet.Rng.NextDouble() * 2000;
-        Inject(fleet, $"a commit takes {commitMs:0} ms", "its disk is quick again", isActive => fleet.Disk.CommitMs = isActive ? commitMs : 1);
+        Inject(
+            fleet, $"a commit takes {commitMs:0} ms", "its disk is quick again", isActive => fleet.Disk.CommitMs = isActive ? commitMs : 1);
     }
 
     public static void FillDisk(Fleet fleet) => Inject(fleet, DiskFailureMode.Full, "its disk is full");
@@ -16,7 +17,8 @@ internal static class DiskFaults
     public static void FailIO(Fleet fleet) => Inject(fleet, DiskFailureMode.Broken, "its disk fails");
 
     private static void Inject(Fleet fleet, DiskFailureMode failureMode, string startMessage) =>
-        Inject(fleet, startMessage, "its disk is well again", isActive => fleet.Disk.FailureMode = isActive ? failureMode : DiskFailureMode.None);
+        Inject(fleet, startMessage, "its disk is well again", isActive =>
+            fleet.Disk.FailureMode = isActive ? failureMode : DiskFailureMode.None);
 
     private static void Inject(Fleet fleet, string startMessage, string endMessage, Action<bool> setActive)
     {

@@ -100,7 +100,8 @@ internal sealed class AgentSystem : ILinkEndpoint
         Address = new Address("akka.ssl.tcp", "clustermonitor", program.Host, program.Port);
         _reconnectPolicy = new ReconnectPolicy(program.Process, Terminate);
         var name = $"{program.Host}.{program.Generation}.{number}";
-        ((LocalActorRefProvider)((ExtendedActorSystem)fleet.System.Actors).Provider).RegisterExtraName(name, new NodeRegistryProxy(this, fleet));
+        ((LocalActorRefProvider)((ExtendedActorSystem)fleet.System.Actors).Provider).RegisterExtraName(
+            name, new NodeRegistryProxy(this, fleet));
         var settings = new UplinkSettings([$"/{name}"], Address.ToString()) { Seed = Fleet.SeedHost };
         var (state, random, reconnectPolicy) = (program.State, new Random(program.Rng.Next()), _reconnectPolicy);
         _uplink = fleet.System.StartActor(

@@ -11,7 +11,8 @@ internal sealed class DashboardObserver : UntypedActor, IWithTimers
     private readonly Dictionary<string, long> _lastSampleTimes = [];
     private string _lastWarning = "";
 
-    public DashboardObserver(Fleet fleet, int seedGeneration, IActorRef projection) => (_fleet, _seedGeneration, _projection) = (fleet, seedGeneration, projection);
+    public DashboardObserver(Fleet fleet, int seedGeneration, IActorRef projection) =>
+        (_fleet, _seedGeneration, _projection) = (fleet, seedGeneration, projection);
 
     public ITimerScheduler Timers { get; set; } = null!;
 

@@ -35,7 +35,9 @@ internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : ICh
                     outcome != AttemptOutcome.Unanswered));
             }
 
-            completion.SetResult(outcome is AttemptOutcome.Refused or AttemptOutcome.Unanswered ? DeliveryResult.Retry($"{outcome}") : DeliveryResult.Delivered());
+            completion.SetResult(outcome is AttemptOutcome.Refused or AttemptOutcome.Unanswered
+                ? DeliveryResult.Retry($"{outcome}")
+                : DeliveryResult.Delivered());
         });
         return completion.Task;
     }

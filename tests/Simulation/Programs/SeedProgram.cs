@@ -36,7 +36,8 @@ internal sealed class SeedProgram : ILinkEndpoint
         var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
         var identity = new SeedIdentity(Host, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
-        var (toNodes, toMembership, toChecks, clock) = (SelectActor(SeedPaths.Nodes), SelectActor(SeedPaths.Membership), SelectActor(SeedPaths.Checks), Process);
+        var (toNodes, toMembership, toChecks, clock) = (SelectActor(SeedPaths.Nodes), SelectActor(SeedPaths.Membership),
+            SelectActor(SeedPaths.Checks), Process);
         var projection = StartActor(SeedPaths.Fleet, Props.Create(() => new FleetProjection(identity, toMembership, clock, null)));
         var alerts = StartAlerts(incarnation, projection, random);
         var evidence = new LinkEvidence(_links);
@@ -53,13 +54,16 @@ internal sealed class SeedProgram : ILinkEndpoint
         {
             Persistence = new() { EventsPerSnapshot = 20 },
         };
-        var nodesDependencies = new NodesDependencies(toMembership, projection, new UnsupportedNodeJournal(), clock) { Alerts = alerts, Checks = toChecks };
+        var nodesDependencies = new NodesDependencies(
+            toMembership, projection, new UnsupportedNodeJournal(), clock)
+        { Alerts = alerts, Checks = toChecks };
 
         // The snapshot interval is short so that every run exercises snapshots.
         var nodesSettings = new NodesSettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 };
         Nodes = StartActor(SeedPaths.Nodes, Props.Create(() => new NodeRegistry(nodesSettings, nodesDependencies)));
         Action<string?> onWriteStatusChanged = _ => { };
-        _membership = StartActor(SeedPaths.Membership, Props.Create(() => new MembershipActor(settings, dependencies, onWriteStatusChanged)));
+        _membership = StartActor(
+            SeedPaths.Membership, Props.Create(() => new MembershipActor(settings, dependencies, onWriteStatusChanged)));
         var checksDependencies = new ChecksDependencies(
             toMembership,
             toNodes,

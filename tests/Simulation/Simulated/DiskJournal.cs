@@ -36,7 +36,8 @@ internal sealed class DiskJournal : UntypedActor
         var rows = events.ConvertAll(e => (e.PersistenceId, Row: DiskRow.Serialize(e.SequenceNr, e.Payload)));
         if (events.Count > 0)
         {
-            _disk.Write(() => rows.ForEach(r => _disk.GetAllEvents(r.PersistenceId).Add(r.Row)), error => SendWriteResults(write, messages, error));
+            _disk.Write(
+                () => rows.ForEach(r => _disk.GetAllEvents(r.PersistenceId).Add(r.Row)), error => SendWriteResults(write, messages, error));
         }
         else
         {
@@ -128,7 +129,8 @@ internal sealed class DiskSnapshots : UntypedActor
         return new LoadSnapshotResult(
             newest.Payload is null
                 ? null
-                : new SelectedSnapshot(new SnapshotMetadata(load.PersistenceId, newest.SequenceNr, DateTime.UnixEpoch), newest.Deserialize()),
+                : new SelectedSnapshot(
+                    new SnapshotMetadata(load.PersistenceId, newest.SequenceNr, DateTime.UnixEpoch), newest.Deserialize()),
             load.ToSequenceNr);
     }
 }

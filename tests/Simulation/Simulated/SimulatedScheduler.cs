@@ -36,21 +36,23 @@ internal sealed class SimulatedScheduler(Config config, ILoggingAdapter log) : S
 
     private SimulatedProcess? GetProcess(ICanTell receiver) => receiver is IActorRef actor ? System.GetProcess(actor.Path) : null;
 
-    private void ScheduleOnceCore(SimulatedProcess? process, TimeSpan delay, Action action, ICancelable? cancelable) => System.After(process, delay, () =>
-    {
-        if (cancelable is not { IsCancellationRequested: true })
+    private void ScheduleOnceCore(SimulatedProcess? process, TimeSpan delay, Action action, ICancelable? cancelable) =>
+        System.After(process, delay, () =>
         {
-            action();
-        }
-    });
+            if (cancelable is not { IsCancellationRequested: true })
+            {
+                action();
+            }
+        });
 
     private void ScheduleRepeatedlyCore(
-        SimulatedProcess? process, TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable) => System.After(process, delay, () =>
-    {
-        if (cancelable is not { IsCancellationRequested: true })
+        SimulatedProcess? process, TimeSpan delay, TimeSpan interval, Action action, ICancelable? cancelable) =>
+            System.After(process, delay, () =>
         {
-            ScheduleRepeatedlyCore(process, interval, interval, action, cancelable);
-            action();
-        }
-    });
+            if (cancelable is not { IsCancellationRequested: true })
+            {
+                ScheduleRepeatedlyCore(process, interval, interval, action, cancelable);
+                action();
+            }
+        });
 }

@@ -85,7 +85,8 @@ internal sealed class SimulatedSystem
         return _processes.GetValueOrDefault(path.Name);
     }
 
-    public void ScheduleTurn(SimulatedProcess? process, Action action) => After(process, TimeSpan.FromTicks(_random.Next(MaxJitterTicks)), action);
+    public void ScheduleTurn(SimulatedProcess? process, Action action) =>
+        After(process, TimeSpan.FromTicks(_random.Next(MaxJitterTicks)), action);
 
     public void After(SimulatedProcess? process, TimeSpan delay, Action action)
     {

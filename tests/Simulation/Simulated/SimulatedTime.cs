@@ -31,7 +31,9 @@ internal sealed class SimulatedTime : TimeProvider
     });
 
     /// <summary>Advances the clock to the specified time and runs all events that become due.</summary>
-    /// <exception cref="InvalidOperationException">More than <paramref name="maxEvents"/> events ran, which indicates a livelock.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// More than <paramref name="maxEvents"/> events ran, which indicates a livelock.
+    /// </exception>
     public void RunUntil(TimeSpan end, long maxEvents = 20_000_000)
     {
         // Task continuations run inline only without a synchronization context. The test runner's context would post them to other threads.

@@ -62,7 +62,8 @@ internal sealed class Fleet
 
     public string GetHost(string nodeId) => _hostsByNodeId[nodeId];
 
-    public WallClock GetWallClock(string host) => _wallClocks.TryGetValue(host, out var wallClock) ? wallClock : _wallClocks[host] = new WallClock();
+    public WallClock GetWallClock(string host) =>
+        _wallClocks.TryGetValue(host, out var wallClock) ? wallClock : _wallClocks[host] = new WallClock();
 
     /// <summary>Returns the current or most recent process on the host.</summary>
     public SimulatedProcess GetProcess(string host) => host == SeedHost ? Seed.Process : _currentAgents[host].Process;
@@ -102,11 +103,13 @@ internal sealed class Fleet
     /// Records that the host may appear unhealthy for the specified duration. Disk faults are recorded separately from seed faults because
     /// they must not affect node states.
     /// </summary>
-    public void RecordFault(string host, TimeSpan duration) => FaultWindows.Add(new FaultWindow(host, Time.Elapsed, Time.Elapsed + duration));
+    public void RecordFault(string host, TimeSpan duration) =>
+        FaultWindows.Add(new FaultWindow(host, Time.Elapsed, Time.Elapsed + duration));
 
     /// <summary>Returns false if the injected defect drops the message.</summary>
     public bool ShouldDeliver(object message) =>
-        Options.Sabotage != Sabotage.LiveNeedsDisk || Disk.FailureMode == DiskFailureMode.None || message is not ClusterMonitor.Messages.LiveSample;
+        Options.Sabotage != Sabotage.LiveNeedsDisk || Disk.FailureMode == DiskFailureMode.None
+            || message is not ClusterMonitor.Messages.LiveSample;
 
     public void Run(TimeSpan duration) => Time.RunUntil(Time.Elapsed + duration);
 

@@ -49,7 +49,8 @@ internal sealed class Link
 
     /// <summary>Whether both processes are running and the network is open in both directions.</summary>
     public bool IsReachable =>
-        Agent.Process.IsRunning && Seed.Process.IsRunning && _fleet.Network.IsOpen(Agent.Host, Seed.Host) && _fleet.Network.IsOpen(Seed.Host, Agent.Host);
+        Agent.Process.IsRunning && Seed.Process.IsRunning && _fleet.Network.IsOpen(Agent.Host, Seed.Host)
+            && _fleet.Network.IsOpen(Seed.Host, Agent.Host);
 
     /// <summary>Sends a message, serializing and deserializing it as the real transport does.</summary>
     public void Send(ILinkEndpoint from, IActorRef to, object message, IActorRef sender)
@@ -72,7 +73,8 @@ internal sealed class Link
             {
                 _fleet.MessageObserver?.Invoke(
                     Agent.Host,
-                    $"{_fleet.Time.Elapsed.TotalSeconds,9:0.000} {direction.From.Host} -> {direction.To.Host} {message.GetType().Name} {message}");
+                    $"{_fleet.Time.Elapsed.TotalSeconds,9:0.000} {direction.From.Host} -> {direction.To.Host} {message.GetType().Name} "
+                        + $"{message}");
                 to.Tell(row.Deserialize(), new SimulatedRemoteActorRef(this, direction.To, from, sender));
             }
         });
@@ -211,7 +213,8 @@ internal sealed class Link
 /// <summary>A reference to an actor at the other end of a link. Its path uses the remote endpoint's address.</summary>
 /// <param name="localEndpoint">The endpoint that holds the reference.</param>
 /// <param name="remoteEndpoint">The endpoint that hosts the actor.</param>
-internal sealed class SimulatedRemoteActorRef(Link link, ILinkEndpoint localEndpoint, ILinkEndpoint remoteEndpoint, IActorRef actor) : MinimalActorRef
+internal sealed class SimulatedRemoteActorRef(Link link, ILinkEndpoint localEndpoint, ILinkEndpoint remoteEndpoint, IActorRef actor)
+    : MinimalActorRef
 {
     public override ActorPath Path { get; } = (new RootActorPath(remoteEndpoint.Address) / actor.Path.Elements).WithUid(actor.Path.Uid);
 

@@ -27,8 +27,11 @@ internal sealed class SimulatedNetwork(int seed)
     /// Each direction has its own random number generator so that traffic between one pair of hosts does not affect other pairs.
     /// </summary>
     public Random GetRandom(string from, string to) =>
-        _randoms.TryGetValue((from, to), out var random) ? random : _randoms[(from, to)] = new Random(seed ^ StableHash.Compute($"{from}>{to}"));
+        _randoms.TryGetValue((from, to), out var random)
+            ? random
+            : _randoms[(from, to)] = new Random(seed ^ StableHash.Compute($"{from}>{to}"));
 
     public TimeSpan NextLatency(string from, string to) =>
-        TimeSpan.FromMilliseconds((BaseLatencyMs + _extraLatencyMs.GetValueOrDefault((from, to))) * (1 + (GetRandom(from, to).NextDouble() / 2)));
+        TimeSpan.FromMilliseconds(
+            (BaseLatencyMs + _extraLatencyMs.GetValueOrDefault((from, to))) * (1 + (GetRandom(from, to).NextDouble() / 2)));
 }

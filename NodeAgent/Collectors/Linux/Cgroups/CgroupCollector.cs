@@ -81,7 +81,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             }
 
             if (container.ExitedAt is null
-                && ((tick.Number + i) % UsageIntervalTicks == 0 || _oomKills.DetectedAtTick == tick.Number || container.Usage == CgroupUsage.None))
+                && ((tick.Number + i) % UsageIntervalTicks == 0 || _oomKills.DetectedAtTick == tick.Number
+                    || container.Usage == CgroupUsage.None))
             {
                 _oomKills.Open -= container.ReadUsage(_buffer, _disks, (long)(_elapsedSeconds * 1000));
             }
@@ -139,10 +140,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         yield return CreateDescriptor("restarts", "{restart}", MetricKind.Counter, 0);
         yield return CreateDescriptor("oom_kills", "{process}", MetricKind.Counter, 0);
 
-        MetricDescriptor CreateDescriptor(string metric, string unit, MetricKind kind, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
-            isUnit
-                ? MetricDescriptor.Of($"systemd.unit.{metric}", unit, kind, scale, [("unit", name), .. extraAttributes])
-                : MetricDescriptor.Of($"container.{metric}", unit, kind, scale, [("container", name), .. extraAttributes]);
+        MetricDescriptor CreateDescriptor(
+            string metric, string unit, MetricKind kind, int scale, params ReadOnlySpan<(string Key, string Value)> extraAttributes) =>
+                isUnit
+                    ? MetricDescriptor.Of($"systemd.unit.{metric}", unit, kind, scale, [("unit", name), .. extraAttributes])
+                    : MetricDescriptor.Of($"container.{metric}", unit, kind, scale, [("container", name), .. extraAttributes]);
     }
 
     /// <summary>Creates the additional descriptor for a container that has a health check.</summary>
@@ -180,7 +182,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     {
         var hasChanged = _selector.Update(
             _containers.Where(c => !string.IsNullOrEmpty(c.Name) && ShouldMonitor(c.Cgroup.Name))
-                .Select(c => new ContainerCandidate(c.Name!, c.FirstSeenAt, c.ExitedAt, c.RecentCpu) { HasProblem = c.HasProblem(NowSeconds) }),
+                .Select(
+                    c => new ContainerCandidate(c.Name!, c.FirstSeenAt, c.ExitedAt, c.RecentCpu) { HasProblem = c.HasProblem(NowSeconds) }),
             NowSeconds,
             isIncomplete: _containers.Exists(c => c is { FirstSeenAt: 0, Name: null, ExitedAt: null }));
         if (!hasChanged && _reported.Count(c => c.HasHealthCheck) == _withHealth.Length)
@@ -207,9 +210,11 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     /// </summary>
     private bool ResolveNames()
     {
-        var hasRecentExit = _reported.Any(c => c.ExitedAt is { } exitedAt && NowSeconds - exitedAt is >= 2 and < 2 * DiscoveryIntervalTicks);
+        var hasRecentExit = _reported.Any(
+            c => c.ExitedAt is { } exitedAt && NowSeconds - exitedAt is >= 2 and < 2 * DiscoveryIntervalTicks);
         var isChangePending = hasRecentExit;
-        foreach (var container in _containers.Where(c => c.ExitedAt is null && (c.Name is null || c.Name == c.Cgroup.Name.FallbackName)).ToList())
+        foreach (var container in _containers.Where(c => c.ExitedAt is null && (c.Name is null || c.Name == c.Cgroup.Name.FallbackName))
+            .ToList())
         {
             var age = NowSeconds - container.FirstSeenAt;
             if (container.FirstSeenAt > 0 && age < NameResolutionDelaySeconds && !hasRecentExit)
@@ -218,7 +223,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             }
 
             var directory = _tree.GetDirectory(container.Cgroup.Path);
-            var name = names.Resolve(container.Cgroup.Name, directory, container.FirstSeenAt == 0 ? TimeSpan.MaxValue : TimeSpan.FromSeconds(age));
+            var name = names.Resolve(
+                container.Cgroup.Name, directory, container.FirstSeenAt == 0 ? TimeSpan.MaxValue : TimeSpan.FromSeconds(age));
             isChangePending |= name is null;
             if (name is null || name == container.Name)
             {
@@ -243,7 +249,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private void RemoveStaleContainers()
     {
         var stale = _containers
-            .Where(c => !ShouldMonitor(c.Cgroup.Name) || (c.ExitedAt is { } exitedAt && NowSeconds - exitedAt > DiscoveryIntervalTicks && !c.HasProblem(NowSeconds)))
+            .Where(c => !ShouldMonitor(c.Cgroup.Name)
+                || (c.ExitedAt is { } exitedAt && NowSeconds - exitedAt > DiscoveryIntervalTicks && !c.HasProblem(NowSeconds)))
             .Where(c => !_selector.Names.Contains(c.Name ?? ""))
             .ToList();
         foreach (var container in stale)

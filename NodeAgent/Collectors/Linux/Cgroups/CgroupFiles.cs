@@ -47,7 +47,9 @@ internal sealed class CgroupFiles : IDisposable
     {
         var throttled = _isV2
             ? KernelTextReader.FindNumber(_throttling.Read(buffer), "throttled_usec "u8)
-            : KernelTextReader.FindNumber(_throttling.Read(buffer), "throttled_time "u8) is var ns and >= 0 ? ns / 1000 : MetricValue.Missing;
+            : KernelTextReader.FindNumber(_throttling.Read(buffer), "throttled_time "u8) is var ns and >= 0
+                ? ns / 1000
+                : MetricValue.Missing;
         Span<byte> usage = stackalloc byte[32];
         var memory = CgroupUsage.ParseMemory(
             _memory.Read(usage), _memoryStat.Read(buffer), _isV2 ? "\ninactive_file "u8 : "\ntotal_inactive_file "u8);

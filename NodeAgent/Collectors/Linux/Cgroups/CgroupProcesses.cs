@@ -15,7 +15,8 @@ internal sealed class CgroupProcesses(string procPath)
     public static string? GetFirstPid(string directory) => ListPids(directory).FirstOrDefault();
 
     /// <summary>Returns the command lines of the first few processes in the cgroup.</summary>
-    public IEnumerable<string[]> GetCommandLines(string directory) => ListPids(directory).Take(MaxInspectedProcesses).Select(GetCommandLine);
+    public IEnumerable<string[]> GetCommandLines(string directory) =>
+        ListPids(directory).Take(MaxInspectedProcesses).Select(GetCommandLine);
 
     /// <summary>Returns the start time of the oldest process in hundredths of a second since boot, or 0 if the cgroup is empty.</summary>
     public long GetStartTicks(string directory) => ListPids(directory)
@@ -38,7 +39,8 @@ internal sealed class CgroupProcesses(string procPath)
     /// <summary>Returns the PIDs in the cgroup, or the PIDs in its child cgroups if it is empty.</summary>
     private static IEnumerable<string> ListPids(string directory, int depth = 0)
     {
-        var pids = Encoding.UTF8.GetString(ReadBytesOrEmpty($"{directory}/cgroup.procs")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var pids = Encoding.UTF8.GetString(ReadBytesOrEmpty($"{directory}/cgroup.procs"))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
         return pids.Length > 0 || depth == MaxDepth
             ? pids
             : CgroupTree.GetSubdirectories(directory, "*").Order(StringComparer.Ordinal).SelectMany(child => ListPids(child, depth + 1));

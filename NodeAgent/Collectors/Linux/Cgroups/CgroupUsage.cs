@@ -8,7 +8,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// <param name="WorkingSetBytes">The memory usage excluding readily reclaimable cache, as shown by <c>docker stats</c>.</param>
 /// <param name="MemoryLimitBytes">The memory limit, or <see cref="MetricValue.Missing"/> if there is no limit.</param>
 /// <param name="OomKills">The number of OOM-killed processes.</param>
-internal readonly record struct CgroupUsage(long ThrottledMicroseconds, long WorkingSetBytes, long MemoryLimitBytes, long BytesRead, long BytesWritten, long OomKills)
+internal readonly record struct CgroupUsage(
+    long ThrottledMicroseconds, long WorkingSetBytes, long MemoryLimitBytes, long BytesRead, long BytesWritten, long OomKills)
 {
     /// <summary>cgroup v1 represents an unlimited value as the largest multiple of the page size, which varies by platform.</summary>
     private const long UnlimitedThreshold = 1L << 62;
@@ -18,7 +19,9 @@ internal readonly record struct CgroupUsage(long ThrottledMicroseconds, long Wor
 
     /// <summary>Returns the memory usage minus inactive file pages.</summary>
     /// <param name="stat">The contents of memory.stat.</param>
-    /// <param name="inactiveFileKey">The key for inactive file pages. In cgroup v1, only total_inactive_file includes child cgroups.</param>
+    /// <param name="inactiveFileKey">
+    /// The key for inactive file pages. In cgroup v1, only total_inactive_file includes child cgroups.
+    /// </param>
     public static long ParseMemory(ReadOnlySpan<byte> usage, ReadOnlySpan<byte> stat, ReadOnlySpan<byte> inactiveFileKey)
     {
         if (usage.IsEmpty)

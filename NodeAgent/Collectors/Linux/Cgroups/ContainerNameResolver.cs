@@ -79,7 +79,8 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
         var segments = pod.Split('-').ToList();
         var lastSegment = segments[^1];
         var isTruncated = pod.Length == MaxPodNameLength && lastSegment.Length > PodSuffixLength;
-        if (segments.Count == 1 || !(isTruncated || lastSegment.Length == PodSuffixLength) || !IsHash(lastSegment.AsSpan(lastSegment.Length - PodSuffixLength)))
+        if (segments.Count == 1 || !(isTruncated || lastSegment.Length == PodSuffixLength)
+            || !IsHash(lastSegment.AsSpan(lastSegment.Length - PodSuffixLength)))
         {
             return pod;
         }
@@ -177,5 +178,6 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
 
     /// <summary>Detects a pod sandbox, which contains a pause process under containerd and, by default, no process under CRI-O.</summary>
     private bool IsSandbox(string directory) =>
-        CgroupProcesses.GetFirstPid(directory) is not { } firstPid || _processes.GetCommandLine(firstPid)[0] is "/pause" or "/usr/bin/pause";
+        CgroupProcesses.GetFirstPid(directory) is not { } firstPid
+            || _processes.GetCommandLine(firstPid)[0] is "/pause" or "/usr/bin/pause";
 }

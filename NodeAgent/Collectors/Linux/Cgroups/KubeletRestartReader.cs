@@ -24,7 +24,8 @@ internal sealed class KubeletRestartReader(string root)
         foreach (var instances in links.GroupBy(link => link.LogDirectory, StringComparer.Ordinal))
         {
             var latest = instances.MaxBy(link => link.RestartCount)!;
-            var previous = _restartCounts?.GetValueOrDefault(instances.Key, instances.Min(link => link.RestartCount)) ?? latest.RestartCount;
+            var previous = _restartCounts?.GetValueOrDefault(instances.Key, instances.Min(link => link.RestartCount))
+                ?? latest.RestartCount;
             counts[instances.Key] = latest.RestartCount;
             if (latest.RestartCount > previous)
             {

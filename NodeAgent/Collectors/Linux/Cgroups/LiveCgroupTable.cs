@@ -94,7 +94,9 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         // Compare start times because a new cgroup can reuse the same path.
         var current = new CgroupCounters(startTicks, cpu, usage);
         countersByPath[cgroup.Path] = current;
-        var previous = _previous is not null && _previous.TryGetValue(cgroup.Path, out var existing) && existing.StartTicks == startTicks ? existing : current;
+        var previous = _previous is not null && _previous.TryGetValue(cgroup.Path, out var existing) && existing.StartTicks == startTicks
+            ? existing
+            : current;
         return new WorkloadLine
         {
             Engine = GetEngineName(cgroup.Name.Kind),

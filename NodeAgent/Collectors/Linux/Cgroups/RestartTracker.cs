@@ -54,7 +54,9 @@ internal sealed class RestartTracker
             }
 
             // A manual start resets the count. For a container that was already running, the first count is only a baseline.
-            var newRestarts = isKnown ? count - (count < previous.Count ? 0 : previous.Count) : startedIds.Contains(container.Id) ? count : 0;
+            var newRestarts = isKnown
+                ? count - (count < previous.Count ? 0 : previous.Count)
+                : startedIds.Contains(container.Id) ? count : 0;
             _restartCounts[container.Id] = (count, now);
             if (newRestarts > 0)
             {

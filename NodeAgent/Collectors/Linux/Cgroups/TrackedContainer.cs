@@ -131,7 +131,9 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         UsageReadAtMs = nowMs;
         var previousKills = Usage.OomKills;
         Usage = _files?.Read(buffer, disks) ?? CgroupUsage.None;
-        return previousKills == MetricValue.Missing || Usage.OomKills == MetricValue.Missing ? 0 : Math.Max(0, Usage.OomKills - previousKills);
+        return previousKills == MetricValue.Missing || Usage.OomKills == MetricValue.Missing
+            ? 0
+            : Math.Max(0, Usage.OomKills - previousKills);
     }
 
     /// <summary>Records an OOM kill that is missing from the cgroup counter because the cgroup was removed.</summary>

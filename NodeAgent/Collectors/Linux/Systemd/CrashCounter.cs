@@ -24,7 +24,8 @@ internal sealed class CrashCounter(TimeProvider time)
             var count = change.Restarts < previous.Restarts ? 0 : previous.Crashes;
             var isCrash = previous.HasFailed && change.Restarts > previous.Restarts;
 
-            var history = new CrashHistory(change.Restarts, hasFailed, isCrash ? count + 1 : count, isCrash ? now : previous.LastCrashTimestamp);
+            var history = new CrashHistory(
+                change.Restarts, hasFailed, isCrash ? count + 1 : count, isCrash ? now : previous.LastCrashTimestamp);
             if (history is { HasFailed: false, Crashes: 0 })
             {
                 _historyByPath.Remove(change.Path);
@@ -45,7 +46,8 @@ internal sealed class CrashCounter(TimeProvider time)
         lock (_lock)
         {
             var stalePaths = _historyByPath.Keys.ToHashSet(StringComparer.Ordinal);
-            foreach (var unit in units.Where(u => stalePaths.Contains(u.Path) && (u.HasJob || u.ActiveState is not ("inactive" or "failed"))))
+            foreach (var unit in units.Where(
+                u => stalePaths.Contains(u.Path) && (u.HasJob || u.ActiveState is not ("inactive" or "failed"))))
             {
                 stalePaths.Remove(unit.Path);
                 var history = _historyByPath[unit.Path];

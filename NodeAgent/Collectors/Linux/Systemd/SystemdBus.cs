@@ -43,7 +43,8 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
     {
         try
         {
-            return await CallAsync(ManagerPath, ManagerInterface, "LoadUnit", name, static (m, _) => m.GetBodyReader().ReadObjectPathAsString())
+            return await CallAsync(
+                ManagerPath, ManagerInterface, "LoadUnit", name, static (m, _) => m.GetBodyReader().ReadObjectPathAsString())
                 .ConfigureAwait(false);
         }
         catch (DBusErrorReplyException e) when (e.ErrorName == "org.freedesktop.DBus.Error.InvalidArgs")
@@ -55,18 +56,21 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
     public async Task<SystemdTimer> GetTimerAsync(SystemdUnit timer)
     {
         // The Unit interface has about a hundred properties, none of which are needed for a waiting timer.
-        var properties = await GetAllAsync(timer.Path, timer.SubState == "waiting" ? $"{ServiceName}.Timer" : AllInterfaces).ConfigureAwait(false);
+        var properties = await GetAllAsync(timer.Path, timer.SubState == "waiting" ? $"{ServiceName}.Timer" : AllInterfaces)
+            .ConfigureAwait(false);
         var monotonic = GetItems(properties, "TimersMonotonic")
             .Where(t => t.GetItem(0).GetString() is "OnUnitActiveUSec" or "OnUnitInactiveUSec")
             .Select(t => (long?)GetMilliseconds(t.GetItem(1)));
         var calendar = GetItems(properties, "TimersCalendar").Select(t => CalendarInterval.EstimateMaxIntervalMs(t.GetItem(1).GetString()));
-        var next = new SystemdTime(GetMilliseconds(properties, "NextElapseUSecRealtime"), GetMilliseconds(properties, "NextElapseUSecMonotonic"));
+        var next = new SystemdTime(
+            GetMilliseconds(properties, "NextElapseUSecRealtime"), GetMilliseconds(properties, "NextElapseUSecMonotonic"));
         return new SystemdTimer(GetString(properties, "Unit"), GetTimestamp(properties, "LastTriggerUSec"), next)
         {
             IntervalMs = monotonic.Concat(calendar).Min(),
             AccuracyMs = GetMilliseconds(properties, "AccuracyUSec"),
             RandomizedDelayMs = GetMilliseconds(properties, "RandomizedDelayUSec"),
-            ChangedMonotonicMs = Math.Max(GetTimestamp(properties, "ActiveEnterTimestamp").MonotonicMs, GetTimestamp(properties, "InactiveEnterTimestamp").MonotonicMs),
+            ChangedMonotonicMs = Math.Max(GetTimestamp(properties, "ActiveEnterTimestamp")
+                .MonotonicMs, GetTimestamp(properties, "InactiveEnterTimestamp").MonotonicMs),
             IsSkipped = GetSkippedAtMs(properties) > 0,
             WantedBy = [.. GetItems(properties, "WantedBy").Concat(GetItems(properties, "RequiredBy")).Select(name => name.GetString())],
         };
@@ -97,17 +101,22 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
     public void Dispose() => Interlocked.Exchange(ref _connection, null)?.Dispose();
 
     private static long GetSkippedAtMs(Properties properties) =>
-        properties.TryGetValue("ConditionResult", out var conditionResult) && !conditionResult.GetBool() ? GetTimestamp(properties, "ConditionTimestamp").MonotonicMs : 0;
+        properties.TryGetValue("ConditionResult", out var conditionResult) && !conditionResult.GetBool()
+            ? GetTimestamp(properties, "ConditionTimestamp").MonotonicMs
+            : 0;
 
     // The available properties depend on the unit type and the systemd version.
-    private static string GetString(Properties properties, string name) => properties.TryGetValue(name, out var value) ? value.GetString() : "";
+    private static string GetString(Properties properties, string name) =>
+        properties.TryGetValue(name, out var value) ? value.GetString() : "";
 
     private static IEnumerable<VariantValue> GetItems(Properties properties, string name) =>
         properties.TryGetValue(name, out var array) ? Enumerable.Range(0, array.Count).Select(i => array.GetItem(i)) : [];
 
-    private static SystemdTime GetTimestamp(Properties properties, string name) => new(GetMilliseconds(properties, name), GetMilliseconds(properties, name + "Monotonic"));
+    private static SystemdTime GetTimestamp(Properties properties, string name) =>
+        new(GetMilliseconds(properties, name), GetMilliseconds(properties, name + "Monotonic"));
 
-    private static long GetMilliseconds(Properties properties, string name) => properties.TryGetValue(name, out var value) ? GetMilliseconds(value) : 0;
+    private static long GetMilliseconds(Properties properties, string name) =>
+        properties.TryGetValue(name, out var value) ? GetMilliseconds(value) : 0;
 
     private static long GetMilliseconds(VariantValue microseconds) =>
         microseconds.GetUInt64() is not ulong.MaxValue and var us ? (long)(us / 1000) : 0;
@@ -142,7 +151,9 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
         body.ReadStringAsSpan(); // Interface name
         var changed = body.ReadDictionaryOfStringToVariantValue();
         return new ServiceChange(
-            message.PathAsString ?? "", GetString(changed, "Result"), changed.TryGetValue("NRestarts", out var count) ? count.GetUInt32() : 0);
+            message.PathAsString ?? "",
+            GetString(changed, "Result"),
+            changed.TryGetValue("NRestarts", out var count) ? count.GetUInt32() : 0);
     }
 
     private static MessageBuffer CreateMethodCall(DBusConnection bus, string path, string interfaceName, string member, string? argument)
@@ -158,7 +169,8 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
     }
 
     private Task<Properties> GetAllAsync(string path, string interfaceName) =>
-        CallAsync(path, PropertiesInterface, "GetAll", interfaceName, static (m, _) => m.GetBodyReader().ReadDictionaryOfStringToVariantValue());
+        CallAsync(
+            path, PropertiesInterface, "GetAll", interfaceName, static (m, _) => m.GetBodyReader().ReadDictionaryOfStringToVariantValue());
 
     private async Task<T> CallAsync<T>(string path, string interfaceName, string member, string? argument, MessageValueReader<T> readReply)
     {
@@ -167,7 +179,8 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
         {
             var bus = _connection ?? await ConnectAsync().WaitAsync(Timeout, time).ConfigureAwait(false);
             isConnected = true;
-            return await bus.CallMethodAsync(CreateMethodCall(bus, path, interfaceName, member, argument), readReply).WaitAsync(Timeout, time).ConfigureAwait(false);
+            return await bus.CallMethodAsync(CreateMethodCall(bus, path, interfaceName, member, argument), readReply)
+                .WaitAsync(Timeout, time).ConfigureAwait(false);
         }
         catch (Exception e) when (!isConnected || e is not DBusErrorReplyException)
         {

@@ -55,7 +55,8 @@ internal sealed class SystemdWatcher : IUnitSource
 
     public void Watch(ImmutableArray<string> names) => _watchedUnits = names;
 
-    public bool? IsRunning(string name) => _isRunningByName.TryGetValue(name, out var isRunning) ? isRunning : _systemd.IsAvailable ? null : false;
+    public bool? IsRunning(string name) =>
+        _isRunningByName.TryGetValue(name, out var isRunning) ? isRunning : _systemd.IsAvailable ? null : false;
 
     /// <summary>Starts a refresh unless one is already in progress.</summary>
     public void Refresh()

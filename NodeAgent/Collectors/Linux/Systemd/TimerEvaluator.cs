@@ -68,7 +68,10 @@ internal static class TimerEvaluator
             { Result: "success" } => new JobRun(started.UnixMs, endedMs, 0),
             { Result: "exec-condition" } => new JobRun(started.UnixMs, started.UnixMs, 0),
             _ => new JobRun(
-                started.UnixMs, endedMs, service.MainExitCode == 0 ? GenericFailureExitCode : service.MainExitCode, $"result: {service.Result}"),
+                started.UnixMs,
+                endedMs,
+                service.MainExitCode == 0 ? GenericFailureExitCode : service.MainExitCode,
+                $"result: {service.Result}"),
         };
     }
 }

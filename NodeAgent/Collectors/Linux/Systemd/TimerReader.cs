@@ -36,7 +36,8 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
 
     public async Task ReadAsync(List<SystemdUnit> units)
     {
-        if (_lastReadTimestamp is { } lastRead && time.GetElapsedTime(lastRead) < RefreshInterval && _relatedUnits.SetEquals(units.Where(IsRelated)))
+        if (_lastReadTimestamp is { } lastRead && time.GetElapsedTime(lastRead) < RefreshInterval
+            && _relatedUnits.SetEquals(units.Where(IsRelated)))
         {
             return;
         }
@@ -79,12 +80,14 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
             Invalidate(path);
         }
 
-        jobs.SetTimers(statuses.DistinctBy(f => GetJobName(f.Key)).ToDictionary(f => GetJobName(f.Key), f => f.Value, StringComparer.Ordinal));
+        jobs.SetTimers(
+            statuses.DistinctBy(f => GetJobName(f.Key)).ToDictionary(f => GetJobName(f.Key), f => f.Value, StringComparer.Ordinal));
     }
 
     private static (bool, long) GetSortKey(TimerStatus status) => (status.IsStopped, status.NextMs > 0 ? status.NextMs : long.MaxValue);
 
-    private static string GetJobName(string unit) => unit.EndsWith(".service", StringComparison.Ordinal) ? unit[..^".service".Length] : unit;
+    private static string GetJobName(string unit) =>
+        unit.EndsWith(".service", StringComparison.Ordinal) ? unit[..^".service".Length] : unit;
 
     private static bool IsTimer(SystemdUnit unit) => unit.Name.EndsWith(".timer", StringComparison.Ordinal)
         && !IsHealthCheck(unit.Name)
