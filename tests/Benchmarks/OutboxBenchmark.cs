@@ -43,6 +43,7 @@ internal sealed class OutboxBenchmark(int metrics)
                 maxElapsed = elapsed > maxElapsed ? elapsed : maxElapsed;
             }
 
+            var retainedHours = ((hour + 1) * SecondsPerHour * 1000L - oldestMs) / 3.6e6;
             var (counters, oldestMs) = (outbox.Counters, outbox.CreateSnapshot().Blocks[0].FirstMs);
             Console.WriteLine(FormattableString.Invariant(
                 $"after {hour + 1} h: "
