@@ -26,14 +26,14 @@ public sealed class ActionTests : ChromiumTestBase
         await terminal.SendLineAsync($"{string.Join(' ', Programs.GetCommand(Programs.Tui))} --seed {Fleet.Address} --data {Fleet.Data}");
         await terminal.WaitForTextAsync(Node);
         var first = await HangWebServerAsync(machine);
-        (string, string)[] steps = [("6", "web is down"), ("x", "web.service"), ("Enter", "restart it?"), ("y", "done: active")];
+        (string, string)[] steps = [("6", "web is down"), ("x", "web.service"), ("Enter", "Confirm restart?"), ("y", "succeeded: active")];
         foreach (var (key, expectedOutput) in steps)
         {
             await terminal.SendKeysAsync(key);
             await terminal.WaitForTextAsync(expectedOutput);
         }
 
-        await terminal.WaitForTextAsync($"{first} is over");
+        await terminal.WaitForTextAsync($"{first} is resolved");
         await terminal.SendKeysAsync("3");
         await terminal.WaitForTextAsync($"restarted web.service on {Node}");
 
@@ -45,7 +45,7 @@ public sealed class ActionTests : ChromiumTestBase
         await Page.SetViewportAsync(new PuppeteerSharp.ViewPortOptions { Width = 360, Height = 700 });
         await Page.ClickAsync($".cause[data-id={second}] button.ask");
         await (await Page.WaitForSelectorAsync("dialog button::-p-text(restart web.service)")).ClickAsync();
-        await WaitForExpressionAsync("document.querySelector('dialog p').textContent === 'done: active (running)'");
+        await WaitForExpressionAsync("document.querySelector('dialog p').textContent === 'succeeded: active (running)'");
         await AssertAccessibleAsync();
         await WaitForExpressionAsync($"/ann restarted web.service on {Node}/.test(document.querySelector('#over').textContent)");
         await NavigateAsync("events");
@@ -56,10 +56,10 @@ public sealed class ActionTests : ChromiumTestBase
         // With a longer wait, the manual restart above would count as the remediation attempt.
         await WriteConfigAsync(
             "rules.conf", "rules { service-down { for = 0s, repair = restart web.service, repair-wait = 1s }, read.state = up }");
-        await Wait.ForAsync("the rule is read", () => GetAlertsAsync(), all => all.Any(a => GetString(a, "rule") == "read"));
+        await Wait.ForAsync("the rules are reloaded", () => GetAlertsAsync(), all => all.Any(a => GetString(a, "rule") == "read"));
         await machine.RunAsync("systemctl kill --signal STOP web");
         await Wait.ForAsync(
-            "the rule has repaired it",
+            "the alert is remediated",
             () => GetAlertsAsync("--since", "1h"),
             all => all.Any(a => GetString(a, "text").EndsWith("(after restart of web.service)", StringComparison.Ordinal)));
         var actions = await GetActionsAsync();
@@ -78,21 +78,21 @@ public sealed class ActionTests : ChromiumTestBase
             """, proxy.Port);
 
         await AssertActionFailsAsync(
-            1, "the owner of this machine doesn't allow the restart of dbus: monitor.agent.deeds.restart", "restart", "dbus");
+            1, "action \"restart dbus\" is not allowed on this node; see monitor.agent.deeds.restart", "restart", "dbus");
         await AssertActionFailsAsync(5, "Unit gone.service not found", "restart", "gone");
-        await AssertActionFailsAsync(1, "this machine has no app@root.service", "restart", "app@root");
-        await AssertActionFailsAsync(1, "doesn't allow the end of process 1", "end", "1");
+        await AssertActionFailsAsync(1, "unit app@root.service not found on this node", "restart", "app@root");
+        await AssertActionFailsAsync(1, "terminating process 1 is not allowed", "end", "1");
 
         // A concurrent action is rejected, and the running command survives a dropped connection.
         var first = StartAction("run", "count");
         await first.WaitForOutputAsync("begun");
         Assert.Equal(JsonValueKind.Null, (await GetActionsAsync())[^1].GetProperty("ended").ValueKind);
-        await AssertActionFailsAsync(1, "has begun another action on it: run count", "run", "count");
+        await AssertActionFailsAsync(1, "is in progress on this target: run count", "run", "count");
         proxy.CloseConnections();
         await machine.RunAsync("touch /tmp/go");
         Assert.Equal(3, (await first.WaitForExitAsync()).ExitCode);
         Assert.Equal("x", await machine.RunAsync("cat /tmp/count"));
-        await Wait.ForAsync("its event has the outcome", GetActionsAsync, all => GetString(all[^2], "text").EndsWith("exit code 3"));
+        await Wait.ForAsync("the event has the exit code", GetActionsAsync, all => GetString(all[^2], "text").EndsWith("exit code 3"));
 
         // A read-only dashboard cannot run actions.
         var token = await Fleet.CreateTokenAsync("dashboard");
@@ -100,16 +100,16 @@ public sealed class ActionTests : ChromiumTestBase
         (await RunningProgram.RunAsync(
             Programs.Tui, Fleet.Folder, "join", Fleet.Address, "--token", token, "--data", data)).GetOutputOrThrow();
         var viewer = await RunningProgram.RunAsync(Programs.Tui, Fleet.Folder, "do", Node, "run", "count", "--yes", "--data", data);
-        Assert.Equal((1, true), (viewer.ExitCode, viewer.Error.Contains("this needs an operator's certificate")));
+        Assert.Equal((1, true), (viewer.ExitCode, viewer.Error.Contains("an operator certificate is required")));
         await Wait.ForAsync(
-            "it is an event",
+            "the denial is recorded",
             () => Fleet.GetEventsAsync(),
-            all => all.Count(e => GetString(e, "reason").EndsWith("may not act on machines")) == 1);
+            all => all.Count(e => GetString(e, "reason").EndsWith("is not authorized to run actions on nodes")) == 1);
 
         // Actions are not queued while the agent is offline (https://github.com/rundeck/rundeck/issues/1548).
         await machine.RunAsync("systemctl stop clustermonitor-agent");
         await Fleet.WaitForStateAsync(Node, "left");
-        await AssertActionFailsAsync(1, "its agent is not there", "run", "count");
+        await AssertActionFailsAsync(1, "the agent is not connected", "run", "count");
         await machine.RunAsync("systemctl start clustermonitor-agent");
         await Fleet.WaitForStateAsync(Node, "up");
         Assert.Equal("x", await machine.RunAsync("cat /tmp/count"));
@@ -134,13 +134,14 @@ public sealed class ActionTests : ChromiumTestBase
         Assert.Matches("^nobody\n.*done\n$", daemon.Out);
 
         // A timeout kills all child processes (https://github.com/saltstack/salt/issues/38386).
-        await AssertActionFailsAsync(1, "ended after 1.0s, its time limit", "run", "endless");
+        await AssertActionFailsAsync(1, "timed out after 1.0s", "run", "endless");
         Assert.Equal("", await machine.RunAsync("pgrep -x sleep || true"));
 
         // A unit that has hit its start limit can be started again (https://github.com/cockpit-project/bots/pull/6713).
         await machine.StartServiceAsync(
             "crashes", "ExecStart=sh -c 'test -e /tmp/mended && sleep 1003'\nRestart=always\n[Unit]\nStartLimitIntervalSec=1h");
-        await Wait.ForAsync("it has failed", () => machine.RunAsync("systemctl is-failed crashes || true"), state => state == "failed");
+        await Wait.ForAsync(
+            "the unit has failed", () => machine.RunAsync("systemctl is-failed crashes || true"), state => state == "failed");
         await machine.RunAsync("touch /tmp/mended");
         Assert.Contains("active (running)", (await RunActionAsync("start", "crashes")).Error);
 
@@ -150,7 +151,7 @@ public sealed class ActionTests : ChromiumTestBase
         await machine.RunAsync("printf 'other\\nnoch größer\\n' >>/tmp/more");
         await log.WaitForOutputAsync("noch größer");
         Assert.DoesNotContain("other", log.Output);
-        await AssertActionFailsAsync(1, "doesn't allow the log of dbus", "log", "dbus");
+        await AssertActionFailsAsync(1, "action \"log dbus\" is not allowed", "log", "dbus");
 
         var laptop = Path.Combine(Fleet.Folder, "laptop");
         string[] join = ["join", Fleet.Address, "--token", await Fleet.CreateTokenAsync("operator"), "--data", laptop, "--name", "laptop"];
@@ -161,8 +162,8 @@ public sealed class ActionTests : ChromiumTestBase
         Assert.Contains("was revoked", (await revoked.WaitForExitAsync()).Error);
 
         var pid = await machine.RunAsync("systemctl show --value -p MainPID talks");
-        Assert.Contains($"tail ({pid}) has ended", (await RunActionAsync("end", pid)).Error);
-        await AssertActionFailsAsync(1, "is part of the system and is never ended", "end", "1");
+        Assert.Contains($"tail ({pid}) terminated", (await RunActionAsync("end", pid)).Error);
+        await AssertActionFailsAsync(1, "cannot terminate system process", "end", "1");
 
         // Policy changes take effect immediately, and an invalid policy denies all actions.
         await machine.WriteActionPolicyAsync("restrat = [talks]");
@@ -186,8 +187,9 @@ public sealed class ActionTests : ChromiumTestBase
         Assert.Equal(exitCode, result.ExitCode);
         if (args[0] != "log")
         {
-            var failurePattern = new Regex($"could not {args[0]}.* {args[1]} on {Node}");
-            await Wait.ForAsync("its event", GetActionsAsync, all => failurePattern.IsMatch(GetString(all[^1], "text")));
+            var verb = args[0] == "end" ? "kill" : args[0];
+            var failurePattern = new Regex($"failed to {verb}.* {args[1]} on {Node}");
+            await Wait.ForAsync("the failure is recorded", GetActionsAsync, all => failurePattern.IsMatch(GetString(all[^1], "text")));
         }
     }
 
@@ -202,9 +204,9 @@ public sealed class ActionTests : ChromiumTestBase
     /// <returns>The ID of the resulting alert.</returns>
     private async Task<string> HangWebServerAsync(SystemdContainer machine)
     {
-        await Wait.ForAsync("it works", () => Fleet.RunTuiAsync("checks"), checks => Regex.IsMatch(checks.Out, @"web +up"));
+        await Wait.ForAsync("the check is up", () => Fleet.RunTuiAsync("checks"), checks => Regex.IsMatch(checks.Out, @"web +up"));
         await machine.RunAsync("systemctl kill --signal STOP web");
-        return GetString((await Wait.ForAsync("an alert", () => GetAlertsAsync(), all => all.Any(IsHung))).First(IsHung), "id");
+        return GetString((await Wait.ForAsync("the alert is firing", () => GetAlertsAsync(), all => all.Any(IsHung))).First(IsHung), "id");
 
         static bool IsHung(JsonElement alert) => GetString(alert, "node") == "web" && GetString(alert, "state") == "firing";
     }

@@ -21,13 +21,13 @@ public sealed class AlertTests
             """);
 
         var seed = await fleet.StartSeedAsync();
-        await Wait.ForAsync("a page is on its way", () => web.Requests.Count, count => count == 1);
+        await Wait.ForAsync("the first notification is received", () => web.Requests.Count, count => count == 1);
         await seed.KillAsync();
         await fleet.StartSeedAsync();
-        await Wait.ForAsync("it is sent again", () => web.AcceptedRequests.Count, count => count == 1);
+        await Wait.ForAsync("the notification is resent", () => web.AcceptedRequests.Count, count => count == 1);
 
         await using var sleeper = RunningProgram.Start("sleep", fleet.Folder, worker);
-        await Wait.ForAsync("its end is told", () => web.AcceptedRequests.Count, count => count == 2);
+        await Wait.ForAsync("the resolved notification is received", () => web.AcceptedRequests.Count, count => count == 2);
         Assert.Equal(
             ["firing", "firing", "resolved"],
             web.Requests.Select(r => JsonDocument.Parse(r.Body).RootElement.GetProperty("kind").GetString()));

@@ -36,15 +36,15 @@ public sealed class ArchiveCrashTests
         // On a busy host, only the last seed process may run long enough to compact anything.
         Task<ProgramResult> CheckAsync() => RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "check", "--data", fleet.Data);
         await Wait.ForAsync(
-            "something is archived",
+            "at least one row is archived",
             CheckAsync,
-            c => c.ExitCode == 0 && !c.Out.Contains(" 0 archived rows", StringComparison.Ordinal));
+            c => c.ExitCode == 0 && !c.Out.Contains(" 0 archived row(s)", StringComparison.Ordinal));
 
         // An agent that is not scheduled for a second misses that sample, and logs the number of missed samples on shutdown.
-        var summary = Regex.Match((await agent.StopAsync()).Error, "took [0-9]+ samples, ([0-9]+) seconds have none");
+        var summary = Regex.Match((await agent.StopAsync()).Error, "samples collected: [0-9]+, intervals missed: ([0-9]+)");
         var missedSeconds = int.Parse(summary.Groups[1].Value, CultureInfo.InvariantCulture);
         var seconds = await Wait.ForAsync(
-            $"every second but {missedSeconds} is there",
+            $"at most {missedSeconds} sample(s) are missing",
             () => GetUptimeAsync(fleet, startTime, endTime, 1),
             points => points.Count >= (endTime - startTime).TotalSeconds - 1 - missedSeconds);
 

@@ -12,7 +12,7 @@ public sealed class AvailabilityTests
         await fleet.StartSeedAsync();
         fleet.StartAgent("a");
         var b = fleet.StartAgent("b");
-        await fleet.WaitForAsync("three nodes are up and measured", s =>
+        await fleet.WaitForAsync("three nodes are up and report metrics", s =>
             s.Nodes.Count() == 3 && s.Nodes.All(n => n.GetProperty("state").GetString() == "up") && s.GetCpu("seed") is >= 0
                 && s.GetCpu("a") is >= 0 && s.GetCpu("b") is >= 0);
 
@@ -22,7 +22,7 @@ public sealed class AvailabilityTests
         var transitions = (await fleet.GetEventsAsync("b")).TakeLast(3).ToList();
         Assert.Equal(["suspect", "unreachable", "down"], transitions.Select(e => e.GetProperty("to").GetString()));
         Assert.InRange((GetTime(transitions[2]) - GetTime(transitions[1])).TotalSeconds, 19, 40);
-        Assert.Contains("link", transitions[0].GetProperty("reason").GetString(), StringComparison.Ordinal);
+        Assert.Contains("connection", transitions[0].GetProperty("reason").GetString(), StringComparison.Ordinal);
 
         Assert.Null((await fleet.GetStatusAsync()).GetCpu("b"));
 
@@ -46,7 +46,7 @@ public sealed class AvailabilityTests
         // The node goes directly from up to left, with no suspect state in between.
         var events = await fleet.GetEventsAsync("a");
         Assert.Equal(["up", "left"], events.TakeLast(2).Select(e => e.GetProperty("to").GetString()));
-        Assert.Equal("agent said goodbye", events[^1].GetProperty("reason").GetString());
+        Assert.Equal("agent shut down", events[^1].GetProperty("reason").GetString());
     }
 
     [Fact]
@@ -88,13 +88,13 @@ public sealed class AvailabilityTests
         fleet.StartAgent("a");
         fleet.StartAgent("b");
         await fleet.WaitForAsync("three nodes are up", s => s.Nodes.Count(n => n.GetProperty("state").GetString() == "up") == 3);
-        await fleet.WaitForAsync("a block is stored", s => s.GetCpu("a") is not null);
+        await fleet.WaitForAsync("node a reports metrics", s => s.GetCpu("a") is not null);
         await Wait.ForAsync("10 s of history", () => GetHistoryTimestampsAsync(fleet), points => points.Count() >= 10);
 
         await seed.KillAsync();
         var before = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         await fleet.StartSeedAsync();
-        await fleet.WaitForAsync("all are back", s => s.Nodes.Count(n => n.GetProperty("state").GetString() == "up") == 3);
+        await fleet.WaitForAsync("all nodes are up again", s => s.Nodes.Count(n => n.GetProperty("state").GetString() == "up") == 3);
         foreach (var node in new[] { "a", "b" })
         {
             // Agents restart their actor systems to join the new seed, which must not appear as a node state change.
@@ -103,7 +103,7 @@ public sealed class AvailabilityTests
         }
 
         await Wait.ForAsync(
-            "history from before and after",
+            "history spans the restart",
             () => GetHistoryTimestampsAsync(fleet),
             p => p.Any(t => t < before - 3) && p.Any(t => t > before + 3));
     }
@@ -144,14 +144,14 @@ public sealed class AvailabilityTests
         Assert.Equal((2, true), (missingEvery.ExitCode, missingEvery.Error.Contains("--at requires --every")));
         var missingUnit = await RunningProgram.RunAsync(
             Programs.Seed, fleet.Folder, "maintenance", "a", "--for", "2", "--data", fleet.Data);
-        Assert.Equal((2, true), (missingUnit.ExitCode, missingUnit.Error.Contains("needs a unit")));
+        Assert.Equal((2, true), (missingUnit.ExitCode, missingUnit.Error.Contains("must include a unit")));
         await fleet.RunSeedCommandAsync("maintenance", "a", "--for", "2h", "--why", "new disk", "--port", $"{fleet.Port}");
 
         a.Signal(RunningProgram.SigTerm);
         var status = await fleet.WaitForStateAsync("a", "expected-off");
         Assert.Contains("new disk", status.Find("a")!.Value.GetProperty("reason").GetString(), StringComparison.Ordinal);
         var listed = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, "maintenance", "--data", fleet.Data);
-        Assert.Contains("alerts muted: a", listed.Out, StringComparison.Ordinal);
+        Assert.Contains("(alerts suppressed): a", listed.Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class BackupTests
         string[] settings = ["--config", Path.Combine(fleet.Data, "seed.conf")];
         var seed = await fleet.StartSeedAsync(settings);
         fleet.StartAgent("web-1");
-        await fleet.WaitForAsync("there is history", s => s.GetCpu("seed") is >= 0 && s.GetCpu("web-1") is >= 0);
+        await fleet.WaitForAsync("both nodes report metrics", s => s.GetCpu("seed") is >= 0 && s.GetCpu("web-1") is >= 0);
         await AssertSucceedsAsync(fleet, fleet.Data, "token", "create");
         await AssertSucceedsAsync(fleet, fleet.Data, ["web", "invite", "ann", .. settings]);
         await AssertSucceedsAsync(fleet, fleet.Data, ["web", "token", "script", .. settings]);
@@ -81,14 +81,14 @@ public sealed class BackupTests
                 "--config",
                 Path.Combine(restoredData, "seed.conf"),
             ]);
-        await fleet.WaitForAsync("both machines are back", s => s.GetState("seed") == "up" && s.GetState("web-1") == "up");
+        await fleet.WaitForAsync("both nodes are up again", s => s.GetState("seed") == "up" && s.GetState("web-1") == "up");
         await Wait.ForAsync(
-            "the service is watched", () => fleet.RunTuiAsync("checks", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);
+            "the check is up", () => fleet.RunTuiAsync("checks", "shop"), e => e.Out.Contains("up"), () => restoredSeed.Transcript);
         Assert.Contains("ann", await AssertSucceedsAsync(fleet, restoredData, "web", "list"), StringComparison.Ordinal);
 
         var corruptBackup = Path.Combine(fleet.Folder, "damaged");
         await File.WriteAllBytesAsync(corruptBackup, (await File.ReadAllBytesAsync(file))[..8192]);
-        await AssertFailsAsync(fleet, Path.Combine(fleet.Folder, "third"), "damaged", "restore", corruptBackup);
+        await AssertFailsAsync(fleet, Path.Combine(fleet.Folder, "third"), "is truncated", "restore", corruptBackup);
     }
 
     private static IEnumerable<string> ListFiles(string data) => Directory.EnumerateFiles(data, "*", SearchOption.AllDirectories)
@@ -99,7 +99,7 @@ public sealed class BackupTests
     private static async Task<string> AssertSucceedsAsync(MonitoredFleet fleet, string data, params string[] args)
     {
         var result = await RunningProgram.RunAsync(Programs.Seed, fleet.Folder, [.. args, "--data", data]);
-        Assert.DoesNotContain("Not in the backup", result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("Skipped:", result.Error, StringComparison.Ordinal);
         return result.GetOutputOrThrow();
     }
 

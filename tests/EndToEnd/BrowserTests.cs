@@ -106,13 +106,13 @@ public sealed class BrowserTests : ChromiumTestBase
         await WaitForExpressionAsync(
             "[...document.querySelectorAll('tbody tr')].some(event => /ann.*silenced.*moving the rack/.test(event.textContent))");
         await VerifyPageAsync();
-        await WaitForExpressionAsync("document.querySelector('#answer').textContent === '1 node was away, 1 service was down'");
+        await WaitForExpressionAsync("document.querySelector('#answer').textContent === '1 node was down, 1 check was down'");
 
         // A check event links to the per-location results.
         await Page.EvaluateExpressionAsync("[...document.querySelectorAll('td.name a')].find(link => link.textContent === 'shop').click()");
         await WaitForExpressionAsync("""
-            document.querySelector('#answer')?.textContent === 'The only service is down' &&
-              /bad.*connection refused/.test(document.querySelector('#places').textContent)
+            document.querySelector('#answer')?.textContent === '1 check is down' &&
+              /failed.*connection refused/.test(document.querySelector('#places').textContent)
             """);
         await VerifyPageAsync();
 
@@ -135,7 +135,7 @@ public sealed class BrowserTests : ChromiumTestBase
         await NavigateAsync("status");
         await VerifyPageAsync();
         await NavigateAsync($"report?period={DateTimeOffset.UtcNow:yyyy-MM}");
-        await WaitForExpressionAsync("document.querySelector('h1').textContent.startsWith('Report about')");
+        await WaitForExpressionAsync("document.querySelector('h1').textContent.endsWith(' report')");
         await VerifyPageAsync();
         Assert.Empty(BrowserErrors);
     }

@@ -27,41 +27,42 @@ public sealed class CheckTests
         await File.WriteAllTextAsync(checks, CheckConfig);
         await network.JoinAsync(1);
         await network.JoinAsync(2);
-        await WaitForAsync("three places see it", s => s.State == "up" && s.LocationResults.Count(p => p.Value == "good") == 3);
+        await WaitForAsync("three locations succeed", s => s.State == "up" && s.LocationResults.Count(p => p.Value == "good") == 3);
 
         // A check can be added with a single command.
         await network.QueryAsync(Programs.Seed, "checks", "add", "http://10.77.3.2:8080/", "--name", "again");
-        await WaitForAsync("the added one is watched", s => s.State == "up", "again");
+        await WaitForAsync("the added check is up", s => s.State == "up", "again");
         Assert.Equal(4, (await network.QueryAsync(Programs.Seed, "checks", "test", "shop")).Split(" good ").Length);
 
         await File.WriteAllTextAsync(checks, CheckConfig);
         await network.BlockRouteAsync(2, targetHost: ShopHost);
         var partialFailure = await WaitForAsync(
-            "one place does not reach it", s => s.LocationResults.GetValueOrDefault("machine2") == "bad");
+            "one location fails", s => s.LocationResults.GetValueOrDefault("machine2") == "bad");
         Assert.Equal("up", partialFailure.State);
-        Assert.Matches("^not reachable from machine2: .+; fine from 2 others$", partialFailure.Reason);
+        Assert.Matches("^unreachable from machine2: .+; OK from 2 others$", partialFailure.Reason);
 
         await network.SetLinkStateAsync(ShopHost, isUp: false);
-        var outage = await WaitForAsync("nobody reaches it", s => s.State == "down");
+        var outage = await WaitForAsync("the check is down", s => s.State == "down");
         Assert.Matches(@"\(from machine\d", outage.Reason);
-        var notifications = await Wait.ForAsync("somebody is told", ReadNotifications, m => m.Length > 0);
+        var notifications = await Wait.ForAsync("a notification is sent", ReadNotifications, m => m.Length > 0);
         Assert.Contains("shop is down: ", notifications[0], StringComparison.Ordinal);
 
         Assert.Contains("\"node\":\"shop\",\"from\":\"up\",\"to\":\"down\"", await network.QueryAsync(Programs.Tui, "events", "--json"));
         var replayed = await network.QueryAsync(Programs.Seed, "rules", "test", "service-down", "--since", "1h");
-        Assert.Contains("service-down would have fired 1 times on 1 of 1 services", replayed, StringComparison.Ordinal);
+        Assert.Contains("service-down would have fired 1 time on 1 of 1 checks", replayed, StringComparison.Ordinal);
         var history = ParseJsonLines(await network.QueryAsync(Programs.Tui, "history", "shop", "--json"));
         Assert.Equal(3, history.Select(l => l.GetProperty("node").GetString()).Distinct().Count());
 
         await seed.KillAsync();
         var killedAt = DateTimeOffset.UtcNow;
         await network.StartSeedAsync();
-        var afterRestart = await WaitForAsync("it is still down", s => s.State == "down");
+        var afterRestart = await WaitForAsync("the check is still down", s => s.State == "down");
         Assert.Contains(afterRestart.OutageStartTimes, from => from < killedAt);
 
         await network.SetLinkStateAsync(ShopHost, isUp: true);
-        await WaitForAsync("it is back", s => s.State == "up");
-        await Wait.ForAsync("its end is told", ReadNotifications, m => m.Any(t => t.Contains("\"resolved\"", StringComparison.Ordinal)));
+        await WaitForAsync("the check is up again", s => s.State == "up");
+        await Wait.ForAsync(
+            "the resolved notification is sent", ReadNotifications, m => m.Any(t => t.Contains("\"resolved\"", StringComparison.Ordinal)));
 
         // If the seed is killed before it records a delivery, it resends the notification with the same key.
         Assert.Equal(
@@ -90,13 +91,13 @@ public sealed class CheckTests
         await network.StartSeedAsync();
         await network.JoinAsync(1);
         await network.JoinAsync(2);
-        await WaitForAsync("both ping each other, and know how far the seed is", pairs =>
+        await WaitForAsync("both agents report peer and seed latency", pairs =>
             FindLatencyMs(pairs, "machine1", "machine2") is > 0 && FindLatencyMs(pairs, "machine2", "machine1") is > 0
                 && pairs.Count(p => p.GetProperty("by").GetString() == "link" && GetLatencyMs(p) > 0) == 2);
 
         await network.BlockRouteAsync(1, targetHost: 2);
         var partitioned = await WaitForAsync(
-            "they no longer reach each other",
+            "the agents are partitioned",
             pairs => FindLatencyMs(pairs, "machine1", "machine2") is null && FindLatencyMs(pairs, "machine2", "machine1") is null);
         Assert.All(
             partitioned.Take(2),

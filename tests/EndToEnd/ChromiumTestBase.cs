@@ -36,7 +36,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         await File.WriteAllTextAsync(
             _configPath, $$"""monitor.seed.web { {{webConfig}}, public { enabled = on, groups { Shop { Website = "rack=a5" } } } }""");
         var seed = await Fleet.StartSeedAsync("--config", _configPath);
-        await seed.WaitForOutputAsync("Pages for browsers at");
+        await seed.WaitForOutputAsync("Web UI at");
 
         // The URL is wider than any viewport, which exercises text wrapping.
         var address = $"http://127.0.0.1:{MonitoredFleet.GetFreePort()}/{new string('x', 250)}";
@@ -91,7 +91,7 @@ public abstract class ChromiumTestBase : IAsyncLifetime
         catch (WaitTaskTimeoutException)
         {
             var text = await page.EvaluateExpressionAsync<string>("document.body.innerText");
-            Assert.Fail($"{expression} does not become true.\n{string.Join('\n', BrowserErrors)}\n{text}");
+            Assert.Fail($"Timed out waiting for {expression}\n{string.Join('\n', BrowserErrors)}\n{text}");
         }
     }
 

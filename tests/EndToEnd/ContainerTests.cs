@@ -30,18 +30,21 @@ public sealed class ContainerTests : IAsyncLifetime
         await fleet.StartSeedAsync();
 
         var busy = await Wait.ForAsync(
-            "the container uses a processor", () => FindContainerAsync(fleet, name), c => c?.GetProperty("cpu").GetDouble() > 0.1);
+            "the container reports CPU usage", () => FindContainerAsync(fleet, name), c => c?.GetProperty("cpu").GetDouble() > 0.1);
         Assert.Equal(("seed", "podman", "running"), (GetString(busy, "node"), GetString(busy, "engine"), GetString(busy, "state")));
-        await Wait.ForAsync<double?>("it is ranked", () => GetMeanCpuAsync(fleet, name), meanCpu => meanCpu > 0.1);
+        await Wait.ForAsync<double?>("the container is listed by top", () => GetMeanCpuAsync(fleet, name), meanCpu => meanCpu > 0.1);
 
         await RunEngineAsync("restart", "--time", "0", name);
-        await Wait.ForAsync("the restart is an alert", () => GetAlertRulesAsync(fleet, name), alerts => alerts is ["container-restarts"]);
+        await Wait.ForAsync(
+            "the restart alert is firing", () => GetAlertRulesAsync(fleet, name), alerts => alerts is ["container-restarts"]);
         await RunEngineAsync("restart", "--time", "0", name);
 
         await RunEngineAsync("rm", "--force", "--time", "0", name);
-        await Wait.ForAsync<double?>("it is gone", () => GetMeanCpuAsync(fleet, name, since: "3s"), meanCpu => meanCpu is null);
+        await Wait.ForAsync<double?>(
+            "the container is no longer listed", () => GetMeanCpuAsync(fleet, name, since: "3s"), meanCpu => meanCpu is null);
         await StartContainerAsync(name);
-        await Wait.ForAsync<double?>("its history goes on", () => GetMeanCpuAsync(fleet, name, since: "3s"), meanCpu => meanCpu > 0.1);
+        await Wait.ForAsync<double?>(
+            "the container history resumes", () => GetMeanCpuAsync(fleet, name, since: "3s"), meanCpu => meanCpu > 0.1);
         Assert.Equal(["container-restarts"], await GetAlertRulesAsync(fleet, name));
     }
 

@@ -11,7 +11,7 @@ public sealed class FullDiskRestartTests
         await() { until grep -qs "$1" "$2"; do kill -0 $seed; sleep 0.1; done; }
 
         "$@" --headless --no-agent 2> first.log & seed=$!
-        await Listens first.log
+        await Listening first.log
         "$@" web token ann > /dev/null
         kill $seed; wait $seed
         cp rules.conf disk/data/
@@ -47,7 +47,7 @@ public sealed class FullDiskRestartTests
 
         var result = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
 
-        Assert.Contains("ann is signed out", result.GetOutputOrThrow(), StringComparison.Ordinal);
-        Assert.Contains("no space is left for the database", result.Error, StringComparison.Ordinal);
+        Assert.Contains("Revoked access for ann", result.GetOutputOrThrow(), StringComparison.Ordinal);
+        Assert.Contains("the database disk is full", result.Error, StringComparison.Ordinal);
     }
 }

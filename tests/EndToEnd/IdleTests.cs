@@ -17,7 +17,7 @@ public sealed class IdleTests
         await using var fleet = new MonitoredFleet();
         var seed = await fleet.StartSeedAsync("--no-agent");
         var agent = fleet.StartAgent("a");
-        await agent.WaitForOutputAsync("reporting to seed", () => seed.Transcript);
+        await agent.WaitForOutputAsync("Connected to seed", () => seed.Transcript);
         await WaitUntilIdleAsync("the agent", agent.Id, 45);
         await WaitUntilIdleAsync("the seed", seed.Id, 110);
 
@@ -39,7 +39,7 @@ public sealed class IdleTests
 
     /// <summary>Retries the measurement because JIT compilation and connection setup cause extra wakeups after startup.</summary>
     private static Task<double> WaitUntilIdleAsync(string description, int processId, int maxWakeupsPerSecond) =>
-        Wait.ForAsync($"{description} wakes less than {maxWakeupsPerSecond} times a second", () =>
+        Wait.ForAsync($"{description} has fewer than {maxWakeupsPerSecond} wakeups per second", () =>
             MeasureWakeupRateAsync(processId), wakeups => wakeups < maxWakeupsPerSecond);
 
     private static async Task<double> MeasureWakeupRateAsync(int processId)

@@ -22,9 +22,9 @@ public sealed class JoinTests
         var copiedData = Path.Combine(network.Folder, "stolen");
         CopyDirectory(network.GetDataDirectory(1), copiedData);
         var impostor = network.Start(2, Programs.NodeAgent, "--data", copiedData, "--name", "machine1", "--seed", "10.77.2.1:4053");
-        await impostor.WaitForOutputAsync("has a copy of its key");
-        Assert.Contains("has a copy of its key", await network.QueryAsync(Programs.Tui, "events"), StringComparison.Ordinal);
-        await network.WaitForAsync("the first is up", s => s.GetState("machine1") == "up");
+        await impostor.WaitForOutputAsync("the key may have been copied");
+        Assert.Contains("the key may have been copied", await network.QueryAsync(Programs.Tui, "events"), StringComparison.Ordinal);
+        await network.WaitForAsync("machine1 is up", s => s.GetState("machine1") == "up");
 
         // The key for the seed's local agents is rejected from other hosts.
         Directory.CreateDirectory(Path.Combine(network.Folder, "local", "agents"));
@@ -35,17 +35,18 @@ public sealed class JoinTests
 
         var local = network.Start(
             2, Programs.NodeAgent, "--data", Path.Combine(network.Folder, "local"), "--name", "other", "--seed", "10.77.2.1:4053");
-        await local.WaitForOutputAsync("on the seed's own machine");
+        await local.WaitForOutputAsync("only valid for agents on the seed host");
 
         // Revoking the certificate disconnects the original agent as well.
         await network.QueryAsync(Programs.Seed, "cert", "revoke", "machine1");
         await agents[0].WaitForOutputAsync("was revoked");
-        await network.WaitForAsync("machine1 is gone", s => s.GetState("machine1") is "unreachable" or "down");
+        await network.WaitForAsync("machine1 is unreachable or down", s => s.GetState("machine1") is "unreachable" or "down");
     }
 
     private static Task WaitForBothAgentsAsync(NamespaceNetwork network) =>
         network.WaitForAsync(
-            "both are up", s => s.GetState("machine1") == "up" && s.GetState("machine2") == "up" && s.GetCpu("machine2") is not null);
+            "both agents are up",
+            s => s.GetState("machine1") == "up" && s.GetState("machine2") == "up" && s.GetCpu("machine2") is not null);
 
     private static async Task StopAsync(IEnumerable<RunningProgram> programs)
     {

@@ -52,7 +52,7 @@ internal sealed class MonitoredFleet : IAsyncDisposable
     public async Task<RunningProgram> StartSeedAsync(params string[] extraArgs)
     {
         var seed = LaunchSeed(extraArgs);
-        await seed.WaitForOutputAsync("Listens on");
+        await seed.WaitForOutputAsync("Listening on");
         return seed;
     }
 

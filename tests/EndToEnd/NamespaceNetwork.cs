@@ -95,7 +95,7 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
     public async Task<RunningProgram> StartSeedAsync()
     {
         var seed = Start(0, Programs.Seed, "--headless", "--host", "0.0.0.0", "--data", GetDataDirectory(0), "--name", "seed");
-        await seed.WaitForOutputAsync("Listens on");
+        await seed.WaitForOutputAsync("Listening on");
         return seed;
     }
 

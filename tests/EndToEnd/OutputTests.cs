@@ -11,7 +11,7 @@ public sealed class SingleAgentFleetFixture : IAsyncLifetime
     {
         await Fleet.StartSeedAsync();
         Fleet.StartAgent("web-1", "--label", "rack=a7");
-        await Fleet.WaitForAsync("both are measured", s => s.GetCpu("seed") is not null && s.GetCpu("web-1") is not null);
+        await Fleet.WaitForAsync("both nodes report metrics", s => s.GetCpu("seed") is not null && s.GetCpu("web-1") is not null);
     }
 
     public async Task DisposeAsync() => await Fleet.DisposeAsync();
@@ -39,13 +39,13 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
             "name", "id", "address", "state", "since", "reason", "last_sample", "incarnation", "labels", "agent_version", "os", "metrics",
             "availability",
         ];
-        Assert.All(fields, f => Assert.True(node.TryGetProperty(f, out _), $"no {f} in {node}"));
+        Assert.All(fields, f => Assert.True(node.TryGetProperty(f, out _), $"Field {f} is missing from {node}"));
         Assert.Equal("a7", node.GetProperty("labels").GetProperty("rack").GetString());
         string[] metrics =
         [
             "cpu", "mem", "swap", "disk", "rx_bytes_per_s", "tx_bytes_per_s", "read_bytes_per_s", "write_bytes_per_s", "load1", "updates",
         ];
-        Assert.All(metrics, m => Assert.True(node.GetProperty("metrics").TryGetProperty(m, out _), $"no {m} in {node}"));
+        Assert.All(metrics, m => Assert.True(node.GetProperty("metrics").TryGetProperty(m, out _), $"Metric {m} is missing from {node}"));
         Assert.InRange(node.GetProperty("metrics").GetProperty("cpu").GetDouble(), 0, 1);
         Assert.InRange(node.GetProperty("metrics").GetProperty("mem").GetDouble(), 0, 1);
         string[] windows = ["1h", "24h", "7d", "30d"];
@@ -134,5 +134,5 @@ public sealed class OutputTests(SingleAgentFleetFixture fixture) : IClassFixture
 
     /// <summary>Runs a <c>Tui</c> command, retrying if a busy seed does not respond in time.</summary>
     private Task<ProgramResult> QueryAsync(params string[] args) => Wait.ForAsync(
-        "an answer", () => _fleet.RunTuiAsync(args), e => !e.Error.Contains("no answer from seed", StringComparison.Ordinal));
+        "the seed responds", () => _fleet.RunTuiAsync(args), e => !e.Error.Contains("no response from seed", StringComparison.Ordinal));
 }

@@ -23,11 +23,11 @@ internal static class Programs
             && Directory.Exists(folder))
         {
             return new[] { name + ".dll", name }.Select(n => Path.Combine(folder, n)).FirstOrDefault(File.Exists)
-                ?? throw new FileNotFoundException($"{folder} holds no {name}: publish it there first");
+                ?? throw new FileNotFoundException($"{name} not found in {folder}; publish it first");
         }
 
         var file = Path.Combine(GetOutputDirectory(name), name + ".dll");
-        return File.Exists(file) ? file : throw new FileNotFoundException($"{file} is not there: build {name} first", file);
+        return File.Exists(file) ? file : throw new FileNotFoundException($"{file} not found; build {name} first", file);
     }
 
     private static string GetOutputDirectory(string name)

@@ -12,10 +12,10 @@ public sealed class RejoinTests
     {
         await using var fleet = new MonitoredFleet();
         var a = fleet.StartAgent("a");
-        await a.WaitForOutputAsync("waits for its certificate");
+        await a.WaitForOutputAsync("Waiting for the agent certificate");
         await fleet.StartSeedAsync();
         await fleet.WaitForStateAsync("a", "up");
-        Assert.Equal(2, a.Transcript.Split("waits for its certificate").Length);
+        Assert.Equal(2, a.Transcript.Split("Waiting for the agent certificate").Length);
     }
 
     [Fact]
@@ -57,13 +57,13 @@ public sealed class RejoinTests
         Assert.True(File.Exists(outbox));
 
         // A busy host may miss samples, so read the expected count and time range from the agent's log.
-        var groups = Regex.Match(a.Transcript, @"leaves to the next start what no seed has: (\d+) samples from (\S+) to (\S+)").Groups;
+        var groups = Regex.Match(a.Transcript, @"Saved (\d+) undelivered sample\(s\) for the next start, from (\S+) to (\S+)").Groups;
         var (count, from, to) = (int.Parse(groups[1].Value, CultureInfo.InvariantCulture), ParseUnixSeconds(groups[2]),
             ParseUnixSeconds(groups[3]));
         Assert.InRange(count, 3, to - from + 1);
 
         fleet.StartAgent("a");
-        await Wait.ForAsync("the next process takes it up", () => File.Exists(outbox), exists => !exists);
+        await Wait.ForAsync("the restarted agent loads the outbox", () => File.Exists(outbox), exists => !exists);
         await fleet.StartSeedAsync();
         await fleet.WaitForStateAsync("a", "up");
         await Wait.ForAsync(
@@ -113,11 +113,11 @@ public sealed class RejoinTests
         // A frame shows only the data received within 5 s. If the killed process had unread data, the connection is reset instead of
         // closed.
         var frame = await Wait.ForAsync(
-            "its outages are shown, and why",
+            "the outage and its reason are shown",
             () => fleet.RunTuiAsync("frame", "--view", "node", "--node", "a", "--size", "140x50"),
             frame => frame.Out.Contains("outages", StringComparison.Ordinal)
-                && (frame.Out.Contains("link closed by peer", StringComparison.Ordinal)
-                    || frame.Out.Contains("link broken", StringComparison.Ordinal)));
+                && (frame.Out.Contains("connection closed by peer", StringComparison.Ordinal)
+                    || frame.Out.Contains("connection lost: ", StringComparison.Ordinal)));
         Assert.Contains("suspect", frame.Out, StringComparison.Ordinal);
     }
 

@@ -132,7 +132,7 @@ internal sealed partial class RunningProgram : IAsyncDisposable
     /// <summary>Waits until the text appears on standard output or standard error. Fails if the process exits without writing it.</summary>
     public async Task WaitForOutputAsync(string text, Func<string>? transcript = null)
     {
-        await Wait.ForAsync($"{_name} says \"{text}\"", () => Transcript, t => t.Contains(text) || HasExited, transcript);
+        await Wait.ForAsync($"{_name} prints \"{text}\"", () => Transcript, t => t.Contains(text) || HasExited, transcript);
         await (HasExited ? _readTask : Task.CompletedTask);
         Assert.Contains(text, Transcript);
     }
@@ -147,7 +147,7 @@ internal sealed partial class RunningProgram : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"{_name} had not ended after {Wait.DefaultTimeout.TotalSeconds} s.\n{Transcript}");
+            throw new TimeoutException($"{_name} did not exit within {Wait.DefaultTimeout.TotalSeconds} s.\n{Transcript}");
         }
 
         return new ProgramResult(_process.ExitCode, GetText(_stdout), GetText(_stderr));

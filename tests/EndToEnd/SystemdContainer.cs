@@ -28,7 +28,7 @@ internal sealed class SystemdContainer : IAsyncDisposable
         {
             await container.WriteActionPolicyAsync(actionsConfig);
             await Wait.ForAsync(
-                "it has booted", () => container._bootProcess.Output, o => o.EndsWith('\n') || container._bootProcess.HasExited);
+                "the container has booted", () => container._bootProcess.Output, o => o.EndsWith('\n') || container._bootProcess.HasExited);
             Assert.False(container._bootProcess.HasExited, container._bootProcess.Transcript);
             var token = await fleet.CreateTokenAsync("agent");
             await container.RunAsync($"""

@@ -18,7 +18,7 @@ public sealed class TerminalTests
         seed.SendKeys("q");
         Assert.Equal(0, (await seed.WaitForExitAsync()).ExitCode);
         Assert.Contains(ExitAlternateScreen, seed.Output, StringComparison.Ordinal);
-        Assert.Contains("Listens on", await File.ReadAllTextAsync(Path.Combine(fleet.Data, "seed.log")), StringComparison.Ordinal);
+        Assert.Contains("Listening on", await File.ReadAllTextAsync(Path.Combine(fleet.Data, "seed.log")), StringComparison.Ordinal);
     }
 
     [FactRequires("script")]
@@ -31,10 +31,11 @@ public sealed class TerminalTests
 
         await fleet.WaitForStateAsync("seed", "up");
         var log = Path.Combine(fleet.Data, "seed.log");
-        await Wait.ForAsync("the log says so", () => File.ReadAllTextAsync(log), t => t.Contains("goes on without it"));
+        await Wait.ForAsync(
+            "the closed terminal is logged", () => File.ReadAllTextAsync(log), t => t.Contains("continuing without the dashboard"));
         var process = Assert.Single(fleet.FindProcessIds("Seed.dll"));
         RunningProgram.Signal(process, RunningProgram.SigTerm);
-        await Wait.ForAsync("it stops when it is asked to", () => fleet.FindProcessIds("Seed.dll"), p => p.Count == 0);
+        await Wait.ForAsync("the seed exits on SIGTERM", () => fleet.FindProcessIds("Seed.dll"), p => p.Count == 0);
     }
 
     [FactRequires("script")]

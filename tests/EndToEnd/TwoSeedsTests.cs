@@ -17,32 +17,35 @@ public sealed class TwoSeedsTests
         var addressOfB = $"127.0.0.1:{MonitoredFleet.GetFreePort()}";
         string[] join = await CreateJoinArgsAsync(fleet.Address, "seed", "b");
         var b = fleet.Start(Programs.Seed, [.. join, "--host", "127.0.0.1", "--port", addressOfB.Split(':')[1], "--headless"]);
-        await b.WaitForOutputAsync("Listens on");
+        await b.WaitForOutputAsync("Listening on");
         string[] seedBArgs = ["--seed", addressOfB, "--data", GetDataDirectory("b")];
         await using var seedBFeed = new StatusFeed(
             RunningProgram.Start(Programs.Tui, fleet.Folder, [.. StatusFeed.Arguments, .. seedBArgs]));
         await seedBFeed.WaitForAsync(
-            "b shows all three machines",
+            "seed b lists all three nodes",
             s => s.GetCpu("web") is not null && s.GetCpu("seed") is not null && s.GetCpu("b") is not null,
             () => b.Transcript);
-        await fleet.WaitForAsync("a shows b's machine", s => s.GetCpu("b") is not null);
+        await fleet.WaitForAsync("seed a lists node b", s => s.GetCpu("b") is not null);
 
         // A checks.conf mismatch between the seeds is reported until the file is copied.
         var checks = Path.Combine(fleet.Data, "checks.conf");
         await File.WriteAllTextAsync(checks, "web = \"127.0.0.1\"");
-        await Wait.ForAsync("b sees another file", ListChecksOnSeedBAsync, output => output.Contains("seed has another checks.conf"));
+        await Wait.ForAsync(
+            "seed b reports the mismatch", ListChecksOnSeedBAsync, output => output.Contains("seed has a different checks.conf"));
         File.Copy(checks, Path.Combine(GetDataDirectory("b"), "checks.conf"));
-        await Wait.ForAsync("b has it", ListChecksOnSeedBAsync, output => output.StartsWith("SERVICE") && !output.Contains("another"));
+        await Wait.ForAsync(
+            "the mismatch is resolved", ListChecksOnSeedBAsync, output => output.StartsWith("CHECK") && !output.Contains("different"));
 
         // Joining agents are redirected to the first seed.
         var redirected = await RunningProgram.RunAsync(
             Programs.NodeAgent, fleet.Folder, await CreateJoinArgsAsync(addressOfB, "agent", "late"));
-        Assert.Contains($"this seed gives no certificates, seed does: join by {fleet.Address}", Assert.Single(redirected.ErrorLines));
+        Assert.Contains(
+            $"this seed does not issue certificates; join through seed at {fleet.Address}", Assert.Single(redirected.ErrorLines));
 
         // While the first seed is down, only the second seed receives samples and commands.
         await a.KillAsync();
         var from = DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1;
-        await seedBFeed.WaitForAsync("the agent goes on for five seconds", s => GetLastSampleTime(s) > from + 5, () => b.Transcript);
+        await seedBFeed.WaitForAsync("seed b receives five seconds of samples", s => GetLastSampleTime(s) > from + 5, () => b.Transcript);
         var failoverStatus = await Wait.ForSuccessAsync(() => RunningProgram.RunAsync(
             Programs.Tui, fleet.Folder, "status", "--json", "--data", GetDataDirectory("b"), "--seed", fleet.Address));
         Assert.Equal("b", new FleetStatus(failoverStatus).Seed);
@@ -51,10 +54,11 @@ public sealed class TwoSeedsTests
 
         // After a restart, the first seed catches up on missed samples and operator commands. The second seed provides the expected
         // timestamps because a busy agent may skip a sample.
-        var missed = await Wait.ForAsync("b has them", () => GetOutageTimestampsAsync(seedBArgs), timestamps => timestamps.Count > 0);
+        var missed = await Wait.ForAsync(
+            "seed b has the samples", () => GetOutageTimestampsAsync(seedBArgs), timestamps => timestamps.Count > 0);
         a = await fleet.StartSeedAsync();
         await Wait.ForAsync(
-            "a has the seconds that it missed",
+            "seed a has the missed samples",
             () => GetOutageTimestampsAsync("--seed", fleet.Address, "--data", fleet.Data),
             timestamps => missed.All(timestamps.Contains),
             () => a.Transcript + agent.Transcript);
@@ -81,7 +85,7 @@ public sealed class TwoSeedsTests
         {
             string[] queryArgs = ["history", "web", "system.cpu.utilization", "--since", "10m", "--step", "1s", "--json", .. seedArgs];
             var result = await RunningProgram.RunAsync(Programs.Tui, fleet.Folder, queryArgs);
-            return [.. result.MeansByTimestamp.Keys.Where(s => s >= from && s < from + 5 && !result.Error.Contains("does not answer"))];
+            return [.. result.MeansByTimestamp.Keys.Where(s => s >= from && s < from + 5 && !result.Error.Contains("is not responding"))];
         }
     }
 

@@ -15,7 +15,7 @@ internal static class Wait
     /// Reruns a command until it succeeds and returns its standard output. Commands that query the seed can time out on a busy host.
     /// </summary>
     public static async Task<string> ForSuccessAsync(Func<Task<ProgramResult>> run) =>
-        (await ForAsync("an answer", run, e => e.ExitCode == 0)).Out;
+        (await ForAsync("the command succeeds", run, e => e.ExitCode == 0)).Out;
 
     public static async Task<T> ForAsync<T>(
         string description, Func<Task<T>> probe, Func<T, bool> predicate, Func<string>? transcript = null)
@@ -33,7 +33,8 @@ internal static class Wait
             if (stopwatch.Elapsed > DefaultTimeout)
             {
                 throw new TimeoutException(
-                    $"{description}: not within {DefaultTimeout.TotalSeconds} s. Last seen: {value}\n{transcript?.Invoke()}");
+                    $"Timed out after {DefaultTimeout.TotalSeconds} s waiting for: {description}. Last value: "
+                        + $"{value}\n{transcript?.Invoke()}");
             }
 
             await pollTimer.WaitForNextTickAsync();

@@ -14,15 +14,15 @@ public sealed class WebUiTests : ChromiumTestBase
         await SignInAsync("operator");
 
         // The summary must report the firing alert even though all nodes are up.
-        await WaitForExpressionAsync("/^.?1 alert fires; nobody is on it$/.test(document.querySelector('#answer').textContent)");
+        await WaitForExpressionAsync("/^.?1 alert firing; unacknowledged$/.test(document.querySelector('#answer').textContent)");
         await WaitForExpressionAsync("document.querySelector('nav').textContent.includes('alerts 1')");
 
         await NavigateAsync("alerts");
         await SubmitFormAsync("#causes", "Acknowledge");
-        await SubmitFormAsync("#acknowledged", "Take back");
+        await SubmitFormAsync("#acknowledged", "Unacknowledge");
         await SubmitFormAsync("#causes", "Silence");
         await WaitForExpressionAsync("/shop is down/.test(document.querySelector('#silenced').textContent)");
-        await SubmitFormAsync("#silenced", "End");
+        await SubmitFormAsync("#silenced", "Expire");
         await WaitForExpressionAsync("document.querySelector('#causes .cause') && !document.querySelector('#silenced li')");
 
         // Text wider than the viewport must wrap at every width.
@@ -116,13 +116,14 @@ public sealed class WebUiTests : ChromiumTestBase
         await WaitForExpressionAsync("document.querySelector('#acknowledged li') && !document.querySelector('#causes .cause')");
 
         await NavigateAsync("node?name=nobody");
-        await WaitForExpressionAsync("/no node is called/.test(document.querySelector('#span').textContent)");
+        await WaitForExpressionAsync("/unknown node/.test(document.querySelector('#span').textContent)");
         await AssertNoOverflowAsync(360);
 
         await NavigateAsync("services");
         await WaitForExpressionAsync("document.querySelector('#target').textContent");
         await AssertNoOverflowAsync(360);
-        Assert.True(await Page.EvaluateExpressionAsync<bool>("document.querySelector('#name').clientWidth > 20"), "the name is gone");
+        Assert.True(
+            await Page.EvaluateExpressionAsync<bool>("document.querySelector('#name').clientWidth > 20"), "The check name is not visible.");
         Assert.All(BrowserErrors, error => Assert.Contains("404", error, StringComparison.Ordinal));
     }
 
