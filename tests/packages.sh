@@ -371,7 +371,7 @@ seed_upgraded() {
 
 # The old agent speaks another protocol: what it samples meanwhile it can only leave to the new one.
 agent_upgraded() {
-    until_true 20 on agent sh -c "journalctl -u clustermonitor-agent | grep -q 'install the new version'"
+    until_true 20 on agent sh -c "journalctl -u clustermonitor-agent | grep -q 'upgrade this node'"
     until_true 30 passed_since_upgrade 15
     date +%s >>"$work/between"
     on agent dpkg -i "/packages/$(package agent)"
@@ -407,7 +407,7 @@ with sqlite3.connect(sys.argv[1]) as database:
     assert database.execute("UPDATE history_meta SET value = value + 1 WHERE name = 'schema_version'").rowcount == 1
 PYTHON
     not on seed systemctl start clustermonitor-seed
-    on seed journalctl -u clustermonitor-seed -n 20 | grep 'start the newer program, or restore a backup'
+    on seed journalctl -u clustermonitor-seed -n 20 | grep 'upgrade the seed or restore a backup'
 }
 
 purged() {

@@ -44,7 +44,7 @@ def listens(store, name, start):
     """Calls start, and waits until that seed serves."""
     def times():
         with open(os.path.join(store.dir, "seed-%s.log" % name)) as log:
-            return log.read().count("Listens on")
+            return log.read().count("Listening on")
     before = times()
     start()
     until(name + " to listen", lambda: times() > before, 60, 0.5)

@@ -314,7 +314,7 @@ def evidence():
             seen.append(screen.text())
         screen.send("q")
         print(seen[1] + "\n\n" + seen[2], flush=True)
-        missing = [word for word in ("outages", "no frame for", "unreachable", "silent for", "last heartbeat", "incarnation") if word not in seen[1] + seen[2]]
+        missing = [word for word in ("outages", "no heartbeat for", "unreachable", "last heartbeat", "incarnation") if word not in seen[1] + seen[2]]
         print("evidence       %s" % ("VIOLATED: nothing says " + ", ".join(missing) if missing else "held"), flush=True)
         return not missing
 

@@ -93,7 +93,7 @@ def record(r, expected):
     with open(at_once, "w") as f:
         f.write(COMPACT_AT_ONCE)
     seed = r.start("seed", "Seed", "--headless", "--no-agent", "--name", "seed-1", "--port", str(r.port), "--data", r.seed_data, "--config", at_once)
-    until("the seed to answer", lambda: "Listens on" in r.log("seed"))
+    until("the seed to answer", lambda: re.search("Listening on|Listens on", r.log("seed")))
     line = r.run("Seed", "token", "create", "--data", r.seed_data, "--port", str(r.port)).split()
     agents = {
         "db-1": r.start("db-1", "NodeAgent", "--seed", "127.0.0.1:%d" % r.port, "--data", r.seed_data, "--name", "db-1", "--label", "rack=r1"),
@@ -137,7 +137,10 @@ def record(r, expected):
     outboxes = {}
     for name, agent in agents.items():
         end(agent)
-        samples, since, to = re.search(r"leaves to the next start what no seed has: (\d+) samples from (\S+) to (\S+)", r.log(name)).groups()
+        # Older releases log the second form.
+        saved = (re.search(r"Saved (\d+) undelivered sample\(s\) for the next start, from (\S+) to (\S+)", r.log(name))
+                 or re.search(r"leaves to the next start what no seed has: (\d+) samples from (\S+) to (\S+)", r.log(name)))
+        samples, since, to = saved.groups()
         outboxes[name] = {"samples": int(samples), "from": since, "to": to}
     with open(os.path.join(expected, "recorded.json"), "w") as f:
         json.dump({"ended": moment(time.time()), "questions": answers, "outboxes": outboxes, "check": r.run("Seed", "check", "--data", r.seed_data).strip()}, f, indent=1)
