@@ -8,13 +8,13 @@ public static class HoconFile
     /// <param name="fallback">The settings that the file overrides, or null.</param>
     /// <exception cref="HoconException">The file is malformed or cannot be read.</exception>
     public static HoconObject Read(string path, Func<string, string?> environment, HoconObject? fallback = null) =>
-        Read(path, environment, fallback, beforeRead: null);
+        ReadChecked(path, environment, fallback, beforeRead: null);
 
-    /// <inheritdoc cref="Read(string, Func{string, string?}, HoconObject?)"/>
+    /// <inheritdoc cref="Read"/>
     /// <param name="beforeRead">
     /// Called with the path of the file and of each existing include before it is read. The callback can throw to reject the file.
     /// </param>
-    public static HoconObject Read(string path, Func<string, string?> environment, HoconObject? fallback, Action<string>? beforeRead)
+    public static HoconObject ReadChecked(string path, Func<string, string?> environment, HoconObject? fallback, Action<string>? beforeRead)
     {
         path = ExpandHomePath(path, environment);
         var text = Load(path, beforeRead) ?? throw new HoconException(new HoconOrigin(path, 0, 0), "file not found");

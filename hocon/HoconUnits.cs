@@ -5,7 +5,7 @@ namespace Hocon;
 /// <summary>Parses HOCON booleans, durations and sizes. Units are case-sensitive, as required by the specification.</summary>
 public static class HoconUnits
 {
-    public const string SizeHint = "a size such as 512B, 128KiB, 16MiB or 2GiB";
+    public const string SizeHint = "a size such as 512B, 128KiB, 16MiB, 2GiB";
     public const string BooleanHint = "on or off (also true/false, yes/no)";
 
     /// <summary>Parses <c>true</c>, <c>on</c> or <c>yes</c> as true and <c>false</c>, <c>off</c> or <c>no</c> as false.</summary>

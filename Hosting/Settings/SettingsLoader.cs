@@ -51,7 +51,7 @@ public static class SettingsLoader
         var file = overrides.Find(ConfigKey) is HoconScalar { Text.Length: > 0 } path ? path : null;
         try
         {
-            var root = file is null ? Reference : HoconFile.Read(file.Text, environment.GetValueOrDefault, Reference, beforeRead);
+            var root = file is null ? Reference : HoconFile.ReadChecked(file.Text, environment.GetValueOrDefault, Reference, beforeRead);
             ValidateTopLevelKeys(root);
             ValidateObject(root, Reference, []);
             warnings.AddRange(
