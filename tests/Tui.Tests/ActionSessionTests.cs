@@ -11,7 +11,7 @@ public sealed class ActionSessionTests
         time.Now += TimeSpan.FromMinutes(10);
         session.HandleResponse(new ActionsAllowed { Ticket = 7 });
         Assert.Null(session.NextMessage);
-        Assert.Contains("nothing was done", session.Error);
+        Assert.Contains("the action was not run", session.Error);
     }
 
     [Fact]
@@ -24,7 +24,7 @@ public sealed class ActionSessionTests
         Assert.Equal(5, log.CreateActionsQuery(0, 100).FromMs);
         Assert.Single(
             log.Append(CreateResponse(new MachineAction(started) { EndedMs = 20, ExitCode = 2, Outcome = "exit code 2" }, later)));
-        Assert.Equal(["bob ran backup on a: done", "ann could not run backup on a: exit code 2"], log.Lines.Select(l => l.Reason));
+        Assert.Equal(["bob ran backup on a: done", "ann failed to run backup on a: exit code 2"], log.Lines.Select(l => l.Reason));
         Assert.Equal(9, log.CreateActionsQuery(0, 100).FromMs);
 
         static AlertsAnswer CreateResponse(params MachineAction[] actions) =>

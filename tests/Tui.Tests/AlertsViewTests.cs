@@ -52,7 +52,7 @@ public sealed class AlertsViewTests : ViewTestBase
         Press('m');
         Type("soon\n");
         Assert.Empty(_state.PendingCommands);
-        Assert.Contains("for how long?", ScreenText, StringComparison.Ordinal);
+        Assert.Contains("expected a duration such as", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class AlertsViewTests : ViewTestBase
     public void Key_U_ends_the_silence_of_the_selected_alert()
     {
         Press('u');
-        Assert.Contains("no silence holds", ScreenText, StringComparison.Ordinal);
+        Assert.Contains("the alert is not silenced", ScreenText, StringComparison.Ordinal);
         Press(Key.CursorRight);
         Press(Key.CursorRight);
         Press(Key.End);
@@ -93,17 +93,17 @@ public sealed class AlertsViewTests : ViewTestBase
         Press('a');
 
         Assert.Empty(_state.PendingCommands);
-        Assert.Contains("it is pending", ScreenText, StringComparison.Ordinal);
+        Assert.Contains("cannot acknowledge a pending alert", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_rejection_is_shown_until_the_next_key_press()
     {
         _state.SendCommand(new AckAlert { Id = "a17" });
-        _state.PendingCommands.Dequeue().OnResponse(new QueryRefused { Text = "this needs an operator's certificate" });
-        Assert.Contains("this needs an operator's certificate", ScreenText, StringComparison.Ordinal);
+        _state.PendingCommands.Dequeue().OnResponse(new QueryRefused { Text = "permission denied: an operator certificate is required" });
+        Assert.Contains("permission denied: an operator certificate is required", ScreenText, StringComparison.Ordinal);
         Press(Key.CursorDown);
-        Assert.DoesNotContain("this needs", ScreenText, StringComparison.Ordinal);
+        Assert.DoesNotContain("permission denied", ScreenText, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -38,13 +38,13 @@ public sealed class CommandLineTests : ViewTestBase
 
     [Theory]
     [InlineData("silence nobody 2h", "no node, rule or alert")]
-    [InlineData("silence rack=a1 soon", "soon is no time")]
-    [InlineData("silence rack=a1 2", "2 needs a unit")]
-    [InlineData("node db-nowhere", "there is no node db-nowhere")]
-    [InlineData("at teatime", "that is no time")]
-    [InlineData("zoom 2y", "a range is one of")]
-    [InlineData("theme plaid", "there is no theme plaid")]
-    [InlineData("top nonsense", "there is no column nonsense")]
+    [InlineData("silence rack=a1 soon", "invalid duration \"soon\"")]
+    [InlineData("silence rack=a1 2", "duration 2 must include a unit")]
+    [InlineData("node db-nowhere", "unknown node \"db-nowhere\"")]
+    [InlineData("at teatime", "invalid time")]
+    [InlineData("zoom 2y", "range must be one of")]
+    [InlineData("theme plaid", "unknown theme \"plaid\"")]
+    [InlineData("top nonsense", "unknown column \"nonsense\"")]
     [InlineData("quiit", "did you mean quit")]
     public void An_invalid_command_shows_an_error_and_keeps_the_input(string command, string expectedError)
     {
@@ -77,7 +77,7 @@ public sealed class CommandLineTests : ViewTestBase
         Assert.False(_state.Nodes.Descending);
         RunCommand("reverse");
         Assert.True(_state.Nodes.Descending);
-        RunCommand("warn-me");
+        RunCommand("new-alert");
         Assert.IsType<RuleForm>(_state.Form);
     }
 
@@ -115,7 +115,7 @@ public sealed class CommandLineTests : ViewTestBase
         RunCommand("zoom 6h");
         RunCommand("filter gpu");
         _state.Nodes.SortBy(NodeColumn.FromSummary(SummaryColumn.Cpu));
-        var saved = Preferences.Read(Hocon.HoconReader.Read(_state.GetPreferences().ToHocon(), "kept"));
+        var saved = Preferences.Read(Hocon.HoconReader.Read(_state.GetPreferences().ToHocon(), "saved"));
         var restored = SampleFleet.CreateUnconnectedState(new ManualTimeProvider(SampleFleet.Now));
         restored.RestorePreferences(saved);
         Assert.Equal(_state.GetPreferences(), restored.GetPreferences());

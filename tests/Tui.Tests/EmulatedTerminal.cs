@@ -65,7 +65,7 @@ internal sealed class EmulatedTerminal
                     i++;
                     break;
                 case < ' ' or '\u007F':
-                    throw new InvalidOperationException($"control character {(int)text[i]:x2} on the wire");
+                    throw new InvalidOperationException($"control character {(int)text[i]:x2} in the output");
                 default:
                     var end = i;
                     while (end < text.Length && text[end] >= ' ')
@@ -87,7 +87,7 @@ internal sealed class EmulatedTerminal
             var length = StringInfo.GetNextTextElementLength(text);
             var cluster = text[..length];
             var columns = Client.Tables.DisplayWidth.GetGraphemeWidth(cluster);
-            Assert.True(columns is 1 or 2, $"cluster U+{(int)cluster[0]:X4} of width {columns} on the wire");
+            Assert.True(columns is 1 or 2, $"cluster U+{(int)cluster[0]:X4} of width {columns} in the output");
 
             // Auto-wrap is disabled, so text past the right margin overwrites the last column.
             var x = Math.Min(_x, Width - columns);
@@ -202,7 +202,7 @@ internal sealed class EmulatedTerminal
                     _background = $"{(parameters[i] < 100 ? parameters[i] - 40 : parameters[i] - 92)}";
                     break;
                 default:
-                    throw new InvalidOperationException($"unknown rendition {parameters[i]}");
+                    throw new InvalidOperationException($"unknown SGR parameter {parameters[i]}");
             }
         }
     }

@@ -15,8 +15,8 @@ public sealed class FormTests : WindowTestBase
     public void A_rule_is_replayed_over_the_last_24_hours_before_it_is_saved()
     {
         Type("w");
-        Assert.Contains("tell me when", ScreenText);
-        Assert.Contains("a rule", ScreenText);
+        Assert.Contains("Metric", ScreenText);
+        Assert.Contains("New alert rule", ScreenText);
         var replay = GetActiveRequest<ReplayQuery>();
         Assert.Equal(86_400_000, replay.ToMs - replay.FromMs);
 
@@ -33,25 +33,25 @@ public sealed class FormTests : WindowTestBase
                 Total = 2,
                 Firings = { new ReplayedFiring { Node = "db-1" }, new ReplayedFiring { Node = "db-1" } },
             });
-        Assert.Contains("would have called 2 times", ScreenText);
+        Assert.Contains("Would have fired 2 times", ScreenText);
 
         // Tab past the remaining fields to the first button.
         Type("\t\t\t\t\t\r");
         var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
         Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, save.Rule));
-        Respond(save, new OperatorDone { Text = "rule cpu-above-75 holds" });
-        Assert.Contains("cpu-above-75 holds", ScreenText);
+        Respond(save, new OperatorDone { Text = "rule cpu-above-75 saved" });
+        Assert.Contains("cpu-above-75 saved", ScreenText);
         Type("\r");
-        Assert.Contains("who is told", ScreenText); // focus moved to the next button
+        Assert.Contains("New receiver", ScreenText); // focus moved to the next button
         _window.NewKeyDownEvent(Key.Esc);
-        Assert.DoesNotContain("tell me when", ScreenText);
+        Assert.DoesNotContain("Metric", ScreenText);
     }
 
     [Fact]
     public void Form_input_does_not_reach_the_view_and_Ctrl_C_still_quits()
     {
         Type(":receiver\r");
-        Assert.Contains("who is told", ScreenText);
+        Assert.Contains("New receiver", ScreenText);
         Type("\tq7?");
         Assert.Contains("q7?", ScreenText);
         Assert.Equal("nodes", _state.View.Name);
@@ -81,7 +81,7 @@ public sealed class FormTests : WindowTestBase
             new RuleForm(MetricChoice.FromColumn(SummaryColumn.Cpu), 0.5, "1"),
             new ReceiverForm(_state),
             new TokenForm(),
-            new QuitForm("really?"),
+            new QuitForm("Stop the seed?"),
         })
         {
             var texts = form.Fields
@@ -107,6 +107,6 @@ public sealed class FormTests : WindowTestBase
             Type("\t");
         }
 
-        Assert.Contains("keep this rule", ScreenText);
+        Assert.Contains("Save", ScreenText);
     }
 }

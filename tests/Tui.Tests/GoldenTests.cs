@@ -13,8 +13,8 @@ using ClusterMonitor.Tui.Views.Workloads;
 namespace ClusterMonitor.Tui.Tests;
 
 /// <summary>
-/// Compares every view at each size and glyph tier with a golden file. Run <c>UPDATE_GOLDEN=1 dotnet test tests/Tui.Tests</c> to regenerate
-/// the files. Set <c>SCREENSHOTS=DIR</c> to also write colored ANSI screenshots that can be viewed with <c>cat</c>.
+/// Compares every view with three golden files. Run <c>UPDATE_GOLDEN=1 dotnet test tests/Tui.Tests</c> to regenerate the files.
+/// Set <c>SCREENSHOTS=DIR</c> to also write colored ANSI screenshots that can be viewed with <c>cat</c>.
 /// </summary>
 public sealed class GoldenTests
 {
@@ -37,11 +37,11 @@ public sealed class GoldenTests
             s => s.SeekTo(SampleFleet.Now.AddDays(-3).ToUnixTimeMilliseconds()),
             s => s.Apply(SampleFleet.CreateFleetAt(s.History.AtMs!.Value, 0)),
         ]),
-        ("nodes-past-lost",
+        ("nodes-past-disconnected",
         [
             s => SampleFleet.TravelToPast(s, 26),
             s => s.SeekBy(-60_000),
-            s => s.History.SetError(s.History.AtMs!.Value, "the seed did not answer"),
+            s => s.History.SetError(s.History.AtMs!.Value, "no response from the seed"),
             s => s.OnDisconnected("connection refused"),
         ]),
         ("nodes-time", [Type("t20.15\n")]),
@@ -52,7 +52,7 @@ public sealed class GoldenTests
         ("node-down", [s => SampleFleet.OpenNode(s, 5)]),
         ("node-evidence", [s => SampleFleet.OpenNode(s, 7), Type("e")]),
         ("top", [s => SampleFleet.OpenTopView(s, 26)]),
-        ("top-asking", [Show<TopView>]),
+        ("top-loading", [Show<TopView>]),
         ("events", [Show<EventsView>, s => s.Events.Append(SampleFleet.CreateEvents())]),
         ("nodes-alerts", [ApplySampleAlerts]),
         ("nodes-worst-first", [ApplySampleAlerts, s => s.Nodes.SortBy(NodeColumn.State, descending: false)]),
@@ -79,45 +79,50 @@ public sealed class GoldenTests
         ("processes", [Type("p"), SamplePages.LoadProcesses, Type("v")]),
     ];
 
-    public static TheoryData<string, int, int, string> Cases()
+    public static TheoryData<string> SceneNames() => [.. Scenes.Select(s => s.Name)];
+
+    [Theory]
+    [MemberData(nameof(SceneNames))]
+    public void Standard_layout_and_colors_match_the_golden_file(string scene)
     {
-        var cases = new TheoryData<string, int, int, string>();
-        foreach (var (name, _) in Scenes)
-        {
-            foreach (var (width, height) in new[] { (120, 40), (80, 24), (40, 10) })
-            {
-                foreach (var tier in Enum.GetNames<GlyphTier>())
-                {
-                    cases.Add(name, width, height, tier);
-                }
-            }
-
-            cases.Add(name, 200, 60, nameof(GlyphTier.Full));
-        }
-
-        return cases;
+        var screen = Draw(scene, 80, 24, new Theme(ColorDepth.Ansi16, GlyphTier.Full));
+        SaveScreenshots(scene, 80, 24);
+        AssertGolden($"{scene}.80x24.color.txt", screen.Dump(trimRight: true) + "\n" + StyleMap.Render(screen));
     }
 
     [Theory]
-    [MemberData(nameof(Cases))]
-    public void View_matches_the_golden_file(string scene, int width, int height, string tier)
+    [MemberData(nameof(SceneNames))]
+    public void Wide_layout_matches_the_golden_file(string scene)
     {
-        var screen = Draw(scene, width, height, new Theme(ColorDepth.None, Enum.Parse<GlyphTier>(tier)));
-        var text = screen.Dump(trimRight: true);
-        if (tier == nameof(GlyphTier.Ascii))
-        {
-            AssertAsciiExceptNames(text);
-        }
+        var screen = Draw(scene, 160, 45, new Theme(ColorDepth.None, GlyphTier.Full));
+        SaveScreenshots(scene, 160, 45);
+        AssertGolden($"{scene}.160x45.full.txt", screen.Dump(trimRight: true));
+    }
 
-        var path = Path.Combine(GetGoldenDirectory(), $"{scene}.{width}x{height}.{tier.ToLowerInvariant()}.txt");
-        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
-        {
-            File.WriteAllText(path, text);
-        }
+    [Theory]
+    [MemberData(nameof(SceneNames))]
+    public void Narrow_ASCII_layout_matches_the_golden_file(string scene)
+    {
+        var screen = Draw(scene, 40, 10, new Theme(ColorDepth.None, GlyphTier.Ascii));
+        AssertGolden($"{scene}.40x10.ascii.txt", screen.Dump(trimRight: true));
+    }
 
-        SaveScreenshot(scene, width, height, tier);
-        Assert.True(File.Exists(path), $"{path} is missing; UPDATE_GOLDEN=1 writes it");
-        Assert.Equal(File.ReadAllText(path), text);
+    [Theory]
+    [MemberData(nameof(SceneNames))]
+    public void No_line_overflows_at_any_common_size_or_glyph_tier(string scene)
+    {
+        foreach (var (width, height) in new[] { (200, 60), (120, 40), (80, 24), (40, 10) })
+        {
+            foreach (var tier in Enum.GetValues<GlyphTier>())
+            {
+                var text = Draw(scene, width, height, new Theme(ColorDepth.None, tier)).Dump();
+                Assert.Equal(Enumerable.Repeat(width, height), text.Split('\n')[..^1].Select(line => DisplayWidth.GetTextWidth(line)));
+                if (tier == GlyphTier.Ascii)
+                {
+                    AssertAsciiExceptNames(text);
+                }
+            }
+        }
     }
 
     [Fact]
@@ -185,6 +190,18 @@ public sealed class GoldenTests
         return screen;
     }
 
+    private static void AssertGolden(string fileName, string actual)
+    {
+        var path = Path.Combine(GetGoldenDirectory(), fileName);
+        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
+        {
+            File.WriteAllText(path, actual);
+        }
+
+        Assert.True(File.Exists(path), $"{path} is missing; set UPDATE_GOLDEN=1 to create it");
+        Assert.Equal(File.ReadAllText(path), actual);
+    }
+
     /// <summary>Node names may contain any character, so only the glyphs drawn by the dashboard are checked.</summary>
     private static void AssertAsciiExceptNames(string text)
     {
@@ -194,9 +211,9 @@ public sealed class GoldenTests
         }
     }
 
-    private static void SaveScreenshot(string scene, int width, int height, string tier)
+    private static void SaveScreenshots(string scene, int width, int height)
     {
-        if (Environment.GetEnvironmentVariable("SCREENSHOTS") is not { Length: > 0 } folder || tier != nameof(GlyphTier.Full))
+        if (Environment.GetEnvironmentVariable("SCREENSHOTS") is not { Length: > 0 } folder)
         {
             return;
         }

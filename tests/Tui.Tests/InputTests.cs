@@ -146,7 +146,7 @@ public sealed class InputTests : ViewTestBase
         Input.OnKey(state, 'n');
         Assert.Null(state.Form);
         Assert.Equal((OperatorKeys.AccessDeniedMessage, false), state.Notice);
-        Assert.Contains(OperatorKeys.GetAvailableKeys(_state), k => k.Label == "warn me");
+        Assert.Contains(OperatorKeys.GetAvailableKeys(_state), k => k.Label == "new alert");
         state.ShowView<MapView>();
         Input.OnKey(state, 'a'); // not listed in the map footer
         Assert.Null(state.Form);
@@ -155,9 +155,9 @@ public sealed class InputTests : ViewTestBase
     [Fact]
     public void Quitting_a_seed_that_is_in_use_requires_confirmation()
     {
-        var state = SampleFleet.CreateUnconnectedState(_time, () => new QuitDecision("really?"));
+        var state = SampleFleet.CreateUnconnectedState(_time, () => new QuitDecision("Stop the seed?"));
         Input.OnKey(state, 'q');
-        Assert.Equal(("really?", false), (state.Form!.Message.Text, state.QuitRequested));
+        Assert.Equal(("Stop the seed?", false), (state.Form!.Message.Text, state.QuitRequested));
         state.Form.Actions[0].Run(state);
         Assert.Equal((null, false), (state.Form, state.QuitRequested));
         Input.OnKey(state, 'q');

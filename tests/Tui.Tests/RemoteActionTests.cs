@@ -24,11 +24,11 @@ public sealed class RemoteActionTests : WindowTestBase
         Respond(command, new ActionOutput { Id = 7, Next = 1, Lines = { "Reloading" } });
         Assert.Contains("Reloading", ScreenText);
         Respond(GetActiveRequest<ActionNext>(), new ActionOutput { Id = 7, Next = 1, End = new ActionEnd { Text = "active (running)" } });
-        Assert.Contains("done: active (running)", ScreenText);
-        Assert.Contains("a70 still fires", ScreenText);
+        Assert.Contains("succeeded: active (running)", ScreenText);
+        Assert.Contains("a70 is still firing", ScreenText);
 
         RaiseAlert("unit", "nginx.service", AlertState.Resolved);
-        Assert.Contains("a70 is over", ScreenText);
+        Assert.Contains("a70 is resolved", ScreenText);
         _window.NewKeyDownEvent(Key.Esc);
         Assert.Equal("alerts", _state.View.Name);
     }
@@ -39,7 +39,7 @@ public sealed class RemoteActionTests : WindowTestBase
         RaiseAlert("url", "http://nginx.example/");
         Type("6x");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        Assert.Contains("for a70", ScreenText);
+        Assert.Contains("alert a70", ScreenText);
         Type("\r");
         Assert.Contains("nginx.service on", ScreenText);
         Type("y");
@@ -49,8 +49,8 @@ public sealed class RemoteActionTests : WindowTestBase
     }
 
     [Theory]
-    [InlineData("cron.service", "", "but none on cron.service")]
-    [InlineData("cron.service", "this machine allows no actions", "this machine allows no actions")]
+    [InlineData("cron.service", "", "does not allow any action on cron.service")]
+    [InlineData("cron.service", "no actions are allowed on this node", "no actions are allowed on this node")]
     public void Shows_the_reason_and_offers_no_action_when_none_is_allowed(string unit, string problem, string reason)
     {
         RaiseAlert("unit", unit);
@@ -58,7 +58,7 @@ public sealed class RemoteActionTests : WindowTestBase
         Respond(GetActiveRequest<ActionsQuery>(), problem.Length > 0 ? new ActionsAllowed { Problem = problem } : SampleActions.Allowed);
         Assert.Contains(reason, ScreenText);
         Type("y");
-        Assert.Equal("no", Assert.Single(_state.Form!.Actions).Name);
+        Assert.Equal("cancel", Assert.Single(_state.Form!.Actions).Name);
         Type("n");
         Assert.Null(_state.Form);
     }
@@ -70,7 +70,7 @@ public sealed class RemoteActionTests : WindowTestBase
         SamplePages.LoadProcesses(_state);
         Type("jx");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
-        Assert.Contains("process 774 (postgres) of postgres", ScreenText);
+        Assert.Contains("process 774 (postgres, user postgres)", ScreenText);
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
         var command = GetActiveRequest<DoAction>();
@@ -107,7 +107,7 @@ public sealed class RemoteActionTests : WindowTestBase
             Rule = "unit-failed",
             NodeId = _node.Id,
             Node = _node.Name,
-            Text = "it has failed",
+            Text = "unit failed",
             State = state,
             Severity = Severity.Critical,
             Attributes = { [attribute] = value },

@@ -148,10 +148,10 @@ public sealed class ReportTests
     [Fact]
     public void An_event_serializes_as_one_line_with_control_characters_escaped()
     {
-        var line = new EventLine(1_000, "id", "evil\u001b\n", AvailabilityUp, AvailabilitySuspect, "its link \"broke\"", IsRejected: false);
+        var line = new EventLine(1_000, "id", "evil\u001b\n", AvailabilityUp, AvailabilitySuspect, "connection \"lost\"", IsRejected: false);
         Assert.Equal(
-            "{\"time\":\"1970-01-01T00:00:01.000Z\",\"node\":\"evil\\u001B\\n\",\"from\":\"up\",\"to\":\"suspect\",\"reason\":\"its link "
-                + "\\\"broke\\\"\"}",
+            "{\"time\":\"1970-01-01T00:00:01.000Z\",\"node\":\"evil\\u001B\\n\",\"from\":\"up\",\"to\":\"suspect\",\"reason\":\"connection "
+                + "\\\"lost\\\"\"}",
             Json.Serialize(new EventDto(line)));
     }
 
@@ -196,7 +196,7 @@ public sealed class ReportTests
         Assert.StartsWith("NODE ", lines[0]);
         Assert.Contains(
             lines,
-            l => l.StartsWith("gpu-a005.hall1", StringComparison.Ordinal) && l.Contains("unreachable for 20 s", StringComparison.Ordinal));
+            l => l.StartsWith("gpu-a005.hall1", StringComparison.Ordinal) && l.Contains("no heartbeat for 20 s", StringComparison.Ordinal));
         Assert.DoesNotContain(output.ToString(), c => c == '\u001b');
         Assert.StartsWith("seed seed-1: 1 joining, 19 up", lines[^2]);
     }
@@ -226,7 +226,7 @@ public sealed class ReportTests
         ReportTables.WriteStatus(context, fleet, new Clock(context.Time));
         Assert.Contains("up agent, unreachable", output.ToString(), StringComparison.Ordinal);
         Assert.Contains(
-            "in the cluster, but no node: akka.ssl.tcp://clustermonitor@10.0.0.9:1 joining agent",
+            "cluster member without a node: akka.ssl.tcp://clustermonitor@10.0.0.9:1 joining agent",
             output.ToString(),
             StringComparison.Ordinal);
 

@@ -19,30 +19,30 @@ internal static class SampleAlerts
             "filesystem-full",
             2,
             Severity.Critical,
-            "/var is 93 % full, and full in 3 h at this pace",
+            "/var is 93 % full (sda2), full in 3 h",
             140_000,
             "system.filesystem.utilization",
             "mountpoint=/var"));
         frame.Alerts.Add(
             CreateAlert("a18", "node-unreachable", 12, Severity.Critical, "no heartbeat for 3.1 s (phi 8.4)", 131_000, "", ""));
         frame.Alerts.Add(CreateAlert(
-            "a12", "cpu-busy", 6, Severity.Warning, "the CPU is 97 % busy for 15 min", 2_400_000, "system.cpu.utilization", ""));
+            "a12", "cpu-busy", 6, Severity.Warning, "sustained high CPU usage (97 %)", 2_400_000, "system.cpu.utilization", ""));
         frame.Alerts.Add(
             CreateAlert("", "swap-storm", 9, Severity.Warning, "evil\u001b[31m text\u202E", 20_000, "system.paging.operations", ""));
         frame.Alerts.Add(CreateAlert(
-            "a3", "interface-errors", 5, Severity.Warning, "eth0 loses 12 frames/s", 8_000_000, "system.network.errors", "device=eth0"));
+            "a3", "interface-errors", 5, Severity.Warning, "eth0 has receive errors (12/s)", 8_000_000, "system.network.errors", "device=eth0"));
         frame.Alerts.Add(CreateAlert(
             "a9",
             "memory-pressure",
             8,
             Severity.Critical,
-            "the machine waits for memory 21 % of the time",
+            "memory pressure: tasks are stalled 21 % of the time",
             900_000,
             "system.linux.psi",
             ""));
-        frame.Alerts.Add(CreateAlert("a15", "clock-skew", 3, Severity.Info, "the clock is 1.7 s ahead", 500_000, "", ""));
+        frame.Alerts.Add(CreateAlert("a15", "clock-skew", 3, Severity.Info, "clock skew relative to the seed is 1.7 s", 500_000, "", ""));
         frame.Alerts.Add(
-            CreateAlert("a16", "cpu-busy", 18, Severity.Warning, "the CPU is 99 % busy", 700_000, "system.cpu.utilization", ""));
+            CreateAlert("a16", "cpu-busy", 18, Severity.Warning, "sustained high CPU usage (99 %)", 700_000, "system.cpu.utilization", ""));
         frame.Alerts[3].State = AlertState.Pending;
         frame.Alerts[3].FiredMs = 0;
         frame.Alerts[4].State = AlertState.Unknown;
@@ -56,7 +56,7 @@ internal static class SampleAlerts
             Rule = "clock-*",
             FromMs = NowMs,
             UntilMs = NowMs + 3_600_000,
-            Set = new AlertWord { Who = "bob@desk", TimeMs = NowMs, Why = "NTP moves" },
+            Set = new AlertWord { Who = "bob@desk", TimeMs = NowMs, Why = "NTP migration" },
         });
         return frame;
     }
@@ -71,7 +71,7 @@ internal static class SampleAlerts
                 i % 2 == 0 ? "node-unreachable" : "filesystem-full",
                 i % 26,
                 (Severity)(1 + (i % 3)),
-                "it was so",
+                "threshold exceeded",
                 3_600_000L * (i + 1),
                 "",
                 "");

@@ -268,7 +268,7 @@ internal static class SampleFleet
             TimeMs = NowMs - 90_000,
             Name = "web-3",
             ClaimedBy = "10.0.9.9",
-            Reason = "the name web-3 is taken by another node whose link is alive",
+            Reason = "the name \"web-3\" is already in use by the node at 10.0.0.3",
         });
         return response;
     }
@@ -386,12 +386,12 @@ internal static class SampleFleet
 
     private static string GetReason(AvailabilityState state) => state switch
     {
-        AvailabilitySuspect => "its link broke: connection reset",
+        AvailabilitySuspect => "connection lost: connection reset",
         AvailabilityUnreachable => "no heartbeat for 3.1 s (phi 8.4)",
-        AvailabilityDown => "unreachable for 20 s",
-        AvailabilityLeft => "it said goodbye",
-        AvailabilityExpectedOff => "maintenance until 20:00: new memory",
-        AvailabilityUnknown => "no seed was watching",
+        AvailabilityDown => "no heartbeat for 20 s",
+        AvailabilityLeft => "agent shut down",
+        AvailabilityExpectedOff => "maintenance until 20:00: memory upgrade",
+        AvailabilityUnknown => "no data: seed offline",
         _ => "",
     };
 

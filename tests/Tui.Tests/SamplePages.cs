@@ -106,12 +106,12 @@ internal static class SamplePages
     public static void LoadChecks(AppState state)
     {
         var frame = new ChecksFrame { SeedIncarnation = 77, Version = 1, Full = true, TimeMs = SampleFleet.Now.ToUnixTimeMilliseconds() };
-        frame.Services.Add(CreateCheck("mail", CheckKind.Tcp, "mail.example:25", "fine from 3 places", PlaceSays.Good));
+        frame.Services.Add(CreateCheck("mail", CheckKind.Tcp, "mail.example:25", "OK from 3 locations", PlaceSays.Good));
         frame.Services.Add(CreateCheck(
             "shop",
             CheckKind.Http,
             "https://shop.example/",
-            "not reachable from tokyo: connect timed out after 5s; fine from 2 others",
+            "unreachable from tokyo: connect timed out after 5s; OK from 2 others",
             PlaceSays.Bad));
         var down = CreateCheck("database", CheckKind.Tcp, "db.example:5432", "connection refused (from oslo, paris, tokyo)", PlaceSays.Bad);
         (down.Standing.State, down.Machine) = (AvailabilityDown, "gpu-a001.hall1");
@@ -149,7 +149,7 @@ internal static class SamplePages
             To = "tokyo",
             BeforeUs = 251_000,
             SinceMs = now - 95_000,
-            Reason = "no answer to 3 pings",
+            Reason = "no reply to 3 pings",
         });
         frame.Pairs.Add(new MeshPair
         {
@@ -161,7 +161,7 @@ internal static class SamplePages
         });
         frame.Pairs.Add(new MeshPair { From = "tokyo", To = "seed-1", IsSeed = true, RoundTripUs = 221_700, SinceMs = now - 86_400_000 });
         frame.Pairs.Add(new MeshPair { From = "oslo", To = "paris", RoundTripUs = 31_200, SinceMs = now - 86_400_000 });
-        frame.Pairs.Add(new MeshPair { From = "tokyo", To = "paris", Reason = "monitor.agent.checks is off on this machine" });
+        frame.Pairs.Add(new MeshPair { From = "tokyo", To = "paris", Reason = "checks are disabled on this node (monitor.agent.checks is off)" });
         state.View.GetRequests(state).Single().OnResponse(frame);
     }
 

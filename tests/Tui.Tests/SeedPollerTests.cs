@@ -91,7 +91,7 @@ public sealed class SeedPollerTests : TestKit
     {
         _router.ExpectMsg<DashboardHello>(Timeout);
         _router.ExpectMsg<DashboardHello>(Timeout);
-        Assert.Contains("no answer", _state.ConnectionError);
+        Assert.Contains("request timed out", _state.ConnectionError);
     }
 
     [Fact]

@@ -14,20 +14,20 @@ public sealed class StatusSummaryTests
         ApplyFleet(unavailableCount: 0);
         Assert.Equal("all 4 nodes are up", GetSummary());
         ApplyAlerts();
-        Assert.Equal("all 4 nodes are well", GetSummary());
+        Assert.Equal("all 4 nodes are healthy", GetSummary());
     }
 
     [Fact]
     public void A_node_in_the_unknown_state_is_not_reported_as_healthy()
     {
         ApplyFleet(unavailableCount: 1, unavailableState: AvailabilityUnknown);
-        Assert.Equal("1 of 4 nodes has not been heard yet", GetSummary());
+        Assert.Equal("1 of 4 nodes has not reported yet", GetSummary());
     }
 
     [Theory]
-    [InlineData("0.2.7", "all 4 nodes are well")]
-    [InlineData("0.1.0", "all 4 nodes are well; 4 have another release than the seed")]
-    [InlineData("", "all 4 nodes are well")]
+    [InlineData("0.2.7", "all 4 nodes are healthy")]
+    [InlineData("0.1.0", "all 4 nodes are healthy; 4 agent version mismatches")]
+    [InlineData("", "all 4 nodes are healthy")]
     public void Reports_agent_version_mismatches_but_ignores_patch_versions(string agentVersion, string expected)
     {
         ApplyAlerts();
@@ -40,11 +40,11 @@ public sealed class StatusSummaryTests
     {
         ApplyAlerts();
         ApplyFleet(unavailableCount: 1);
-        Assert.Equal("n0 is away, since 17:52; nobody is on it", GetSummary());
+        Assert.Equal("n0 is down, since 17:52; unacknowledged", GetSummary());
         ApplyFleet(unavailableCount: 2);
-        Assert.Equal("2 of 4 nodes are away, all in rack a5, since 17:52; nobody is on it", GetSummary());
+        Assert.Equal("2 of 4 nodes are down, all in rack a5, since 17:52; unacknowledged", GetSummary());
         ApplyFleet(unavailableCount: 4);
-        Assert.Equal("4 of 4 nodes are away, since 17:52; nobody is on it", GetSummary());
+        Assert.Equal("4 of 4 nodes are down, since 17:52; unacknowledged", GetSummary());
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class StatusSummaryTests
         ApplyFleet(unavailableCount: 2);
         ApplyAlerts(
             new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing, Acknowledged = new AlertWord { Who = "ann@desk" } });
-        Assert.EndsWith("; ann@desk is on it", GetSummary());
+        Assert.EndsWith("; acknowledged by ann@desk", GetSummary());
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class StatusSummaryTests
     {
         ApplyFleet(unavailableCount: 0);
         ApplyAlerts(new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing });
-        Assert.Equal("1 alert fires; nobody is on it", GetSummary());
+        Assert.Equal("1 alert firing; unacknowledged", GetSummary());
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class StatusSummaryTests
         ApplyAlerts(
             new AlertInfo { Id = "a1", NodeId = "n0", State = AlertState.Firing, Severity = Severity.Critical },
             new AlertInfo { Id = "a2", NodeId = "service:shop", State = AlertState.Firing, Severity = Severity.Critical });
-        Assert.Equal("n0 is away, since 17:52; nobody is on it; 1 more alert fires", GetSummary());
+        Assert.Equal("n0 is down, since 17:52; unacknowledged; 1 more alert firing", GetSummary());
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class StatusSummaryTests
         ApplyAlerts(
             new AlertInfo { Id = "a1", State = AlertState.Firing, Acknowledged = new AlertWord { Who = "ann" } },
             new AlertInfo { Id = "a2", State = AlertState.Firing, SilencedUntilMs = 1 });
-        Assert.Equal("all 4 nodes are up; 1 alert is acknowledged; 1 alert is silenced", GetSummary());
+        Assert.Equal("all 4 nodes are up; 1 alert acknowledged; 1 alert silenced", GetSummary());
     }
 
     [Fact]

@@ -63,10 +63,10 @@ public sealed class ThemeTests
 
     [Theory]
     [InlineData("mine { goood = \"#010203\" }", "did you mean good?")]
-    [InlineData("mine { good = green }", "it must be a colour such as")]
-    [InlineData("mine { like = plaid }", "it must be one of")]
-    [InlineData("mine = 3", "it must be a group")]
-    [InlineData("mine { heat = [\"#010203\"] }", "2 to 32 colours")]
+    [InlineData("mine { good = green }", "expected a quoted color such as")]
+    [InlineData("mine { like = plaid }", "expected one of")]
+    [InlineData("mine = 3", "expected an object")]
+    [InlineData("mine { heat = [\"#010203\"] }", "2 to 32 colors")]
     public void An_invalid_theme_fails_with_the_error_and_the_file_name(string theme, string expectedError)
     {
         var e = Assert.Throws<UserError>(() => ThemeCatalog.Read(LoadSettings(theme), _ => null));

@@ -49,7 +49,7 @@ public sealed class TimeTravelTests : ViewTestBase
     public void An_invalid_time_shows_an_error_and_can_be_edited()
     {
         Type("t20.15\n");
-        Assert.Equal("that is no time", _state.Prompt!.Error);
+        Assert.Equal("invalid time", _state.Prompt!.Error);
         Press(Key.Backspace);
         Assert.Equal(("", "20.1"), (_state.Prompt.Error, _state.Prompt.Text));
         Press(Key.Esc);

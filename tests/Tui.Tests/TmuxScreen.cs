@@ -46,7 +46,7 @@ internal static class TmuxScreen
         if (!process.WaitForExit(Timeout))
         {
             process.Kill();
-            throw new TimeoutException($"tmux {string.Join(' ', arguments)} does not end");
+            throw new TimeoutException($"tmux {string.Join(' ', arguments)} timed out");
         }
 
         return text.GetAwaiter().GetResult();

@@ -21,6 +21,7 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
     {
         AlertOrder.Newest => "newest",
         AlertOrder.Node => "node",
+        AlertOrder.Rule => "rule",
         _ => "severity",
     };
 

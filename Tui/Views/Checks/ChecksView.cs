@@ -24,7 +24,7 @@ internal sealed class ChecksView : IView
             (cell, check, _) => cell.DrawNumber(Quantity.Availability(check.Standing.Availability24H, cell.Buffer), cell.MutedStyle)
         },
         {
-            new("LATENCY", 6, 7, 8, 4, RightAligned: true),
+            new("LATENCY", 7, 7, 8, 4, RightAligned: true),
             (cell, check, _) => cell.DrawNumber(CheckTables.FormatLatency(CheckTables.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
         },
         { new("OK/ALL", 6, 6, 6, 5, RightAligned: true), (cell, check, _) => DrawLocationCount(cell, check) },
