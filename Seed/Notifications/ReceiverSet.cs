@@ -46,8 +46,10 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         var type = fields.GetString(TypeKey);
         if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))
         {
-            throw fields.InvalidValueError(
-                TypeKey, $"one of {string.Join(", ", ChannelCatalog.Types.Keys)}{DidYouMean.FormatHint(type, ChannelCatalog.Types.Keys)}");
+            throw fields.CreateError(
+                TypeKey,
+                $"has invalid value \"{type}\": must be one of {string.Join(", ", ChannelCatalog.Types.Keys)}"
+                    + DidYouMean.FormatHint(type, ChannelCatalog.Types.Keys));
         }
 
         var timeout = fields.GetDuration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));

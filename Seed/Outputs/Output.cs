@@ -38,9 +38,10 @@ internal sealed record Output(string Name, IOutput Destination)
         var type = fields.GetString(TypeKey);
         if (!OutputCatalog.Factories.TryGetValue(type, out var factory))
         {
-            throw fields.InvalidValueError(
+            throw fields.CreateError(
                 TypeKey,
-                $"one of {string.Join(", ", OutputCatalog.Factories.Keys)}{DidYouMean.FormatHint(type, OutputCatalog.Factories.Keys)}");
+                $"has invalid value \"{type}\": must be one of {string.Join(", ", OutputCatalog.Factories.Keys)}"
+                    + DidYouMean.FormatHint(type, OutputCatalog.Factories.Keys));
         }
 
         var output = new Output(name, factory(fields, dependencies));

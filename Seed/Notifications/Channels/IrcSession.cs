@@ -68,7 +68,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
                     await connection.WriteLineAsync("CAP END", cancellationToken).ConfigureAwait(false);
                     break;
                 case "902" or "904" or "905" or "906" or "908":
-                    throw new IrcException($"SASL authentication failed: {message.Text}");
+                    throw new IrcException($"server rejected the login: {message.Text}");
                 case "433" or "436" or "437" when attempts < MaxNickAttempts:
                     await connection.WriteLineAsync($"NICK {nick}{new string('_', attempts++)}", cancellationToken).ConfigureAwait(false);
                     break;
