@@ -39,9 +39,9 @@ public sealed class AlertRemediationTests
     [Fact]
     public void Notifies_immediately_when_remediation_fails()
     {
-        var scenario = CreateFullDiskScenario().CompleteRemediation(1, "the link is cut").Advance(3);
+        var scenario = CreateFullDiskScenario().CompleteRemediation(1, "connection lost").Advance(3);
         Assert.Single(scenario.Notifications);
-        Assert.EndsWith(" (run of tidy failed: the link is cut)", scenario.GetAlert("a1").Text);
+        Assert.EndsWith(" (run of tidy failed: connection lost)", scenario.GetAlert("a1").Text);
     }
 
     [Fact]
@@ -169,7 +169,8 @@ public sealed class AlertRemediationTests
     {
         var error = Assert.Throws<HoconException>(
             () => AlertScenario.ParseRules($"rules.x {{ state = down, repair = \"{remediation}\" }}"));
-        Assert.Contains("it must be restart, start, stop, run, and a target: restart nginx.service", error.Message);
+        Assert.Contains(
+            "must be an action (restart, start, stop, run) followed by a target, such as \"restart nginx.service\"", error.Message);
     }
 
     private static AlertScenario CreateFullDiskScenario() =>

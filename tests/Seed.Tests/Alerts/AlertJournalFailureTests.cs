@@ -26,7 +26,7 @@ public sealed class AlertJournalFailureTests : AlertsActorTestBase
         kit.SendSample(0.97, "id-2");
         WaitForNotifications(channel, 3);
         Assert.NotEmpty(ExpectWarning(kit, isFailing: true));
-        Assert.Contains("acknowledged", kit.Ask<OperatorDone>(new AckAlert { Id = "a2", Who = "ann" }).Text, StringComparison.Ordinal);
+        Assert.Contains("Acknowledged", kit.Ask<OperatorDone>(new AckAlert { Id = "a2", Who = "ann" }).Text, StringComparison.Ordinal);
 
         // Events that could not be persisted must survive an actor restart.
         kit.File.ThrowOnNextPoll = true;

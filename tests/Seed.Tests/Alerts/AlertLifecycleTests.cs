@@ -193,7 +193,7 @@ public sealed class AlertLifecycleTests
         }
 
         Assert.Equal(4, GetNotificationKinds(scenario).Count(k => k == NotificationKind.Firing));
-        Assert.Single(scenario.Notifications, p => p.Title.Contains("it flaps: 4 times", StringComparison.Ordinal));
+        Assert.Single(scenario.Notifications, p => p.Title.Contains("flapping: fired 4 times", StringComparison.Ordinal));
         Assert.Equal(3, GetNotificationKinds(scenario).Count(k => k == NotificationKind.Resolved));
         scenario.Advance(11 * 60);
         Assert.Equal(4, GetNotificationKinds(scenario).Count(k => k == NotificationKind.Resolved));
@@ -212,7 +212,7 @@ public sealed class AlertLifecycleTests
     public void Rejects_invalid_acknowledge_and_silence_requests()
     {
         var scenario = CreateScenario();
-        Assert.Contains("there is no alert", Assert.IsType<QueryRefused>(scenario.Acknowledge("a7")).Text, StringComparison.Ordinal);
+        Assert.Contains("alert \"a7\" not found", Assert.IsType<QueryRefused>(scenario.Acknowledge("a7")).Text, StringComparison.Ordinal);
         Assert.IsType<QueryRefused>(scenario.AddSilence(TimeSpan.FromHours(1)));
         Assert.IsType<QueryRefused>(scenario.AddSilence(TimeSpan.FromDays(400), rule: "disk"));
         Assert.IsType<QueryRefused>(scenario.AddSilence(TimeSpan.FromHours(1), alert: "a9"));
@@ -226,9 +226,9 @@ public sealed class AlertLifecycleTests
         var groupId = scenario.Notifications[0].Incident;
         Assert.Equal(groupId, scenario.GetSuppressions().ToView(scenario.EngineState.Open.Values.First()).Incident);
         Assert.StartsWith(
-            "3 alerts are acknowledged", Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId)).Text, StringComparison.Ordinal);
+            "Acknowledged 3 alerts", Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId)).Text, StringComparison.Ordinal);
         Assert.All(scenario.EngineState.Open.Values, a => Assert.Equal("ann", a.Acknowledged.Who));
         var undoResponse = Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId, undo: true));
-        Assert.StartsWith("3 alerts are no longer acknowledged", undoResponse.Text, StringComparison.Ordinal);
+        Assert.StartsWith("Unacknowledged 3 alerts", undoResponse.Text, StringComparison.Ordinal);
     }
 }

@@ -23,7 +23,7 @@ public sealed class AlertPropertyTests
     {
         ["fill the disk"] = (scenario, node) => scenario.SetDiskUsage(node, 0.95),
         ["free the disk"] = (scenario, node) => scenario.SetDiskUsage(node, 0.2),
-        ["measure no disk"] = (scenario, node) => scenario.SetDiskUsage(node, double.NaN),
+        ["stop reporting disk usage"] = (scenario, node) => scenario.SetDiskUsage(node, double.NaN),
         ["count errors"] = (scenario, node) => scenario.AddNetworkErrors(node, 50),
         ["lose"] = (scenario, node) => scenario.SetNodeState(node, AvailabilityUnreachable),
         ["return"] = (scenario, node) => scenario.SetNodeState(node, AvailabilityUp),
@@ -32,7 +32,7 @@ public sealed class AlertPropertyTests
         ["acknowledge"] = (scenario, _) => scenario.Acknowledge(scenario.EngineState.Open.Keys.FirstOrDefault("none")),
         ["silence"] = (scenario, node) => scenario.AddSilence(TimeSpan.FromSeconds(25), node: node),
         ["set the clock back"] = (scenario, _) => scenario.StepClock(TimeSpan.FromHours(-3)),
-        ["set the clock on"] = (scenario, _) => scenario.StepClock(TimeSpan.FromHours(3)),
+        ["set the clock forward"] = (scenario, _) => scenario.StepClock(TimeSpan.FromHours(3)),
         ["restart"] = (scenario, _) => scenario.Restart(TimeSpan.Zero),
         ["restart from a snapshot"] = (scenario, _) => scenario.Restart(TimeSpan.Zero, snapshot: true),
     };
@@ -86,14 +86,15 @@ public sealed class AlertPropertyTests
                 var isFirstNotification = notification.Kind is (int)NotificationKind.Firing or (int)NotificationKind.Escalation;
                 Assert.All(notification.Alerts, alert => Assert.True(
                     notified.Add(alert) == isFirstNotification,
-                    $"{receiver.Key} heard {(isFirstNotification ? "twice of" : "of the end, not of the beginning, of")} {alert}"));
+                    $"{receiver.Key} received {(isFirstNotification ? "a duplicate notification" : "no initial notification")} for "
+                        + $"{alert}"));
             }
         }
 
         Assert.Equal(scenario.Notifications.Count, scenario.Notifications.Select(p => p.Key).Distinct().Count());
         foreach (var (id, until) in silencedUntil)
         {
-            Assert.False(elapsedMs > until + 500 && scenario.EngineState.Silences.ContainsKey(id), $"silence {id} outlasts its time");
+            Assert.False(elapsedMs > until + 500 && scenario.EngineState.Silences.ContainsKey(id), $"silence {id} did not expire");
         }
     }
 }

@@ -25,7 +25,7 @@ public sealed class AlertResolutionTextTests
         scenario.SetNodeState("web-1", AvailabilityUp).SetDiskUsage("web-2", 0.4).Advance(40);
 
         Assert.Equal(
-            ["resolved: web-1 is up", "resolved: web-2: system.filesystem.utilization mountpoint=/ is back at 40%"],
+            ["resolved: web-1 is up", "resolved: web-2: system.filesystem.utilization mountpoint=/ recovered to 40%"],
             GetResolvedTitles(scenario).Order());
         Assert.All(scenario.EngineState.Resolved, a => Assert.Equal("cleared", a.Ended));
     }
@@ -38,7 +38,7 @@ public sealed class AlertResolutionTextTests
             ("mountpoint=/var", "system.filesystem.utilization"), (scenario.GetAlert("a1").Instance, scenario.GetAlert("a1").Metric));
 
         scenario.Unmount("web-1").Advance(100).Sweep();
-        Assert.Equal(["resolved: web-1: mountpoint=/var is no longer there"], GetResolvedTitles(scenario));
+        Assert.Equal(["resolved: web-1: mountpoint=/var is no longer reported"], GetResolvedTitles(scenario));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class AlertResolutionTextTests
         Assert.Equal(expectedLink, notification.Link);
         var mail = ParsedMail.Parse(MailMessage.Create(notification, "m@x.y", ["o@x.y"]));
         Assert.Equal(expectedLink.Length > 0, mail.TextBody.Contains(
-            "\nTo see it: https://monitor.example/alerts?id=a1\n", StringComparison.Ordinal));
+            "\nDetails: https://monitor.example/alerts?id=a1\n", StringComparison.Ordinal));
         Assert.Equal(expectedLink.Length > 0, mail.HtmlBody.Contains($"<a href=\"{expectedLink}\">", StringComparison.Ordinal));
     }
 

@@ -245,7 +245,7 @@ internal sealed class AlertScenario
             new SetSilence { Rule = rule, Node = node, AlertId = alert, ForMs = ms, Who = "ann", Why = "noise" }, Now);
     }
 
-    public AlertInfo GetAlert(string id) => EngineState.Find(id) ?? throw new InvalidOperationException($"no alert {id}");
+    public AlertInfo GetAlert(string id) => EngineState.Find(id) ?? throw new InvalidOperationException($"Alert {id} not found.");
 
     public AlertSuppressions GetSuppressions() => _engine.RefreshSuppressions(Now);
 
@@ -295,7 +295,7 @@ internal sealed class AlertScenario
     private void PublishStatus(string name)
     {
         var (state, since, maintenance) = _statuses[name];
-        var status = new NodeStanding { State = state, SinceMs = since, Reason = "the test says so", MaintenanceUntilMs = maintenance };
+        var status = new NodeStanding { State = state, SinceMs = since, Reason = "simulated failure", MaintenanceUntilMs = maintenance };
         _engine.Apply(new NodeStatusChanged(name, null, status), Now);
     }
 }

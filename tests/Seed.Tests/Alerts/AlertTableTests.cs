@@ -18,7 +18,7 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         for (var i = 0; i < 10_000; i++)
         {
             var name = $"web-{i:00000}.berlin.example.com";
-            var alert = NotificationTestData.CreateAlert($"a{i}", name, $"/var/lib/postgresql of {name} is 97 % full and will be in 3 h");
+            var alert = NotificationTestData.CreateAlert($"a{i}", name, $"{name}: /var/lib/postgresql is filling up: 97% used, full in 3h");
             alert.NodeId = Guid.NewGuid().ToString();
             alert.Instance = "mountpoint=/var/lib/postgresql";
             alert.Metric = "system.filesystem.utilization";

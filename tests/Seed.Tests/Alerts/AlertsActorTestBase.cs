@@ -20,7 +20,7 @@ public abstract class AlertsActorTestBase : IDisposable
     }
 
     private protected static void WaitUntil(Func<bool> condition) =>
-        Assert.True(SpinWait.SpinUntil(condition, Timeout), "it did not become so in time");
+        Assert.True(SpinWait.SpinUntil(condition, Timeout), "Timed out waiting for the condition.");
 
     private protected AlertsTestKit Track(AlertsTestKit kit)
     {

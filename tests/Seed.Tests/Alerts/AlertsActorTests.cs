@@ -33,7 +33,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         Assert.Equal(["ops"], alert.Told);
 
         Assert.Contains(
-            "a1 is acknowledged", kit.Ask<OperatorDone>(new AckAlert { Id = "a1", Who = "ann" }).Text, StringComparison.Ordinal);
+            "Acknowledged a1", kit.Ask<OperatorDone>(new AckAlert { Id = "a1", Who = "ann" }).Text, StringComparison.Ordinal);
         var pull = new AlertsPull { SeedIncarnation = frame.SeedIncarnation, KnownVersion = frame.Version, MaxWaitMs = 5_000 };
         var next = kit.Ask<AlertsFrame>(pull);
         Assert.False(next.Full);
@@ -91,7 +91,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         kit.File.Text = AlertScenario.Receivers;
         WaitUntil(() => kit.GetFrame() is { RulesProblem: "", Counts.Critical: 0 });
         var resolved = Assert.Single(kit.GetAllAlerts());
-        Assert.Equal("the rule was removed", resolved.Ended);
+        Assert.Equal("rule removed", resolved.Ended);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         kit.SendSample(0.95);
         WaitUntil(() => kit.GetFrame().Counts.Critical == 1);
         kit.Alerts.Tell(new NodeRemoved("id-1"), ActorRefs.NoSender);
-        WaitUntil(() => kit.GetFrame() is { Counts.Critical: 0, Alerts: [{ Ended: "the node was forgotten" }] });
+        WaitUntil(() => kit.GetFrame() is { Counts.Critical: 0, Alerts: [{ Ended: "node removed" }] });
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     {
         var kit = Start();
         kit.RegisterNode();
-        kit.Alerts.Tell(new NotificationEnded("k", "gone", false, "there is no receiver gone"), kit.NotificationProbe.Ref);
+        kit.Alerts.Tell(new NotificationEnded("k", "gone", false, "receiver gone not found"), kit.NotificationProbe.Ref);
         Assert.Empty(kit.GetFrame().Alerts);
         kit.Alerts.Tell(new NotificationEnded("k", "ops", false, "refused"), kit.NotificationProbe.Ref);
         WaitUntil(() => kit.GetFrame() is { Alerts.Count: 1 });

@@ -174,7 +174,7 @@ internal sealed class AlertsTestKit : TestKit
             if (ThrowOnNextPoll)
             {
                 (ThrowOnNextPoll, _lastLoadedText) = (false, text);
-                throw new InvalidOperationException("as wanted");
+                throw new InvalidOperationException("Simulated failure.");
             }
 
             if (_lastLoadedText == text)

@@ -41,13 +41,13 @@ public sealed class CheckAlertTests
         Array.ForEach(checks, n => scenario.SetCheckState(n, AvailabilityDown, node: "web-1"));
         scenario.Advance(60);
         Assert.Equal(13, scenario.EngineState.Open.Count);
-        Assert.Equal("critical: web-1 is unreachable: the test says so", Assert.Single(scenario.Notifications).Title);
+        Assert.Equal("critical: web-1 is unreachable: simulated failure", Assert.Single(scenario.Notifications).Title);
 
         // Checks that are still down after the node recovers trigger a notification.
         scenario.SetNodeState("web-1", AvailabilityUp);
         Array.ForEach(checks[2..], n => scenario.SetCheckState(n, AvailabilityUp, node: "web-1"));
         scenario.Advance(60);
-        Assert.Contains(scenario.Notifications, p => p.Title == "critical: service-down on 2 services: service-1, service-2");
+        Assert.Contains(scenario.Notifications, p => p.Title == "critical: service-down on 2 checks: service-1, service-2");
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class CheckAlertTests
         Assert.Equal(2, scenario.EngineState.Open.Count);
 
         scenario.SetKnownChecks("shop").Advance(1);
-        Assert.Equal("its check was removed", scenario.GetAlert("a2").Ended);
+        Assert.Equal("check removed", scenario.GetAlert("a2").Ended);
         Assert.Equal("a1", Assert.Single(scenario.EngineState.Open.Values).Id);
     }
 

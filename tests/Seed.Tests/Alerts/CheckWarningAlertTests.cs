@@ -11,7 +11,7 @@ public sealed class CheckWarningAlertTests
     private static readonly CheckWarning CertificateExpiryWarning = new()
     {
         Kind = CheckWarningKind.Certificate,
-        Text = "the certificate ends in 9 days",
+        Text = "certificate expires in 9 days",
     };
 
     [Fact]
@@ -25,10 +25,10 @@ public sealed class CheckWarningAlertTests
 
         Assert.Equal(
             [
-                "warning: shop: the certificate ends in 9 days",
+                "warning: shop: certificate expires in 9 days",
                 "critical: shop is down: refused",
                 "resolved: shop is up",
-                "resolved: shop: the warning has cleared",
+                "resolved: shop: warning cleared",
             ],
             scenario.Notifications.Select(p => p.Title));
     }

@@ -19,7 +19,7 @@ public sealed class ContainerAlertTests
     {
         var error = Assert.Throws<HoconException>(() =>
             AlertScenario.ParseRules("rules.x { metric = container.restarts, above = 0, inhibits = [ { rules = y }, { rule = z } ] }"));
-        Assert.Contains("rules.x.inhibits[1].rule is no key", error.Message);
+        Assert.Contains("unknown key \"rules.x.inhibits[1].rule\"", error.Message);
     }
 
     private static AlertInfo CreateAlert(string rule, string container) =>

@@ -35,11 +35,11 @@ public sealed class DeadMansSwitchTests : TestKit
         for (var i = 0; i < 2; i++)
         {
             _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
-            _alerts.Reply(new CanNotify("no receiver of alerts can be reached"));
+            _alerts.Reply(new CanNotify("all receivers are unreachable"));
         }
 
         var warning = _fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, Timeout);
-        Assert.Equal($"no sign of life reaches {server.Url}: it is withheld, as no receiver of alerts can be reached", warning.Text);
+        Assert.Equal($"failed to send heartbeat to {server.Url}: skipped because all receivers are unreachable", warning.Text);
         Assert.Empty(server.Requests);
 
         _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
@@ -51,11 +51,13 @@ public sealed class DeadMansSwitchTests : TestKit
     }
 
     [Theory]
-    [InlineData("sign-of-life { url = \"ftp://x\" }", "sign-of-life.url is \"ftp://x\"; it must be an address such as https://")]
+    [InlineData(
+        "sign-of-life { url = \"ftp://x\" }",
+        "sign-of-life.url has invalid value \"ftp://x\": must be a URL without credentials, such as https://")]
     [InlineData("sign-of-life { url = \"https://x\", evry = 1m }", "did you mean every?")]
-    [InlineData("sign-of-life { url = \"https://x\", every = 1s }", "from 5s to 1d")]
-    [InlineData("sign-of-life = on", "write sign-of-life {")]
-    [InlineData("sign-of-life {}", "sign-of-life has no url")]
+    [InlineData("sign-of-life { url = \"https://x\", every = 1s }", "between 5s and 1d")]
+    [InlineData("sign-of-life = on", "use sign-of-life {")]
+    [InlineData("sign-of-life {}", "sign-of-life: missing key \"url\"")]
     public void Reports_invalid_config(string text, string expectedError)
     {
         var block = HoconReader.Read(text, "rules.conf").Find([DeadMansSwitchConfig.Key]);

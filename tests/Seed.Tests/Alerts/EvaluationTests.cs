@@ -17,7 +17,7 @@ public sealed class EvaluationTests
     {
         var scenario = AlertScenario.WithOpsRoute(
             "rules.x { metric = container.cpu.time, attributes { container = \"web{1}\" }, absent = on }");
-        Assert.Equal("a reports no container.cpu.time (container=web{1})", scenario.AddNodes("a").Advance(3).GetAlert("a1").Text);
+        Assert.Equal("a is not reporting container.cpu.time (container=web{1})", scenario.AddNodes("a").Advance(3).GetAlert("a1").Text);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class GroupingTests
         scenario.Advance(30);
         Assert.Equal(2, scenario.Notifications.Count);
         Assert.Equal(40, scenario.Notifications[1].Alerts.Count);
-        Assert.Equal("resolved: away is over on 40 nodes: r7-01, r7-02, r7-03 and 37 more", scenario.Notifications[1].Title);
+        Assert.Equal("resolved: away on 40 nodes: r7-01, r7-02, r7-03 and 37 more", scenario.Notifications[1].Title);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class GroupingTests
         // An additional notification lists the alerts that fired and resolved during quiet hours.
         Assert.Equal(["y"], scenario.Notifications[2].Alerts.Select(a => scenario.GetAlert(a).Node));
         Assert.Equal(NotificationKind.Resolved, (NotificationKind)scenario.Notifications[2].Kind);
-        Assert.EndsWith("(in quiet hours)", scenario.Notifications[2].Title, StringComparison.Ordinal);
+        Assert.EndsWith("(during quiet hours)", scenario.Notifications[2].Title, StringComparison.Ordinal);
         Assert.Empty(scenario.EngineState.DeferredAlerts);
     }
 

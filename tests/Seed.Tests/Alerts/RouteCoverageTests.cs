@@ -12,11 +12,11 @@ public sealed class RouteCoverageTests
         """;
 
     [Theory]
-    [InlineData("{ match.severity = [critical, info], receivers = ops }", "warning alerts of b match no route")]
-    [InlineData("{ match.severity = [critical, warning], receivers = ops }", "info alerts of b match no route")]
-    [InlineData("{ match.rule = b, receivers = ops }", "critical alerts of a match no route")]
-    [InlineData("{ match.rule = b }, { match.labels.team = web, receivers = ops }", "critical alerts of a match no route")]
-    [InlineData("{ match.rule = b }, { match.node = db-1, receivers = ops }", "alerts of a match a route only for some nodes")]
+    [InlineData("{ match.severity = [critical, info], receivers = ops }", "warning alerts from b match no route")]
+    [InlineData("{ match.severity = [critical, warning], receivers = ops }", "info alerts from b match no route")]
+    [InlineData("{ match.rule = b, receivers = ops }", "critical alerts from a match no route")]
+    [InlineData("{ match.rule = b }, { match.labels.team = web, receivers = ops }", "critical alerts from a match no route")]
+    [InlineData("{ match.rule = b }, { match.node = db-1, receivers = ops }", "alerts from a match a route only for some nodes")]
     public void Warns_about_alerts_that_match_no_route(string routes, string expectedWarning) =>
         Assert.Contains(expectedWarning, Assert.Single(GetWarnings(routes)), StringComparison.Ordinal);
 

@@ -11,28 +11,31 @@ public sealed class RuleLinterTests
     private const string DiskMetric = "metric = system.filesystem.utilization";
 
     [Theory]
-    [InlineData(DiskMetric + ", above = 90", "above is 90, and system.filesystem.utilization is never more than 100%: write 90%")]
-    [InlineData(DiskMetric + ", above = 100%", "is never more than 100%")]
-    [InlineData(DiskMetric + ", below = 5", "is always less, 100% at most: write 5%")]
+    [InlineData(DiskMetric + ", above = 90", "above is 90, but system.filesystem.utilization never exceeds 100%; did you mean 90%?")]
+    [InlineData(DiskMetric + ", above = 100%", "never exceeds 100%")]
+    [InlineData(DiskMetric + ", below = 5", "is always below this threshold (max 100%); did you mean 5%?")]
     [InlineData(DiskMetric + ", below = 0", "is never less than 0%")]
-    [InlineData(DiskMetric + ", above = -1", "is always more")]
-    [InlineData(DiskMetric + ", reaches = 95", "never reaches more than 100%: write 95%")]
-    [InlineData(DiskMetric + ", above = 10GiB", "which is a size, and system.filesystem.utilization is a share: write 90%")]
+    [InlineData(DiskMetric + ", above = -1", "is always above this threshold")]
+    [InlineData(DiskMetric + ", reaches = 95", "never exceeds 100%; did you mean 95%?")]
     [InlineData(
-        "metric = system.memory.usage, above = 500m", "above is 500m, which is a time, and system.memory.usage is a size: write 500MiB")]
+        DiskMetric + ", above = 10GiB", "which is a size, but system.filesystem.utilization is a percentage; use a value such as 90%")]
+    [InlineData(
+        "metric = system.memory.usage, above = 500m",
+        "above is 500m, which is a duration, but system.memory.usage is a size; use a value such as 500MiB")]
     [InlineData(
         "metric = system.cpu.load_average.1m, above = 90%",
-        "which is a share, and system.cpu.load_average.1m is a count: write a plain number")]
-    [InlineData("metric = system.cpu.utilization, sum = on, attributes { cpu = \"\" }, above = 90", "is never more than 100%: write 90%")]
+        "which is a percentage, but system.cpu.load_average.1m is a count; use a value such as 100")]
+    [InlineData(
+        "metric = system.cpu.utilization, sum = on, attributes { cpu = \"\" }, above = 90", "never exceeds 100%; did you mean 90%?")]
     [InlineData(
         "metric = system.filesystem.utilisation, above = 90%",
-        "which no agent of this version measures; did you mean system.filesystem.utilization?")]
-    [InlineData("metric = hw.temp, absent = on", "which no agent of this version measures")]
+        "unknown metric \"system.filesystem.utilisation\"; did you mean system.filesystem.utilization?")]
+    [InlineData("metric = hw.temp, absent = on", "unknown metric \"hw.temp\"")]
     [InlineData(
         DiskMetric + ", above = 90%, attributes { mount = \"/srv\" }",
-        "attributes has mount, and system.filesystem.utilization has only device, mountpoint, type")]
-    [InlineData("process = \"--port 80\"", "process is \"--port 80\", but a program precedes its options: write \"* --port 80\"")]
-    [InlineData("state = down, for = 60", "for is 60, which is 60 milliseconds: write 60s, or 60ms if that is meant")]
+        "attributes: unknown attribute \"mount\"; system.filesystem.utilization supports only device, mountpoint, type")]
+    [InlineData("process = \"--port 80\"", "process: \"--port 80\" starts with an option instead of a program name; use \"* --port 80\"")]
+    [InlineData("state = down, for = 60", "for is 60, which is interpreted as milliseconds; specify a unit, such as 60s or 60ms")]
     public void Warning_includes_the_position_the_key_and_a_suggested_fix(string rule, string expectedWarning)
     {
         var warning = Assert.Single(Lint($"rules.x {{ {rule} }}"));

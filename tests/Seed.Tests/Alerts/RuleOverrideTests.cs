@@ -32,7 +32,7 @@ public sealed class RuleOverrideTests : IDisposable
         var scenario = AlertScenario.WithOpsRoute(DiskRule + "rules.disk.overrides.db-1.above = 95%").AddNodes("DB-1", "web-1");
         scenario.SetDiskUsage("DB-1", 0.93).SetDiskUsage("web-1", 0.93).Advance(3);
         Assert.Equal("web-1", Assert.Single(scenario.EngineState.Open.Values).Node);
-        Assert.Contains("(limit 95%)", scenario.SetDiskUsage("DB-1", 0.96).Advance(3).GetAlert("a2").Text, StringComparison.Ordinal);
+        Assert.Contains("(threshold 95%)", scenario.SetDiskUsage("DB-1", 0.96).Advance(3).GetAlert("a2").Text, StringComparison.Ordinal);
         Assert.Equal(AlertState.Firing, scenario.SetDiskUsage("DB-1", 0.91).Advance(3).GetAlert("a2").State);
         Assert.Equal(AlertState.Resolved, scenario.SetDiskUsage("DB-1", 0.89).Advance(3).GetAlert("a2").State);
     }
@@ -63,7 +63,7 @@ public sealed class RuleOverrideTests : IDisposable
     {
         var scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("db-1").SetDiskUsage("db-1", 0.93).Advance(3);
         scenario.ReloadRules(DiskRule + "rules.disk.overrides.db-1.enabled = off").Sweep();
-        Assert.Equal("the rule no longer covers it", scenario.GetAlert("a1").Ended);
+        Assert.Equal("rule no longer applies", scenario.GetAlert("a1").Ended);
         Assert.Equal(AlertState.Firing, scenario.ReloadRules(DiskRule).Advance(3).GetAlert("a2").State);
     }
 
@@ -118,7 +118,7 @@ public sealed class RuleOverrideTests : IDisposable
         var rule = rules.Find("filesystem-nearly-full")!;
         Assert.NotNull(rule.ResolveFor("db-1", new Dictionary<string, string> { ["role"] = "db" }));
         Assert.Null(rule.ResolveFor("web-1", new Dictionary<string, string>()));
-        Assert.Contains("off for all other nodes", Assert.Single(rules.Warnings), StringComparison.Ordinal);
+        Assert.Contains("disables this default rule for all other nodes", Assert.Single(rules.Warnings), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -130,30 +130,30 @@ public sealed class RuleOverrideTests : IDisposable
 
     [Theory]
     [InlineData(
-        NearlyFullRuleKey + ".overrides.db-1.above = 95", "overrides.db-1.above is 95, and system.filesystem.utilization is never more")]
-    [InlineData("rules.memory-ful.enabled = off", "no rule has this name; did you mean memory-full?")]
+        NearlyFullRuleKey + ".overrides.db-1.above = 95", "overrides.db-1.above is 95, but system.filesystem.utilization never exceeds")]
+    [InlineData("rules.memory-ful.enabled = off", "disables an unknown rule; did you mean memory-full?")]
     [InlineData("routes = [ { match.rule = \"filesystems-*\" } ]", "routes[0].match.rule: no rule matches \"filesystems-*\"")]
     [InlineData("rules.x { state = down, inhibits.rules = job-lat }", "no rule matches \"job-lat\"; did you mean job-late?")]
     public void Warns_about_a_likely_mistake(string text, string warning) =>
         Assert.Contains(warning, Assert.Single(LoadRules(text).Warnings), StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("db-1 = 95%", "it must be a block for a node or a label, such as db-1 { above = … }")]
-    [InlineData("db-1.below = 95%", "rules.disk.overrides.db-1.below is no key")]
-    [InlineData("db-1.clear = 80%", "clear needs above in the same override")]
-    [InlineData("db-1 { above = 80%, clear = 90% }", "clear must be below the limit")]
-    [InlineData("db-1.example.above = 95%", "in quotes: overrides.\"db-1.example\"")]
-    [InlineData("db-1.example.org.above = 95%", "in quotes: overrides.\"db-1.example.org\"")]
+    [InlineData("db-1 = 95%", "must be a block of settings for a node or label, such as db-1 { above = … }")]
+    [InlineData("db-1.below = 95%", "unknown key \"rules.disk.overrides.db-1.below\"")]
+    [InlineData("db-1.clear = 80%", "clear requires above in the same override")]
+    [InlineData("db-1 { above = 80%, clear = 90% }", "clear must be at or below the threshold")]
+    [InlineData("db-1.example.above = 95%", "quote names that contain dots: overrides.\"db-1.example\"")]
+    [InlineData("db-1.example.org.above = 95%", "quote names that contain dots: overrides.\"db-1.example.org\"")]
     public void Rejects_a_malformed_override(string text, string error) => Assert.Contains(
         error,
         Assert.Throws<HoconException>(() => LoadRules($"{DiskRule}rules.disk.overrides {{ {text} }}")).Message,
         StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("rules.memory-ful.overrides.db-1.above = 95%", "no rule with this name to change; did you mean memory-full?")]
+    [InlineData("rules.memory-ful.overrides.db-1.above = 95%", "cannot override an unknown rule; did you mean memory-full?")]
     [InlineData("rules.memory-ful.above = 95%", "did you mean memory-full?")]
     [InlineData("rules.dsk.overrides.db-1.above = 95%", "did you mean disk?")]
-    [InlineData("rules.unheard-of.overrides.db-1.above = 95%", "no rule with this name to change")]
+    [InlineData("rules.unheard-of.overrides.db-1.above = 95%", "cannot override an unknown rule")]
     [InlineData("rules.disk2 { metrc = load, above = 1 }", "did you mean metric?")]
     public void Suggests_a_correction_for_a_misspelled_rule_or_key(string text, string error) =>
         Assert.Contains(error, Assert.Throws<HoconException>(() => LoadRules(DiskRule + text)).Message, StringComparison.Ordinal);

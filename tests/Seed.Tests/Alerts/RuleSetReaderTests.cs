@@ -8,30 +8,60 @@ public sealed class RuleSetReaderTests
 {
     [Theory]
     [InlineData("rules.x {\n  metric = a }", "rules.conf:1:9", "rules.x", "above, below, reaches")]
-    [InlineData("rules.x {\n  metric = a\n  above = 1\n  form = 3m\n}", "rules.conf:4:10", "rules.x.form is no key", "did you mean for?")]
-    [InlineData("rules.x { metric = a, above = much }", "rules.conf:1:31", "rules.x.above is \"much\"", "90%")]
-    [InlineData("rules.x { metric = a, above = 1, for = soon }", "rules.conf:1:40", "rules.x.for is \"soon\"", "10s")]
-    [InlineData("rules.x { metric = a, above = 90%, clear = 95% }", "rules.conf:1:44", "rules.x.clear must be below the limit", "")]
-    [InlineData("rules.x { state = [gone] }", "rules.conf:1:20", "rules.x.state is \"gone\"", "unreachable")]
-    [InlineData("rules.x { state = down, metric = a, above = 1 }", "rules.conf:1:9", "rules.x: it is about one of state and metric", "")]
     [InlineData(
-        "rules.x { state = down, severity = fatal }", "rules.conf:1:36", "rules.x.severity is \"fatal\"", "critical, info, warning")]
-    [InlineData("rules.x { state = down, text = \"{node\" }", "rules.conf:1:32", "rules.x.text has a {", "{{")]
-    [InlineData("rules.x = 5", "rules.conf:1:11", "rules.x is a plain value", "block")]
-    [InlineData("rules.\"a b\" { state = down }", "rules.conf:1:13", "a rule's name", "")]
-    [InlineData("rules.receiver-broken { state = down }", "rules.conf:1:23", "this name is taken", "")]
-    [InlineData("routes = [ { receivers = [ops] } ]", "rules.conf:1:26", "routes[0].receivers names \"ops\"", "there are none")]
-    [InlineData("receivers.a {}\nroutes = [ { receivers = [b] } ]", "rules.conf:2:26", "names \"b\"", "there are a")]
+        "rules.x {\n  metric = a\n  above = 1\n  form = 3m\n}", "rules.conf:4:10", "unknown key \"rules.x.form\"", "did you mean for?")]
     [InlineData(
-        "receivers.a { quiet { from = \"25:00\", to = \"07:00\" } }", "rules.conf:1:30", "receivers.a.quiet.from must be a time", "22:00")]
+        "rules.x { metric = a, above = much }",
+        "rules.conf:1:31",
+        "rules.x.above must be a number, a percentage such as 90%",
+        "got \"much\"")]
+    [InlineData(
+        "rules.x { metric = a, above = 1, for = soon }", "rules.conf:1:40", "rules.x.for must be a duration such as 10s", "got \"soon\"")]
+    [InlineData(
+        "rules.x { metric = a, above = 90%, clear = 95% }", "rules.conf:1:44", "rules.x.clear must be at or below the threshold", "")]
+    [InlineData(
+        "rules.x { state = [gone] }",
+        "rules.conf:1:20",
+        "rules.x.state must be one of down, joining, left, suspect, unreachable, up",
+        "got \"gone\"")]
+    [InlineData(
+        "rules.x { state = down, metric = a, above = 1 }",
+        "rules.conf:1:9",
+        "rules.x: conflicting conditions; set only one of state and metric",
+        "")]
+    [InlineData(
+        "rules.x { state = down, severity = fatal }",
+        "rules.conf:1:36",
+        "rules.x.severity must be one of critical, info, warning",
+        "got \"fatal\"")]
+    [InlineData(
+        "rules.x { state = down, text = \"{node\" }", "rules.conf:1:32", "rules.x.text contains an empty or unclosed placeholder", "{{")]
+    [InlineData("rules.x = 5", "rules.conf:1:11", "rules.x must be a block", "is a scalar value")]
+    [InlineData("rules.\"a b\" { state = down }", "rules.conf:1:13", "rule name must be", "")]
+    [InlineData("rules.receiver-broken { state = down }", "rules.conf:1:23", "rule name is reserved", "")]
+    [InlineData(
+        "routes = [ { receivers = [ops] } ]",
+        "rules.conf:1:26",
+        "routes[0].receivers refers to unknown receiver \"ops\"",
+        "no receivers are defined")]
+    [InlineData(
+        "receivers.a {}\nroutes = [ { receivers = [b] } ]",
+        "rules.conf:2:26",
+        "refers to unknown receiver \"b\"",
+        "available receivers: a")]
+    [InlineData(
+        "receivers.a { quiet { from = \"25:00\", to = \"07:00\" } }",
+        "rules.conf:1:30",
+        "receivers.a.quiet.from must be a quoted time of day",
+        "22:00")]
     [InlineData(
         "receivers.a { quiet { from = \"22:00\", to = \"07:00\", zone = Mars } }",
         "rules.conf:1:60",
-        "receivers.a.quiet.zone is \"Mars\"",
+        "receivers.a.quiet.zone has invalid value \"Mars\"",
         "Europe/Berlin")]
-    [InlineData("grouping { by = rule, waite = 3s }", "rules.conf:1:31", "grouping.waite is no key", "did you mean wait?")]
-    [InlineData("rules.a { metric = m, abov = 90% }", "rules.conf:1:30", "rules.a.abov is no key", "did you mean above?")]
-    [InlineData("rulez {}", "rules.conf:1:7", "rulez is no key", "did you mean rules?")]
+    [InlineData("grouping { by = rule, waite = 3s }", "rules.conf:1:31", "unknown key \"grouping.waite\"", "did you mean wait?")]
+    [InlineData("rules.a { metric = m, abov = 90% }", "rules.conf:1:30", "unknown key \"rules.a.abov\"", "did you mean above?")]
+    [InlineData("rulez {}", "rules.conf:1:7", "unknown key \"rulez\"", "did you mean rules?")]
     public void Error_includes_the_file_line_column_key_and_a_hint(string text, string position, string error, string hint)
     {
         var e = Assert.Throws<HoconException>(() => AlertScenario.ParseRules(text));
@@ -72,7 +102,7 @@ public sealed class RuleSetReaderTests
         Assert.Equal([unit], rules.GetWatchList("web-1", new Dictionary<string, string>()).Units);
         Assert.Empty(rules.GetWatchList("db-1", new Dictionary<string, string>()).Units);
         Assert.Contains(
-            "must be the name of a unit of systemd",
+            "must be the name of a systemd unit",
             Assert.Throws<HoconException>(() => AlertScenario.ParseRules("rules.web { unit = \"app-*\" }")).Message);
     }
 

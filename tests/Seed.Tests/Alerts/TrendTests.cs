@@ -36,10 +36,10 @@ public sealed class TrendTests
     [Theory]
     [InlineData(60)]
     [InlineData(7_200)]
-    public void Single_step_increase_is_reported_as_level(int stepAtSeconds)
+    public void Single_step_increase_is_reported_as_not_growing(int stepAtSeconds)
     {
         var trend = CreateTrend(i => i < stepAtSeconds ? 0.2 : 0.92, stepAtSeconds + Math.Max(40, stepAtSeconds));
-        Assert.Equal("level", trend.Format(0.92, 1));
+        Assert.Equal("not growing", trend.Format(0.92, 1));
     }
 
     [Fact]

@@ -21,12 +21,12 @@ public sealed class UnmatchedNameTests
     }
 
     [Theory]
-    [InlineData("routes = [ { match.node = web1 } ]", "routes[0].match: no node or service matches \"web1\"; did you mean web-1?")]
-    [InlineData("routes = [ { match.labels.dc = ams } ]", "routes[0].match: no node, service or rule has the label dc=ams")]
-    [InlineData("maintenance.m { nodes = \"db-*\", days = sunday }", "maintenance.m.nodes: no node or service matches \"db-*\"")]
+    [InlineData("routes = [ { match.node = web1 } ]", "routes[0].match: no node or check matches \"web1\"; did you mean web-1?")]
+    [InlineData("routes = [ { match.labels.dc = ams } ]", "routes[0].match: no node, check or rule has the label dc=ams")]
+    [InlineData("maintenance.m { nodes = \"db-*\", days = sunday }", "maintenance.m.nodes: no node or check matches \"db-*\"")]
     [InlineData("rules.x { state = down, overrides.shop.for = 1m }", "rules.x.overrides: no node matches \"shop\"")]
     [InlineData("rules.x { state = down, overrides.\"role=db\".for = 1m }", "rules.x.overrides: no node has the label role=db")]
-    [InlineData("rules.x { service = down, nodes = web-1 }", "rules.x.nodes: no service matches \"web-1\"")]
+    [InlineData("rules.x { service = down, nodes = web-1 }", "rules.x.nodes: no check matches \"web-1\"")]
     [InlineData("quota { db-1 = 1TB }", "quota: no node matches \"db-1\"")]
     public void Reports_a_name_in_the_rules_that_matches_nothing(string rules, string warning) =>
         Assert.Equal(warning, Assert.Single(RunMonitor(rules)));
@@ -46,7 +46,7 @@ public sealed class UnmatchedNameTests
     }
 
     [Theory]
-    [InlineData("", "web1", "(s1). Warning: no node or service matches \"web1\"; did you mean web-1?")]
+    [InlineData("", "web1", "(s1). Warning: no node or check matches \"web1\"; did you mean web-1?")]
     [InlineData("awy", "", "(s1). Warning: no rule matches \"awy\"; did you mean away?")]
     [InlineData("aw*", "WEB-1", "(s1)")]
     public void Creates_a_silence_that_matches_nothing_and_returns_a_warning(string rule, string node, string expectedSuffix)
@@ -66,8 +66,8 @@ public sealed class UnmatchedNameTests
         StateTimeline[] checks = [new("shop.example", "shop.example", [new StateInterval(AvailabilityUp, 0, 100, "")])];
         Assert.Equal(
             [
-                (1, "no check is named \"shop\"; did you mean shop.example?"),
-                (2, "no node is named \"old\""),
+                (1, "check \"shop\" not found; did you mean shop.example?"),
+                (2, "node \"old\" not found"),
                 (3, "no node matches \"role=db\""),
             ],
             ComponentUptime.Calculate(new ServicesQuery { Services = { components } }, nodes, checks, 100)

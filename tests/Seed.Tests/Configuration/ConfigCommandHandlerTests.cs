@@ -35,14 +35,14 @@ public sealed class ConfigCommandHandlerTests : TestKit
             Who = "ann@desk",
             Remark = "twice\nyesterday",
         });
-        Assert.Contains("cpu-high is active", response.Text, StringComparison.Ordinal);
+        Assert.Contains($"Added rule cpu-high to {_folder.RulesFile}; the rule is now active", response.Text, StringComparison.Ordinal);
         var text = File.ReadAllText(_folder.RulesFile);
         Assert.StartsWith(ExistingRules + "\n", text, StringComparison.Ordinal);
-        Assert.Contains("ann@desk by the dashboard: twice yesterday\nrules.cpu-high {", text, StringComparison.Ordinal);
+        Assert.Contains("added by ann@desk from the dashboard: twice yesterday\nrules.cpu-high {", text, StringComparison.Ordinal);
         Assert.Equal("90%", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high.above")).Text);
 
         Assert.Contains(
-            "there is rules.cpu-high already",
+            "rules.cpu-high already exists",
             GetRejectionText(new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1" }),
             StringComparison.Ordinal);
         Assert.Equal(text, File.ReadAllText(_folder.RulesFile));
@@ -57,7 +57,7 @@ public sealed class ConfigCommandHandlerTests : TestKit
         _handler.Tell(new PeerAppeared("c"));
         _handler.Tell(new PeerLost("c"));
         var text = Ask<OperatorDone>(request).Text;
-        Assert.Contains("b keeps it too. c can't be reached: copy it there", text, StringComparison.Ordinal);
+        Assert.Contains("Replicated to b. Cannot reach c; copy the change manually", text, StringComparison.Ordinal);
         Assert.Equal(request, _peers.ExpectMsg<ToPeers>(Timeout).Message);
     }
 
@@ -79,9 +79,9 @@ public sealed class ConfigCommandHandlerTests : TestKit
         await using var server = FakeHttpServer.WithResponse("403 Inner words", "INNER-42");
         var webhook = $"type = webhook, url = \"{server.Url}/\"";
         var error = GetRejectionText(new TestReceiver { Name = "chat", Receiver = webhook });
-        Assert.EndsWith("the server answered 403", error, StringComparison.Ordinal);
+        Assert.EndsWith("server returned HTTP 403", error, StringComparison.Ordinal);
         await File.WriteAllTextAsync(_folder.RulesFile, $"receivers.own {{ {webhook} }}");
-        Assert.EndsWith("the server answered 403", GetRejectionText(new TestReceiver { Name = "own" }), StringComparison.Ordinal);
+        Assert.EndsWith("server returned HTTP 403", GetRejectionText(new TestReceiver { Name = "own" }), StringComparison.Ordinal);
         Assert.Equal(2, server.Requests.Count);
 
         // A saved receiver must also omit the response body, because delivery errors are displayed with alerts.
@@ -90,7 +90,7 @@ public sealed class ConfigCommandHandlerTests : TestKit
         var receivers = ReceiverSet.Read(rules.Find(["receivers"]), NotificationTestData.CreateDependencies());
         var delivery = await receivers.ByName["chat"].TrySendAsync(
             TestNotification.Create("chat", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
-        Assert.Equal("the server answered 403", delivery.Reason);
+        Assert.Equal("server returned HTTP 403", delivery.Reason);
     }
 
     [Theory]
@@ -173,7 +173,7 @@ public sealed class ConfigCommandHandlerTests : TestKit
         Assert.False(File.Exists(_folder.RulesFile));
         Ask<OperatorDone>(new KeepReceiver { Name = "ops", Receiver = UnreachableWebhook });
         Assert.Contains("127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops" }), StringComparison.Ordinal);
-        Assert.Contains("there is no receiver", GetRejectionText(new TestReceiver { Name = "boss" }), StringComparison.Ordinal);
+        Assert.Contains("receiver boss not found", GetRejectionText(new TestReceiver { Name = "boss" }), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -193,8 +193,9 @@ public sealed class ConfigCommandHandlerTests : TestKit
     public void Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA()
     {
         Assert.Contains("Seed token create", GetRejectionText(new MakeToken { Role = "operator", ForMs = 1000 }), StringComparison.Ordinal);
-        Assert.Contains("up to 30 days", GetRejectionText(new MakeToken { ForMs = long.MaxValue / 100_000_000 }), StringComparison.Ordinal);
-        Assert.Contains("no seed's data folder", GetRejectionText(new MakeToken { ForMs = 1000 }), StringComparison.Ordinal);
+        Assert.Contains(
+            "at most 30 days", GetRejectionText(new MakeToken { ForMs = long.MaxValue / 100_000_000 }), StringComparison.Ordinal);
+        Assert.Contains("not a seed data directory", GetRejectionText(new MakeToken { ForMs = 1000 }), StringComparison.Ordinal);
     }
 
     private IActorRef CreateHandler(HoconObject config)

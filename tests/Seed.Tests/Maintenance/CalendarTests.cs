@@ -86,8 +86,8 @@ public sealed class CalendarTests
 
     [Theory]
     [InlineData("2026-11", "Europe/Berlin", "2026-10-31T23:00Z", "2026-11-30T23:00Z", "November 2026")]
-    [InlineData("2026-W01", "Etc/UTC", "2025-12-29T00:00Z", "2026-01-05T00:00Z", "week 1 of 2026, from 29 December")]
-    [InlineData("2026-W53", "Etc/UTC", "2026-12-28T00:00Z", "2027-01-04T00:00Z", "week 53 of 2026, from 28 December")]
+    [InlineData("2026-W01", "Etc/UTC", "2025-12-29T00:00Z", "2026-01-05T00:00Z", "Week 1 of 2026 (from 29 December)")]
+    [InlineData("2026-W53", "Etc/UTC", "2026-12-28T00:00Z", "2027-01-04T00:00Z", "Week 53 of 2026 (from 28 December)")]
     [InlineData("2026-03", "Asia/Beirut", "2026-02-28T22:00Z", "2026-03-31T21:00Z", "March 2026")]
     public void Parses_calendar_months_and_ISO_weeks_in_the_given_time_zone(string id, string zone, string from, string to, string name)
     {

@@ -57,7 +57,7 @@ public sealed class EmailChannelTests
         Assert.Equal(DeliveryOutcome.Rejected, allRejected.Outcome);
         Assert.Contains("nobody@mail.test: 550 there is no such user", allRejected.Reason, StringComparison.Ordinal);
         Assert.Equal(DeliveryOutcome.Delivered, partiallyRejected.Outcome);
-        Assert.Contains("but not to nobody@mail.test", partiallyRejected.Reason, StringComparison.Ordinal);
+        Assert.Contains("not delivered to nobody@mail.test", partiallyRejected.Reason, StringComparison.Ordinal);
     }
 
     [FactRequires(SmtpServerVariable)]
@@ -70,7 +70,7 @@ public sealed class EmailChannelTests
         var delivery = await NotificationTestData.TrySendAsync(
             anonymousConfig, CreateDependencies(), NotificationTestData.Create(CreateUniqueKey()));
 
-        Assert.Equal(DeliveryResult.Retry("the server refused ops@mail.test: 550 log in first"), delivery);
+        Assert.Equal(DeliveryResult.Retry("server rejected recipient ops@mail.test: 550 log in first"), delivery);
     }
 
     [FactRequires(SmtpServerVariable)]
@@ -82,7 +82,7 @@ public sealed class EmailChannelTests
             FormatConfig(FactRequiresAttribute.GetServerSettings(SmtpServerVariable)[0], "\"ops@mail.test\""), CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, wrongPassword.Outcome);
-        Assert.Contains("refused the login: 535", wrongPassword.Reason, StringComparison.Ordinal);
+        Assert.Contains("authentication failed: 535", wrongPassword.Reason, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", wrongPassword.Reason, StringComparison.Ordinal);
         Assert.Equal(DeliveryOutcome.Retry, untrustedCertificate.Outcome);
         Assert.Contains("certificate", untrustedCertificate.Reason, StringComparison.Ordinal);
@@ -97,7 +97,7 @@ public sealed class EmailChannelTests
             FormatConfig($"127.0.0.1:{server.Port}", "\"ops@x.y\""), CreateDependencies());
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
-        Assert.Contains("offers no STARTTLS", delivery.Reason, StringComparison.Ordinal);
+        Assert.Contains("does not support STARTTLS", delivery.Reason, StringComparison.Ordinal);
         Assert.All(_receivedCommands, line => Assert.StartsWith("EHLO [", line, StringComparison.Ordinal));
     }
 
@@ -123,7 +123,7 @@ public sealed class EmailChannelTests
             $"type = email, server = \"127.0.0.1:{server.Port}\", from = \"monitor@mail.test\", to = \"ops@mail.test\"{login}",
             CreateDependencies());
 
-        Assert.Contains("the certificate of the server", delivery.Reason, StringComparison.Ordinal);
+        Assert.Contains("server certificate", delivery.Reason, StringComparison.Ordinal);
         Assert.Equal(hasHint, delivery.Reason.Contains("--tls none", StringComparison.Ordinal));
     }
 
@@ -202,7 +202,8 @@ public sealed class EmailChannelTests
             Assert.Equal((text, minutes), (text, clock.DueTimeMinutes));
         }
 
-        Assert.Equal("no answer within 600 s, though the server was given the whole mail: it may arrive twice", timeouts.TimeoutMessage);
+        Assert.Equal(
+            "timed out after 600s; the message data was already sent, so the email may be delivered twice", timeouts.TimeoutMessage);
     }
 
     [Fact]
@@ -220,8 +221,8 @@ public sealed class EmailChannelTests
     }
 
     [Theory]
-    [InlineData("x", "no mail server")]
-    [InlineData("220-more\r\n", "without end")]
+    [InlineData("x", "invalid SMTP response")]
+    [InlineData("220-more\r\n", "exceeds the maximum size")]
     public async Task Aborts_on_an_unbounded_line_or_multiline_response(string text, string expectedError)
     {
         await using var server = new ScriptedServer(async t =>
@@ -247,7 +248,7 @@ public sealed class EmailChannelTests
         Task RespondAsync(string step, string defaultResponse) => responseOverrides.GetValueOrDefault(step, defaultResponse) switch
         {
             "stall" => session.StallAsync(),
-            "cut" => throw new IOException("the test hangs up"),
+            "cut" => throw new IOException("Simulated disconnect."),
             var response => session.SendAsync(response + "\r\n"),
         };
 

@@ -24,7 +24,7 @@ internal sealed class FakeChannel : IChannel
     public IReadOnlyCollection<string> Delivered => _delivered;
     public string Destination => "nowhere";
 
-    public Task DisconnectAsync() => ThrowOnClose ? throw new InvalidOperationException("as wanted") : Task.CompletedTask;
+    public Task DisconnectAsync() => ThrowOnClose ? throw new InvalidOperationException("Simulated failure.") : Task.CompletedTask;
 
     public Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {

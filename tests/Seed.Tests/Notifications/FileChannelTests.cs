@@ -76,7 +76,7 @@ public sealed class FileChannelTests : IDisposable
         var delivery = await NotificationTestData.TrySendAsync($"type = atom, file = \"{FeedPath}\"");
 
         Assert.Equal(DeliveryOutcome.Retry, delivery.Outcome);
-        Assert.Contains("no feed of this monitor", delivery.Reason, StringComparison.Ordinal);
+        Assert.Contains("not a ClusterMonitor feed", delivery.Reason, StringComparison.Ordinal);
         Assert.Equal(content, File.ReadAllText(FeedPath));
     }
 
@@ -116,11 +116,11 @@ public sealed class FileChannelTests : IDisposable
 
     [Theory]
     [InlineData("exit 0", DeliveryOutcome.Delivered, "")]
-    [InlineData("echo fine; echo no such pager >&2; exit 65", DeliveryOutcome.Rejected, "ended with 65: no such pager")]
-    [InlineData("exit 1", DeliveryOutcome.Retry, "ended with 1: without output")]
-    [InlineData("echo $TOKEN; exit 75", DeliveryOutcome.Retry, "ended with 75: ***")]
-    [InlineData("sleep 60", DeliveryOutcome.Retry, "no answer within 1 s")]
-    [InlineData("yes | head -c 10000000; exit 3", DeliveryOutcome.Retry, "ended with 3: y")]
+    [InlineData("echo fine; echo no such pager >&2; exit 65", DeliveryOutcome.Rejected, "exited with code 65: no such pager")]
+    [InlineData("exit 1", DeliveryOutcome.Retry, "exited with code 1: no output")]
+    [InlineData("echo $TOKEN; exit 75", DeliveryOutcome.Retry, "exited with code 75: ***")]
+    [InlineData("sleep 60", DeliveryOutcome.Retry, "timed out after 1s")]
+    [InlineData("yes | head -c 10000000; exit 3", DeliveryOutcome.Retry, "exited with code 3: y")]
     [InlineData("sleep 10 & exit 0", DeliveryOutcome.Delivered, "")]
     public async Task Maps_the_command_result_to_a_delivery_outcome(string body, object outcome, string expectedError)
     {

@@ -86,7 +86,7 @@ public sealed class HttpChannelTests
         var text = FormatChatText(
             "slack", NotificationTestData.Create(alerts: NotificationTestData.CreateAlert(text: "/var is 93 % full")));
 
-        Assert.Equal("*CRITICAL: web-1: /var is 93 % full*\nTo take it on: Tui ack a1", text);
+        Assert.Equal("*CRITICAL: web-1: /var is 93 % full*\nAcknowledge: Tui ack a1", text);
     }
 
     [Theory]
@@ -245,7 +245,7 @@ public sealed class HttpChannelTests
         {
             var error = Assert.Throws<HoconException>(() => NotificationTestData.ParseReceiver($"type = webhook, url = \"https://{url}\""));
             Assert.Contains("https://***@example.org", error.Message, StringComparison.Ordinal);
-            Assert.Contains("without user and password", error.Message, StringComparison.Ordinal);
+            Assert.Contains("without credentials", error.Message, StringComparison.Ordinal);
         }
 
         var emailError = Assert.Throws<HoconException>(() => NotificationTestData.ParseReceiver(
@@ -270,7 +270,7 @@ public sealed class HttpChannelTests
         using var closedPort = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         closedPort.Bind(new IPEndPoint(IPAddress.Loopback, 0)); // Reserves the port without listening.
 
-        Assert.Equal(DeliveryResult.Retry("no answer within 1 s"), await NotificationTestData.TrySendAsync(
+        Assert.Equal(DeliveryResult.Retry("timed out after 1s"), await NotificationTestData.TrySendAsync(
             $"type = webhook, url = \"{stallingServer.Url}\", timeout = 1s"));
         Assert.Equal(
             DeliveryOutcome.Retry,

@@ -135,10 +135,10 @@ public sealed class IrcChannelTests
     }
 
     [Theory]
-    [InlineData(":s CAP * NAK :sasl", "offers no login by SASL")]
-    [InlineData(":s 421 * CAP :Unknown command", "offers no login by SASL")]
-    [InlineData(":s 001 monitor :hi", "offers no login by SASL")]
-    [InlineData(":s 904 * :SASL authentication failed", "refused the login: SASL authentication failed")]
+    [InlineData(":s CAP * NAK :sasl", "does not support SASL")]
+    [InlineData(":s 421 * CAP :Unknown command", "does not support SASL")]
+    [InlineData(":s 001 monitor :hi", "does not support SASL")]
+    [InlineData(":s 904 * :SASL authentication failed", "rejected the login: SASL authentication failed")]
     public async Task Throws_when_the_server_rejects_or_does_not_support_SASL(string response, string expectedError)
     {
         await using var server = StartServer(("USER", response), ("never", ""));
@@ -150,7 +150,7 @@ public sealed class IrcChannelTests
 
     [Fact]
     public void SASL_requires_TLS() => Assert.Contains(
-        "does not go over an open line",
+        "to avoid sending the password unencrypted",
         Assert.Throws<HoconException>(() => NotificationTestData.ParseReceiver(
             "type = irc, server = x, to = \"#ops\", tls = off, sasl-password = \"env:X\"")).Message,
         StringComparison.Ordinal);
@@ -200,8 +200,8 @@ public sealed class IrcChannelTests
     [InlineData(":s 439 * :too fast\r\nERROR :Closing Link", "too fast (Closing Link)")]
     [InlineData(":s 484 * :you are restricted", "you are restricted")]
     [InlineData("ERROR :Closing Link", "Closing Link")]
-    [InlineData("", "hung up")]
-    [InlineData("stall", "no answer within 1 s")]
+    [InlineData("", "connection closed by")]
+    [InlineData("stall", "timed out after 1s")]
     public async Task Retries_when_the_server_rejects_the_connection_or_stalls(string response, string expectedError)
     {
         await using var server = response == "stall" ? new ScriptedServer(t => t.StallAsync()) : StartServer(("USER", response));
@@ -297,7 +297,8 @@ public sealed class IrcChannelTests
         {
             while (true)
             {
-                var line = IrcLine.Parse(await _reader.ReadLineAsync(_timeout.Token) ?? throw new IOException("the server hung up"));
+                var line = IrcLine.Parse(
+                    await _reader.ReadLineAsync(_timeout.Token) ?? throw new IOException("The server closed the connection."));
                 if (predicate(line))
                 {
                     return line;

@@ -25,7 +25,7 @@ public sealed class NotificationSenderTests : TestKit
     }
 
     /// <summary>The number of failed attempts that the sender has processed and logged.</summary>
-    private int FailureCount => _log.Count(i => i.Contains("will be tried again", StringComparison.Ordinal));
+    private int FailureCount => _log.Count(i => i.Contains("will retry", StringComparison.Ordinal));
 
     [Fact]
     public void Delivers_a_duplicate_notification_once_and_reports_completion_again()
@@ -111,7 +111,7 @@ public sealed class NotificationSenderTests : TestKit
     {
         SetReceivers(("mail", new FakeChannel { TransientError = "no" }));
         Send("k1", "ghost");
-        Assert.Equal(new NotificationEnded("k1", "ghost", false, "there is no receiver ghost"), ExpectCompleted("k1"));
+        Assert.Equal(new NotificationEnded("k1", "ghost", false, "receiver ghost not found"), ExpectCompleted("k1"));
 
         Send("k2");
         SetReceivers();
@@ -135,13 +135,13 @@ public sealed class NotificationSenderTests : TestKit
     [Fact]
     public void Logs_a_channel_exception_and_continues_with_other_receivers()
     {
-        var throwingChannel = new FakeChannel { Handler = _ => throw new InvalidOperationException("a slip\nof ours") };
+        var throwingChannel = new FakeChannel { Handler = _ => throw new InvalidOperationException("unexpected\nerror") };
         SetReceivers(("mail", throwingChannel), ("sms", new FakeChannel()));
         Send("k1");
         Send("k2", "sms");
 
         Assert.True(ExpectCompleted("k2").Delivered);
-        WaitUntil(() => _log.Any(i => i.Contains("InvalidOperationException: a slip of ours", StringComparison.Ordinal)));
+        WaitUntil(() => _log.Any(i => i.Contains("InvalidOperationException: unexpected error", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public sealed class NotificationSenderTests : TestKit
         completion.SetResult(DeliveryResult.Retry("no"));
         WaitUntil(() => _queue.IsEmpty);
 
-        var newChannel = new FakeChannel { Definition = "of another file" };
+        var newChannel = new FakeChannel { Definition = "changed definition" };
         SetReceivers(("mail", newChannel));
         Send("k2");
         Assert.True(ExpectCompleted("k2").Delivered);
@@ -184,7 +184,8 @@ public sealed class NotificationSenderTests : TestKit
             queue.Add(NotificationTestData.Create($"k{i}"), TimeSpan.Zero);
         }
 
-        Assert.Equal([new NotificationEnded("k0", "mail", false, "more than 10000 messages wait for mail")], queue.DrainEvents());
+        Assert.Equal(
+            [new NotificationEnded("k0", "mail", false, "queue for receiver mail is full (max 10000 notifications)")], queue.DrainEvents());
     }
 
     private void WaitUntil(Func<bool> condition) => AwaitCondition(condition, WaitTimeout);

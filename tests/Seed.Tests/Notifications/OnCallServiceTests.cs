@@ -72,7 +72,7 @@ public sealed class OnCallServiceTests
             ],
             server.Requests.Select(r => $"{r.Method} {r.Target}"));
         Assert.Equal("P3", server.Requests[2].Json.GetProperty("priority").GetString());
-        Assert.Equal("disk: 2 on x", server.Requests[3].Json.GetProperty("message").GetString());
+        Assert.Equal("disk on x (2 firing)", server.Requests[3].Json.GetProperty("message").GetString());
         Assert.Equal(2, server.Requests[4].Json.GetProperty("description").GetString()!.Count(c => c == '•'));
     }
 

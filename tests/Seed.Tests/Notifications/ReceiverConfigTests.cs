@@ -21,33 +21,35 @@ public sealed class ReceiverConfigTests
             """);
 
         Assert.Equal(["chat", "feed", "hook", "mail", "push", "relay", "script", "sms"], receivers.ByName.Keys);
-        Assert.Equal("mail to ops@example.org, boss@example.org by mx.example.org:587", receivers.ByName["mail"].Channel.Destination);
-        Assert.Equal("slack to env:HOOK", receivers.ByName["hook"].Channel.Destination);
+        Assert.Equal("email to ops@example.org, boss@example.org via mx.example.org:587", receivers.ByName["mail"].Channel.Destination);
+        Assert.Equal("slack webhook at env:HOOK", receivers.ByName["hook"].Channel.Destination);
         Assert.Equal(TimeSpan.FromSeconds(10), receivers.ByName["script"].SendTimeout);
     }
 
     [Theory]
-    [InlineData("a { type = pigeon }", "rules.conf:1:12: receivers.a.type is \"pigeon\"; it must be one of")]
+    [InlineData("a { type = pigeon }", "rules.conf:1:12: receivers.a.type has invalid value \"pigeon\": must be one of")]
     [InlineData("a { type = emal, server = x }", "did you mean email?")]
-    [InlineData("a { tpye = email }", "receivers.a has no type")]
-    [InlineData("a = 5", "receivers.a is a plain value")]
-    [InlineData("a {\n type = ntfy\n topik = x\n}", "receivers.a has no topic")]
+    [InlineData("a { tpye = email }", "receivers.a: missing key \"type\"")]
+    [InlineData("a = 5", "receivers.a must be an object, not a scalar value")]
+    [InlineData("a {\n type = ntfy\n topik = x\n}", "receivers.a: missing key \"topic\"")]
     [InlineData("a {\n type = ntfy\n topic = x\n pririty = 5\n}", "rules.conf:4:")]
-    [InlineData("a { type = ntfy, topic = \"a/b\" }", "receivers.a.topic is \"a/b\"; it must be up to 64 letters")]
-    [InlineData("a { type = ntfy, topic = x, url = \"ftp://x\" }", "receivers.a.url is \"ftp://x\"; it must be an address such as")]
-    [InlineData("a { type = ntfy, topic = x, timeout = 1h }", "it must be a duration from 1s to 10m")]
-    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = \"Ops <ops@x>\" }", "it must be a plain mail address")]
-    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = [] }", "receivers.a.to is a list; it must be a list of at least one")]
-    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = \"o@x.y\\r\\nDATA\" }", "it must be a text in one line")]
+    [InlineData("a { type = ntfy, topic = \"a/b\" }", "receivers.a.topic has invalid value \"a/b\": must be 1 to 64 letters")]
+    [InlineData(
+        "a { type = ntfy, topic = x, url = \"ftp://x\" }",
+        "receivers.a.url has invalid value \"ftp://x\": must be a URL without credentials, such as")]
+    [InlineData("a { type = ntfy, topic = x, timeout = 1h }", "must be a duration between 1s and 10m")]
+    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = \"Ops <ops@x>\" }", "must be a plain email address")]
+    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = [] }", "receivers.a.to must be a non-empty list, got a list")]
+    [InlineData("a { type = email, server = x, from = \"a@b.c\", to = \"o@x.y\\r\\nDATA\" }", "must be a non-empty single-line string")]
     [InlineData(
         "a { type = email, server = x, tls = none, user = u, password = \"env:P\", from = \"a@b.c\", to = \"o@x.y\" }",
-        "a password does not go over an open line")]
-    [InlineData("a { type = irc, server = x, to = \"#ops,#all\" }", "it must be a channel such as #ops")]
-    [InlineData("a { type = command, command = [notification] }", "the absolute path of a program")]
-    [InlineData("a { type = atom, file = alerts.xml }", "receivers.a.file is \"alerts.xml\"; it must be an absolute path")]
+        "to avoid sending the password unencrypted")]
+    [InlineData("a { type = irc, server = x, to = \"#ops,#all\" }", "must be a channel such as #ops")]
+    [InlineData("a { type = command, command = [notification] }", "an absolute executable path")]
+    [InlineData("a { type = atom, file = alerts.xml }", "receivers.a.file must be an absolute path, got \"alerts.xml\"")]
     [InlineData(
-        "a { type = twilio, account = AC1, token = \"env:T\", from = \"+15005550006\", to = \"+1500\" }", "it must be an account SID")]
-    [InlineData("\"a b\" { type = ntfy, topic = x }", "can't name a receiver")]
+        "a { type = twilio, account = AC1, token = \"env:T\", from = \"+15005550006\", to = \"+1500\" }", "must be an account SID")]
+    [InlineData("\"a b\" { type = ntfy, topic = x }", "invalid receiver name")]
     public void Reports_the_position_and_cause_of_invalid_config(string text, string expected)
     {
         var e = Assert.Throws<HoconException>(() => NotificationTestData.ParseReceivers(text));

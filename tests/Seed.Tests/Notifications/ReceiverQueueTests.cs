@@ -107,7 +107,7 @@ public sealed class ReceiverQueueTests
 
         Assert.Equal("k1", result.Completed!.Key);
         Assert.False(result.Delivered);
-        Assert.Equal("given up: refused", result.Reason);
+        Assert.Equal("retry timeout exceeded: refused", result.Reason);
         Assert.True(_queue.IsEmpty);
     }
 

@@ -72,7 +72,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
         public int ConnectionNumber => connectionNumber;
 
         public async Task<string> ReceiveAsync() =>
-            await _reader.ReadLineAsync(cancellationToken) ?? throw new IOException("the other side left");
+            await _reader.ReadLineAsync(cancellationToken) ?? throw new IOException("The client closed the connection.");
 
         /// <summary>Reads a body whose length is given in UTF-8 bytes.</summary>
         public async Task<string> ReceiveAsync(int length)
@@ -82,7 +82,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
             {
                 _ = await _reader.ReadAsync(buffer, cancellationToken) == 1
                     ? text.Append(buffer)
-                    : throw new IOException("the other side left");
+                    : throw new IOException("The client closed the connection.");
                 length -= buffer[0] < 0x80 ? 1 : buffer[0] < 0x800 || char.IsSurrogate(buffer[0]) ? 2 : 3;
             }
 

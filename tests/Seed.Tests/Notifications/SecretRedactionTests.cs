@@ -22,7 +22,7 @@ public sealed class SecretRedactionTests
         var delivery = await NotificationTestData.TrySendAsync(
             $"type = pagerduty, key = \"env:TOKEN\", url = \"{server.Url}\"", dependencies);
 
-        Assert.Equal("the server answered 401: rejected *** today", delivery.Reason);
+        Assert.Equal("server returned HTTP 401: rejected *** today", delivery.Reason);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class SecretRedactionTests
         var error = Assert.Throws<HoconException>(
             () => NotificationTestData.ParseReceiver("type = webhook, url = \"htps://chat.example/hooks/t0ken\""));
 
-        Assert.Contains("receivers.it.url is \"htps://chat.example/…\"; it must be", error.Message, StringComparison.Ordinal);
+        Assert.Contains("receivers.it.url has invalid value \"htps://chat.example/…\": must be", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("t0ken", error.Message, StringComparison.Ordinal);
     }
 }

@@ -92,9 +92,9 @@ public sealed class TelegramChannelTests
             telegram.ReceiverConfig.Replace(FakeTelegramServer.ChatId, "@ops_room", StringComparison.Ordinal), Dependencies);
 
         Assert.Equal(
-            DeliveryResult.Retry("the server answered 429: Too Many Requests: retry after 37", TimeSpan.FromSeconds(37)),
+            DeliveryResult.Retry("server returned HTTP 429: Too Many Requests: retry after 37", TimeSpan.FromSeconds(37)),
             rateLimited with { RestrictedReason = null });
         Assert.Equal(
-            DeliveryResult.Retry("the server answered 400: Bad Request: chat not found"), unknownChat with { RestrictedReason = null });
+            DeliveryResult.Retry("server returned HTTP 400: Bad Request: chat not found"), unknownChat with { RestrictedReason = null });
     }
 }

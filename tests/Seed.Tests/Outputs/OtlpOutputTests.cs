@@ -129,8 +129,8 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
         Assert.Equal(server.Requests[0].Metrics, server.Requests[1].Metrics);
         var first = server.Requests[0];
         Assert.Equal(("/v1/metrics", "gzip", "Bearer s3cret"), (first.Path, first.Encoding, first.Authorization));
-        Assert.Contains("answered 503", logLines.First(), StringComparison.Ordinal);
-        Assert.Contains("works again", logLines.Last(), StringComparison.Ordinal);
+        Assert.Contains("returned HTTP 503", logLines.First(), StringComparison.Ordinal);
+        Assert.Contains("recovered", logLines.Last(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
             .Select(s => s.Metrics.ResourceMetrics[0].ScopeMetrics[0].Metrics[0].Gauge.DataPoints[0].TimeUnixNano)
             .ToList();
         Assert.Equal(times.Count / 2, times.Distinct().Count()); // Sent with and without gzip.
-        Assert.EndsWith("the server answered 401: no such tenant, ***", Assert.Single(log), StringComparison.Ordinal);
+        Assert.EndsWith("server returned HTTP 401: no such tenant, ***", Assert.Single(log), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class OtlpOutputTests : TestKit, IDisposable
         await using var server = new FakeOtlpCollector(
             (_, _) => (200, new ExportMetricsServiceResponse { PartialSuccess = partialSuccess }.ToByteArray()));
         var log = await RunAsync(server, "", () => server.Requests.Count >= 2);
-        Assert.EndsWith("it refused 3 values: out of order", Assert.Single(log), StringComparison.Ordinal);
+        Assert.EndsWith("server rejected 3 data point(s): out of order", Assert.Single(log), StringComparison.Ordinal);
     }
 
     /// <summary>Runs the output and feeds it samples until the condition is true, then returns the logged messages.</summary>

@@ -19,22 +19,27 @@ public sealed class OutputConfigTests : DataFolderTestBase
             [
                 ("bus", "RabbitMQ at mq.example.org:5671", TimeSpan.FromSeconds(10)),
                 ("local", "RabbitMQ at localhost:5672", null),
-                ("metrics", "OTLP to https://collector.example.org:4318", TimeSpan.FromSeconds(10)),
+                ("metrics", "OTLP endpoint at https://collector.example.org:4318", TimeSpan.FromSeconds(10)),
             ],
             outputs.Select(o => (o.Name, o.Destination.Description, o.Destination.SampleInterval)));
     }
 
     [Theory]
-    [InlineData("bus = 5", "monitor.seed.outputs.bus is a plain value")]
+    [InlineData("bus = 5", "monitor.seed.outputs.bus must be an object, not a scalar value")]
     [InlineData("bus { type = rabitmq }", "did you mean rabbitmq?")]
-    [InlineData("bus { type = rabbitmq }", "monitor.seed.outputs.bus.server is not set")]
-    [InlineData("bus { type = rabbitmq, server = x, user = y }", "monitor.seed.outputs.bus has no password; it must be env:NAME")]
-    [InlineData("bus { type = rabbitmq, server = x, user = y, password = hunter2 }", "bus.password must be env:NAME or file:/PATH")]
-    [InlineData("bus { type = rabbitmq, server = x, sampels = 1s }", "monitor.seed.outputs.bus.sampels is no key; did you mean samples?")]
-    [InlineData("bus { type = rabbitmq, server = x, samples = 5 }", "without a unit it is milliseconds")]
-    [InlineData("m { type = otlp, url = \"mq:4318\" }", "it must be an address such as https://example.org/hook")]
-    [InlineData("m { type = otlp, url = \"http://x\", samples = off }", "it must be an interval such as 10s")]
-    [InlineData("m { type = otlp, url = \"http://x\", headers { \"a b\" = c } }", "has \"a b\", which can't name a header")]
+    [InlineData("bus { type = rabbitmq }", "missing key \"monitor.seed.outputs.bus.server\"")]
+    [InlineData(
+        "bus { type = rabbitmq, server = x, user = y }",
+        "monitor.seed.outputs.bus: missing key \"password\", which must be a secret reference (env:NAME")]
+    [InlineData(
+        "bus { type = rabbitmq, server = x, user = y, password = hunter2 }",
+        "bus.password must be a secret reference (env:NAME or file:/PATH)")]
+    [InlineData(
+        "bus { type = rabbitmq, server = x, sampels = 1s }", "unknown key \"monitor.seed.outputs.bus.sampels\"; did you mean samples?")]
+    [InlineData("bus { type = rabbitmq, server = x, samples = 5 }", "a number without a unit is in milliseconds")]
+    [InlineData("m { type = otlp, url = \"mq:4318\" }", "must be a URL without credentials, such as https://example.org/hook")]
+    [InlineData("m { type = otlp, url = \"http://x\", samples = off }", "must be an interval such as 10s")]
+    [InlineData("m { type = otlp, url = \"http://x\", headers { \"a b\" = c } }", "contains an invalid HTTP header name: \"a b\"")]
     public void Reports_the_position_and_cause_of_invalid_config(string text, string expectedMessage)
     {
         var error = Assert.Throws<UserError>(() => Parse(text));

@@ -216,7 +216,7 @@ public sealed class OutputRunnerTests : TestKit, IDisposable
                 {
                     if (random.Next(4) == 0)
                     {
-                        throw new OutputException("it ended");
+                        throw new OutputException("connection closed");
                     }
 
                     received.Enqueue(e);
