@@ -112,7 +112,7 @@ public sealed class HistoryQueryHandlerTests : TestKit
         Assert.Equal("no such metric", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
         _history.Refusal = new QueryRefused { Reason = QueryRefusal.Ambiguous, Text = "which?" };
         Assert.Equal("which?", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs, Selector = CpuSelector }).Text);
-        Assert.Contains("name a metric", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs }).Text);
+        Assert.Contains("a metric name is required", QueryTop<QueryRefused>(new TopQuery { FromMs = 1, ToMs = BaseTimeMs }).Text);
     }
 
     [Fact]
@@ -191,7 +191,7 @@ public sealed class HistoryQueryHandlerTests : TestKit
         Assert.Null(last.Answer);
 
         _handler.Tell(new HistoryNext { Stream = first.Stream }, TestActor);
-        Assert.Contains("there is no stream", ExpectMsg<QueryRefused>().Text);
+        Assert.Contains("not found; it has ended or expired", ExpectMsg<QueryRefused>().Text);
     }
 
     [Fact]

@@ -76,6 +76,6 @@ public sealed class WebUsersTests : DataFolderTestBase
         File.WriteAllText(path, "{ \"version\": 1, \"gue");
         var error = Assert.Throws<UserError>(() => new WebUserStore(Folder, new FixedTimeProvider(Now)).Read());
         Assert.Contains(path, error.Message, StringComparison.Ordinal);
-        Assert.Contains("invite everybody again", error.Message, StringComparison.Ordinal);
+        Assert.Contains("invite all users again", error.Message, StringComparison.Ordinal);
     }
 }

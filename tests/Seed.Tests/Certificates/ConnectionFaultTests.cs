@@ -22,7 +22,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         Assert.Single(error.Trim().Split('\n'));
         Assert.Contains("token", error, StringComparison.Ordinal);
         Assert.DoesNotContain(text[10..20], error, StringComparison.Ordinal);
-        Assert.DoesNotContain(Seed.Logs, n => n.Contains("refused", StringComparison.Ordinal));
+        Assert.DoesNotContain(Seed.Logs, n => n.Contains("rejected", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         await partialHandshake.GetStream().WriteAsync(new byte[] { 22, 3, 1, 0, 200, 1, 0, 0, 196 });
         await ReadToEndAsync(silent);
         await ReadToEndAsync(partialHandshake);
-        await Seed.WaitForLogAsync("connection from 127.0.0.1 refused: no TLS handshake within 5 s");
+        await Seed.WaitForLogAsync("connection from 127.0.0.1 rejected: no TLS handshake within 5 s");
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         using var garbage = await ConnectAsync();
         await garbage.GetStream().WriteAsync("GET / HTTP/1.1\r\nHost: seed\r\n\r\n"u8.ToArray());
         await ReadToEndAsync(garbage);
-        await Seed.WaitForLogAsync("connection from 127.0.0.1 refused: ");
+        await Seed.WaitForLogAsync("connection from 127.0.0.1 rejected: ");
     }
 
     [Fact]
@@ -54,10 +54,11 @@ public sealed class ConnectionFaultTests : TrustTestBase
         foreignPeer.ActorSelection(Seed.GetActorPath(SeedPaths.Dashboards))
             .Tell(new DashboardHello { Who = "stranger" }, ActorRefs.NoSender);
         await TlsTestSeed.WaitAsync(
-            () => errors.Where(e => e.Contains("TLS refused: certificate not signed by this cluster's CA", StringComparison.Ordinal)));
+            () => errors.Where(e =>
+                e.Contains("TLS certificate verification failed: certificate not signed by this cluster's CA", StringComparison.Ordinal)));
 
         // The log identifies the peer by address if it disconnected before presenting its certificate, and by name otherwise.
-        await Seed.WaitForLogAsync(" refused: ");
+        await Seed.WaitForLogAsync(" rejected: ");
 
         // A client that skips server validation receives the rejection reason from the seed.
         using var certificate = KeyFiles.ReadPfx(other.Folder.DashboardCertificate.Certificate, "");
@@ -68,7 +69,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
             "certificate not signed by this cluster's CA",
             global::System.Text.Encoding.UTF8.GetString(response, 0, count),
             StringComparison.Ordinal);
-        await Seed.WaitForLogAsync("refused: certificate not signed by this cluster's CA");
+        await Seed.WaitForLogAsync("rejected: certificate not signed by this cluster's CA");
         Assert.DoesNotContain(Seed.ReceivedMessages, m => m is DashboardHello);
     }
 

@@ -36,16 +36,16 @@ public sealed class EnrollmentTests : DataFolderTestBase
         var text = _token.ToSecretString();
         for (var i = 4; i < text.Length; i++)
         {
-            AssertParseFails(text[..i], "copy the whole line again");
+            AssertParseFails(text[..i], "copy the entire join command again");
             var mistyped = new StringBuilder(text) { [i] = text[i] == 'A' ? 'Q' : 'A' }.ToString();
-            AssertParseFails(mistyped, "copy the whole line again");
+            AssertParseFails(mistyped, "copy the entire join command again");
         }
 
-        AssertParseFails(text + "AAAA", "copy the whole line again");
-        AssertParseFails("cm1." + new string('A', 100_000), "copy the whole line again");
-        AssertParseFails("cm1.größe", "copy the whole line again");
-        AssertParseFails("cm2." + text[4..], "starts with cm1.");
-        AssertParseFails("", "starts with cm1.");
+        AssertParseFails(text + "AAAA", "copy the entire join command again");
+        AssertParseFails("cm1." + new string('A', 100_000), "copy the entire join command again");
+        AssertParseFails("cm1.größe", "copy the entire join command again");
+        AssertParseFails("cm2." + text[4..], "expected the prefix \"cm1.\"");
+        AssertParseFails("", "expected the prefix \"cm1.\"");
 
         static void AssertParseFails(string text, string expectedError)
         {
@@ -209,7 +209,7 @@ public sealed class EnrollmentTests : DataFolderTestBase
         await File.WriteAllTextAsync(_file, text);
         var error = Assert.Throws<UserError>(() => CreateStore().Read());
         Assert.StartsWith(_file, error.Message, StringComparison.Ordinal);
-        Assert.EndsWith("nobody would be shut out who was revoked", error.Message, StringComparison.Ordinal);
+        Assert.EndsWith("without this file, revoked certificates are accepted again", error.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<UserError>(() => CreateStore().UpdateAsync(_ => (EnrollmentRegistry.Empty, true)));
         Assert.Equal(text, await File.ReadAllTextAsync(_file));
     }

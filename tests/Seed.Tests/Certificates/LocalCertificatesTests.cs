@@ -107,9 +107,9 @@ public sealed class LocalCertificatesTests : DataFolderTestBase
     [Theory]
     [InlineData("ca/ca.key", "restore it from a backup")]
     [InlineData("ca/ca.crt", "restore it from a backup")]
-    [InlineData("seed/seed.pfx", "remove it, and the seed makes a new one")]
-    [InlineData("agents/local.pfx", "remove it, and the seed makes a new one")]
-    [InlineData("dashboard/dashboard.pfx", "remove it, and the seed makes a new one")]
+    [InlineData("seed/seed.pfx", "delete the file so that the seed regenerates it")]
+    [InlineData("agents/local.pfx", "delete the file so that the seed regenerates it")]
+    [InlineData("dashboard/dashboard.pfx", "delete the file so that the seed regenerates it")]
     public void A_corrupt_file_fails_with_a_remedy_and_is_not_modified(string file, string remedy)
     {
         Prepare(Start);
@@ -118,7 +118,7 @@ public sealed class LocalCertificatesTests : DataFolderTestBase
         {
             File.WriteAllText(path, corruptContent);
             var error = Assert.Throws<UserError>(() => Prepare(Start));
-            Assert.StartsWith($"{path} is damaged", error.Message, StringComparison.Ordinal);
+            Assert.StartsWith($"{path} is corrupt", error.Message, StringComparison.Ordinal);
             Assert.EndsWith(remedy, error.Message, StringComparison.Ordinal);
             Assert.DoesNotContain('\n', error.Message);
             Assert.Equal(corruptContent, File.ReadAllText(path));
@@ -131,7 +131,8 @@ public sealed class LocalCertificatesTests : DataFolderTestBase
         Prepare(Start);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         File.WriteAllText(Path.Combine(Folder.CaDirectory, "ca.key"), other.ExportPkcs8PrivateKeyPem());
-        Assert.Contains("belongs to another certificate", Assert.Throws<UserError>(() => Prepare(Start)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "private key does not match the certificate", Assert.Throws<UserError>(() => Prepare(Start)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -144,7 +145,7 @@ public sealed class LocalCertificatesTests : DataFolderTestBase
     }
 
     [Theory]
-    [InlineData(-2, "set the clock")]
+    [InlineData(-2, "check the system clock")]
     [InlineData(4000, "expired at")]
     public void Fails_when_the_CA_is_expired_or_not_yet_valid(int days, string expectedError)
     {
@@ -173,7 +174,7 @@ public sealed class LocalCertificatesTests : DataFolderTestBase
         File.SetUnixFileMode(Folder.SeedCertificate.Certificate, FileModes.OwnerFile | UnixFileMode.OtherRead);
         Prepare(Start);
         Assert.Equal(FileModes.OwnerFile, File.GetUnixFileMode(Folder.SeedCertificate.Certificate));
-        Assert.Contains(_logs, n => n.Contains("could be read by others", StringComparison.Ordinal));
+        Assert.Contains(_logs, n => n.Contains("was readable by other users", StringComparison.Ordinal));
     }
 
     private static X509Certificate2 Load(string path) => X509CertificateLoader.LoadPkcs12FromFile(path, "");

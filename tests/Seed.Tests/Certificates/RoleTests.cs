@@ -19,18 +19,19 @@ public sealed class RoleTests : TrustTestBase
         var otherNode = firstAgent.ActorSelection(Seed.GetActorPath("nodes/id-2"));
         var refused = await otherNode.Ask<HelloRefused>(new LiveSample { NodeId = "id-2", TimeMs = 1 }, Timeout);
         Assert.Equal(HelloRefusal.NotAuthorized, refused.Reason);
-        Assert.Contains("nothing is taken of another", refused.Text, StringComparison.Ordinal);
+        Assert.Contains("the certificate is only valid for node", refused.Text, StringComparison.Ordinal);
         otherNode.Tell(new SchemaAnnounced { Hash = 1 }, ActorRefs.NoSender);
         firstAgent.ActorSelection(Seed.GetActorPath("nodes/*")).Tell(new LiveSample { NodeId = "id-1", TimeMs = 2 }, ActorRefs.NoSender);
         firstAgent.ActorSelection(Seed.GetActorPath("nodes/id-1")).Tell(new LiveSample { NodeId = "id-1", TimeMs = 3 }, ActorRefs.NoSender);
 
         await Seed.WaitForMessageAsync<LiveSample>(s => s.TimeMs == 3);
         Assert.DoesNotContain(Seed.ReceivedMessages, m => m is LiveSample { TimeMs: not 3 } or SchemaAnnounced);
-        var rejection = await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason == "an agent may not send a LiveSample of another node");
+        var rejection = await Seed.WaitForMessageAsync<PeerRefused>(
+            r => r.Reason == "agent is not authorized to send LiveSample for another node");
         Assert.Equal(("web-1", "agent at 127.0.0.1"), (rejection.Name, rejection.Peer));
         await Seed.WaitForLogAsync(rejection.Reason);
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason == "an agent may not send a SchemaAnnounced of another node");
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason == "an agent may not send LiveSample there");
+        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason == "agent is not authorized to send SchemaAnnounced for another node");
+        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason == "an agent is not authorized to send LiveSample to this recipient");
     }
 
     [Fact]
@@ -43,7 +44,7 @@ public sealed class RoleTests : TrustTestBase
                 .ActorSelection(Seed.GetActorPath("nodes"))
                 .Ask<HelloRefused>(new NodeHello { Name = name, NodeId = id }, Timeout);
             Assert.Equal(HelloRefusal.NotAuthorized, response.Reason);
-            Assert.Contains("the certificate is for node \"web-1\" (id-1)", response.Text, StringComparison.Ordinal);
+            Assert.Contains("the certificate was issued for node \"web-1\" (id-1)", response.Text, StringComparison.Ordinal);
         }
 
         Assert.DoesNotContain(Seed.ReceivedMessages, m => m is NodeHello);
@@ -84,7 +85,8 @@ public sealed class RoleTests : TrustTestBase
             .ActorSelection(Seed.GetActorPath(SeedPaths.Membership))
             .Ask<QueryRefused>(new SetMaintenance { Node = "web-1" }, Timeout);
         Assert.DoesNotContain(Seed.ReceivedMessages, m => m is SetMaintenance);
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r is { Name: "ada", Reason: "a dashboard may not send SetMaintenance" });
+        await Seed.WaitForMessageAsync<PeerRefused>(
+            r => r is { Name: "ada", Reason: "a dashboard is not authorized to send SetMaintenance" });
     }
 
     [Fact]
@@ -116,7 +118,7 @@ public sealed class RoleTests : TrustTestBase
             agent.ActorSelection(Seed.GetActorPath("nodes")).Tell(new NodeHello { Name = "web-1", NodeId = "id-1" }, ActorRefs.NoSender);
             return refused;
         });
-        Assert.Contains("join again with a token of this seed", reason, StringComparison.Ordinal);
+        Assert.Contains("rejoin with a new token from this seed", reason, StringComparison.Ordinal);
         await Seed.WaitForMessageAsync<PeerRefused>(r => r.Name == "web-1" && r.Reason.Contains("revoked", StringComparison.Ordinal));
     }
 
@@ -125,16 +127,16 @@ public sealed class RoleTests : TrustTestBase
     {
         var agent = await Seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);
         await Seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", DateTimeOffset.UtcNow));
-        await Seed.WaitForLogAsync("revoked: web-1");
+        await Seed.WaitForLogAsync("revoked certificates: web-1");
         var refusals = TlsTestSeed.CollectLinkErrors<AssociationErrorEvent>(agent);
         await TlsTestSeed.WaitAsync(() =>
         {
             agent.ActorSelection(Seed.GetActorPath("nodes")).Tell(new NodeHello { Name = "web-1", NodeId = "id-1" }, ActorRefs.NoSender);
             return refusals.Skip(2);
         });
-        await Seed.WaitForLogAsync("refused: the certificate of web-1 was revoked");
+        await Seed.WaitForLogAsync("rejected: the certificate of web-1 was revoked");
         Assert.Single(
-            Seed.Logs, n => n.Contains("connection from", StringComparison.Ordinal) && n.Contains("refused", StringComparison.Ordinal));
+            Seed.Logs, n => n.Contains("connection from", StringComparison.Ordinal) && n.Contains("rejected", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -29,11 +29,11 @@ public sealed class TokenJoinTests : TrustTestBase
     {
         using var authority = CertificateAuthorityStore.LoadOrCreate(Seed.Folder, TimeProvider.System, _ => { });
         await AssertJoinRejectedAsync(
-            JoinToken.Create(authority.Fingerprint), "does not know the token; make one here with Seed token create");
+            JoinToken.Create(authority.Fingerprint), "unknown token; create one on this seed with `Seed token create`");
         await AssertJoinRejectedAsync(await Seed.CreateTokenAsync(createdAt: DateTimeOffset.UtcNow.AddHours(-2)), "expired at");
         var token = await Seed.CreateTokenAsync();
         await Seed.Store.UpdateAsync(registry => registry.RevokeToken(token.Id, DateTimeOffset.UtcNow));
-        await AssertJoinRejectedAsync(token, "was revoked");
+        await AssertJoinRejectedAsync(token, "has been revoked");
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class TokenJoinTests : TrustTestBase
         var token = await Seed.CreateTokenAsync();
         var errors = await Task.WhenAll(TryJoinAsync("web-1", "id-1"), TryJoinAsync("web-2", "id-2"));
         Assert.Single(errors, text => text is null);
-        Assert.Contains("used as often as it may be (1)", errors.Single(text => text is not null), StringComparison.Ordinal);
+        Assert.Contains("has reached its usage limit (1)", errors.Single(text => text is not null), StringComparison.Ordinal);
 
         async Task<string?> TryJoinAsync(string name, string id)
         {
@@ -64,8 +64,8 @@ public sealed class TokenJoinTests : TrustTestBase
         using (await Seed.JoinAsync(await Seed.CreateTokenAsync()))
         {
             var token = await Seed.CreateTokenAsync();
-            await AssertJoinRejectedAsync(token, "first Seed cert revoke web-1", nodeId: "id-2");
-            await AssertJoinRejectedAsync(token, "first Seed cert revoke web-1", name: "web-2");
+            await AssertJoinRejectedAsync(token, "first run `Seed cert revoke web-1`", nodeId: "id-2");
+            await AssertJoinRejectedAsync(token, "first run `Seed cert revoke web-1`", name: "web-2");
             await Seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", DateTimeOffset.UtcNow));
             using var rejoined = await Seed.JoinAsync(token);
         }
@@ -74,10 +74,10 @@ public sealed class TokenJoinTests : TrustTestBase
     [Fact]
     public async Task Rejects_a_token_issued_for_a_different_role()
     {
-        await AssertJoinRejectedAsync(await Seed.CreateTokenAsync(PeerRoles.Dashboard), "is for the role dashboard");
+        await AssertJoinRejectedAsync(await Seed.CreateTokenAsync(PeerRoles.Dashboard), "is only valid for the dashboard role");
         var agentToken = await Seed.CreateTokenAsync();
         var e = await Assert.ThrowsAsync<UserError>(() => Seed.JoinAsync(agentToken, role: PeerRoles.Dashboard));
-        Assert.Contains("is for the role agent", e.Message, StringComparison.Ordinal);
+        Assert.Contains("is only valid for the agent role", e.Message, StringComparison.Ordinal);
         using var enrolledOperator = await Seed.JoinAsync(await Seed.CreateTokenAsync(PeerRoles.Operator), "ada", "", PeerRoles.Dashboard);
         Assert.Equal("operator", enrolledOperator.Role);
     }
@@ -89,9 +89,9 @@ public sealed class TokenJoinTests : TrustTestBase
     {
         var token = await Seed.CreateTokenAsync();
         var e = await Assert.ThrowsAsync<UserError>(() => Seed.JoinAsync(token, clock: new SkewedTimeProvider(TimeSpan.FromHours(hours))));
-        Assert.Contains("the newcomer's clock shows", e.Message, StringComparison.Ordinal);
-        Assert.Contains("set the one that is wrong", e.Message, StringComparison.Ordinal);
-        await Seed.WaitForLogAsync("the newcomer's clock shows");
+        Assert.Contains("clock skew is too large: the client time is", e.Message, StringComparison.Ordinal);
+        Assert.Contains("correct the clock and retry", e.Message, StringComparison.Ordinal);
+        await Seed.WaitForLogAsync("clock skew is too large: the client time is");
         using var enrolled = await Seed.JoinAsync(token);
     }
 
@@ -110,7 +110,7 @@ public sealed class TokenJoinTests : TrustTestBase
             "web-1",
             "--no-run");
         Assert.Equal(ExitCodes.Failure, code);
-        Assert.StartsWith("NodeAgent: can't write to /proc/no-such-folder", error, StringComparison.Ordinal);
+        Assert.StartsWith("NodeAgent: cannot write to /proc/no-such-folder", error, StringComparison.Ordinal);
         Assert.Single(error.Trim().Split('\n'));
         Assert.Equal(0, Seed.Store.Read().Tokens[token.Id].Used);
     }
@@ -120,7 +120,7 @@ public sealed class TokenJoinTests : TrustTestBase
     {
         var token = await Seed.CreateTokenAsync();
         var data = Path.Combine(Path.GetDirectoryName(Seed.Folder.Path)!, "m2");
-        foreach (var expectedOutput in new[] { "joined as web-1", "has joined this cluster already" })
+        foreach (var expectedOutput in new[] { "joined as web-1", "has already joined this cluster" })
         {
             var (code, error) = await TestCli.RunAgentAsync(
                 "join",
@@ -153,15 +153,15 @@ public sealed class TokenJoinTests : TrustTestBase
         using var authority = CertificateAuthorityStore.LoadOrCreate(Seed.Folder, TimeProvider.System, _ => { });
         var unknownToken = JoinToken.Create(authority.Fingerprint);
         string text = "";
-        for (var i = 0; i < 30 && !text.Contains("wait a minute", StringComparison.Ordinal); i++)
+        for (var i = 0; i < 30 && !text.Contains("retry in one minute", StringComparison.Ordinal); i++)
         {
             text = (await Assert.ThrowsAsync<UserError>(() => Seed.JoinAsync(unknownToken))).Message;
         }
 
-        Assert.Contains("too many refused attempts from this address", text, StringComparison.Ordinal);
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason.Contains("does not know the token", StringComparison.Ordinal));
+        Assert.Contains("too many failed attempts from this address", text, StringComparison.Ordinal);
+        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason.Contains("unknown token", StringComparison.Ordinal));
         Assert.Single(
-            Seed.ReceivedMessages.OfType<PeerRefused>(), r => r.Reason.Contains("does not know the token", StringComparison.Ordinal));
+            Seed.ReceivedMessages.OfType<PeerRefused>(), r => r.Reason.Contains("unknown token", StringComparison.Ordinal));
     }
 
     /// <summary>Asserts that the join fails with a single-line error on both sides, raises an event and issues no certificate.</summary>
@@ -169,12 +169,12 @@ public sealed class TokenJoinTests : TrustTestBase
     {
         var certificateCount = Seed.Store.Read().Certificates.Count;
         var e = await Assert.ThrowsAsync<UserError>(() => Seed.JoinAsync(token, name, nodeId));
-        Assert.StartsWith($"can't join by seed {Seed.Address}: the seed refuses: ", e.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"failed to join via seed {Seed.Address}: the seed rejected the request: ", e.Message, StringComparison.Ordinal);
         Assert.Contains(reason, e.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', e.Message);
         await Seed.WaitForLogAsync(reason);
         var rejection = await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason.Contains(reason, StringComparison.Ordinal));
-        Assert.Equal("newcomer at 127.0.0.1", rejection.Peer);
+        Assert.Equal("joining peer at 127.0.0.1", rejection.Peer);
         Assert.Equal(certificateCount, Seed.Store.Read().Certificates.Count);
     }
 }

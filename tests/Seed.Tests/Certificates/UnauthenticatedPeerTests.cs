@@ -9,9 +9,9 @@ namespace ClusterMonitor.Seed.Tests.Certificates;
 public sealed class UnauthenticatedPeerTests : TrustTestBase
 {
     [Theory]
-    [InlineData("forger", "is not the seed that made the token", "the token was not sent")]
-    [InlineData("relay", "shows the seed's authority but not a seed's certificate", "")]
-    [InlineData("agent", "not a seed's certificate", "")]
+    [InlineData("forger", "CA fingerprint mismatch", "the token was not sent")]
+    [InlineData("relay", "presented the cluster CA without a valid seed certificate", "")]
+    [InlineData("agent", "without a valid seed certificate", "")]
     public async Task A_man_in_the_middle_is_detected_before_the_token_is_sent(string scenario, string expectedError, string expectedDetail)
     {
         await using var other = await TlsTestSeed.StartAsync();
@@ -38,7 +38,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
         }
 
         var e = await Assert.ThrowsAsync<UserError>(() => joinTask);
-        Assert.Contains("does not speak as a seed of ClusterMonitor does", e.Message, StringComparison.Ordinal);
+        Assert.Contains("did not respond with the ClusterMonitor protocol", e.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
         await ReadFrameAsync(connection);
         await connection.WriteAsync(new byte[] { 3, 0, 0, 0, 1, 2, 3 });
         var closeFrame = await ReadFrameAsync(connection);
-        Assert.Contains("this machine has to join the cluster first", Encoding.UTF8.GetString(closeFrame), StringComparison.Ordinal);
+        Assert.Contains("the node must join the cluster first", Encoding.UTF8.GetString(closeFrame), StringComparison.Ordinal);
         Assert.Equal(0, await connection.ReadAsync(new byte[1]));
     }
 
@@ -94,7 +94,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
         await ReadFrameAsync(connection);
         await connection.WriteAsync(new byte[] { 5, 0, 0, 0, 7, 255, 255, 255, 255 });
         var response = EnrolmentAnswer.Parser.ParseFrom((await ReadFrameAsync(connection)).AsSpan(1));
-        Assert.Contains("can't be read", response.Refusal, StringComparison.Ordinal);
+        Assert.Contains("cannot parse the request", response.Refusal, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -110,7 +110,8 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
 
             // Each address is limited to 16 pending connections. Additional connections are rejected immediately.
             var first = await Task.WhenAll(stalledConnections.Select(ReadFrameAsync));
-            Assert.Equal(8, first.Count(f => Encoding.UTF8.GetString(f).Contains("too many machines", StringComparison.Ordinal)));
+            Assert.Equal(
+                8, first.Count(f => Encoding.UTF8.GetString(f).Contains("too many concurrent enrollments", StringComparison.Ordinal)));
 
             var dashboard = Seed.StartPeer(Seed.Folder.DashboardCertificate, PeerRoles.Dashboard);
             var welcome = await dashboard

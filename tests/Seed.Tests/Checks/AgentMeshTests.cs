@@ -82,7 +82,7 @@ public sealed class AgentMeshTests
         var pairs = _mesh.CreateFrame(_now).Pairs;
         Assert.Equal(7, pairs.Count);
         Assert.Equal(
-            ("a", "b", 0L, 10_000L, changedAtMs, "no answer to 3 pings"),
+            ("a", "b", 0L, 10_000L, changedAtMs, "no reply to 3 pings"),
             (pairs[0].From, pairs[0].To, pairs[0].RoundTripUs, pairs[0].BeforeUs, pairs[0].SinceMs, pairs[0].Reason));
         Assert.Equal(
             ("b", "c", 90_000L, 10_000L, changedAtMs, ""),
@@ -112,7 +112,7 @@ public sealed class AgentMeshTests
         var unresponsive = _mesh.GetTasks(from).First();
         for (var i = 1; i <= 3; i++)
         {
-            Assert.Equal(i == 3, ReportResult(from, unresponsive, CheckOutcome.Bad, "no answer to 3 pings", 0, i));
+            Assert.Equal(i == 3, ReportResult(from, unresponsive, CheckOutcome.Bad, "no reply to 3 pings", 0, i));
         }
 
         _mesh.UpdateAssignments(agents, _now);
@@ -120,10 +120,12 @@ public sealed class AgentMeshTests
         Assert.DoesNotContain(_mesh.GetTasks(from), t => t.Check == unresponsive.Check);
 
         var refused = _mesh.GetTasks(from).First();
-        Assert.False(ReportResult(from, refused, CheckOutcome.NotDone, "monitor.agent.checks is off on this machine", 0, 9));
+        Assert.False(
+            ReportResult(from, refused, CheckOutcome.NotDone, "checks are disabled on this node (monitor.agent.checks is off)", 0, 9));
         Assert.Contains(
             _mesh.CreateFrame(_now).Pairs,
-            p => p.To == refused.Peer && p.Reason == "monitor.agent.checks is off on this machine" && p.RoundTripUs == 0);
+            p =>
+                p.To == refused.Peer && p.Reason == "checks are disabled on this node (monitor.agent.checks is off)" && p.RoundTripUs == 0);
     }
 
     private static IEnumerable<ProbeLocation> CreateAgents(int count) =>
@@ -143,7 +145,7 @@ public sealed class AgentMeshTests
                 var elapsedUs = getRoundTripUs(from, task.Peer);
                 ReportResult("id-" + from, task, elapsedUs > 0 ? CheckOutcome.Good : CheckOutcome.Bad, elapsedUs > 0
                     ? ""
-                    : "no answer to 3 pings", elapsedUs, 1);
+                    : "no reply to 3 pings", elapsedUs, 1);
             }
         }
 

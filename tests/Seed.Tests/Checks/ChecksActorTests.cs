@@ -89,7 +89,9 @@ public sealed class ChecksActorTests : DataFolderTestBase
         Assert.All(testResult.Places, p => Assert.Equal(7_000, p.Last.Phases.ConnectUs));
 
         Assert.Contains(
-            "expected off", harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop", ForMs = 60_000 }).Text, StringComparison.Ordinal);
+            "is in maintenance",
+            harness.Ask<OperatorDone>(new SetMaintenance { Node = "shop", ForMs = 60_000 }).Text,
+            StringComparison.Ordinal);
         harness.ReportFromAllLocations(CheckOutcome.Bad, "refused", 2);
         harness.WaitForState(AvailabilityExpectedOff);
         Assert.Equal(QueryRefusal.UnknownNode, harness.Ask<QueryRefused>(new TryCheck { Check = "shoe" }).Reason);

@@ -13,11 +13,11 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
     {
         var scenario = new ChecksScenario("shop { http = \"https://shop.example/\", places = 5 }", "tokyo", "paris", "oslo", "rome", "lima")
             .ProbeSuccessfully();
-        Assert.Equal((AvailabilityUp, "fine from 5 places"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal((AvailabilityUp, "OK from 5 locations"), (scenario.State, scenario.Shop.Reason));
 
         scenario.Probe(FailInTokyo).Probe(FailInTokyo).Probe(FailInTokyo);
         Assert.Equal(
-            (AvailabilityUp, "not reachable from tokyo: connect timed out; fine from 4 others"), (scenario.State, scenario.Shop.Reason));
+            (AvailabilityUp, "unreachable from tokyo: connect timed out; OK from 4 others"), (scenario.State, scenario.Shop.Reason));
         Assert.Equal(PlaceSays.Bad, scenario.Shop.LocationStates.Single(v => v.Location.Name == "tokyo").Status);
         Assert.DoesNotContain(scenario.Events, e => e is StateChanged { To: AvailabilityDown });
 
@@ -66,7 +66,8 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         Assert.Equal(AvailabilityUp, scenario.State);
         scenario.Probe(_ => null, durationMs: 1_200);
         Assert.Equal(
-            (AvailabilityDown, "answers only after 1.2s (limit 800ms) (from oslo, paris, tokyo)"), (scenario.State, scenario.Shop.Reason));
+            (AvailabilityDown, "response time 1.2s exceeds the threshold of 800ms (from oslo, paris, tokyo)"),
+            (scenario.State, scenario.Shop.Reason));
     }
 
     [Fact]
@@ -90,22 +91,22 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c", "d");
         var first = scenario.Locations.First();
-        scenario.Probe(p => p == first ? "may not look there" : null);
+        scenario.Probe(p => p == first ? "not allowed to probe this target" : null);
         Assert.DoesNotContain(first, scenario.Locations);
         Assert.Equal(3, scenario.Locations.Count());
         var info = scenario.Engine.GetServiceInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: false);
-        Assert.Equal("may not look there", Assert.Single(info.Places, p => p.Says == PlaceSays.NotDone).Last.Reason);
+        Assert.Equal("not allowed to probe this target", Assert.Single(info.Places, p => p.Says == PlaceSays.NotDone).Last.Reason);
 
         // If no agent is permitted to run the check, the refusal becomes the status reason.
-        scenario.Probe(_ => "may not look there").Probe(_ => "may not look there");
+        scenario.Probe(_ => "not allowed to probe this target").Probe(_ => "not allowed to probe this target");
         Assert.Equal(AvailabilityUnknown, scenario.State);
-        Assert.Contains("may not look there", scenario.Shop.Reason, StringComparison.Ordinal);
+        Assert.Contains("not allowed to probe this target", scenario.Shop.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Keeps_the_check_assigned_to_an_agent_that_cannot_run_it_and_uses_its_next_result()
     {
-        var scenario = new ChecksScenario(ShopConfig, "a").Probe(_ => "may not ping");
+        var scenario = new ChecksScenario(ShopConfig, "a").Probe(_ => "not allowed to ping");
         Assert.Equal(AvailabilityUnknown, scenario.State);
         var task = Assert.Single(scenario.Engine.GetAssignments([])["id-a"].Tasks);
         Assert.Equal("a", Assert.Single(scenario.Engine.GetLocations(scenario.Shop.Check)).Name);
@@ -128,7 +129,7 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
 
         scenario.Engine.Apply(report, scenario.Now);
 
-        Assert.Equal((AvailabilityUp, "fine from 2 places; expires soon"), (scenario.State, scenario.Shop.Reason));
+        Assert.Equal((AvailabilityUp, "OK from 2 locations; expires soon"), (scenario.State, scenario.Shop.Reason));
         Assert.Equal(report.Results[0].Warning, scenario.Shop.Warning);
         Assert.Null(scenario.Probe(_ => "connection refused").Shop.Warning);
         Assert.Equal(new CheckWarning(), scenario.ProbeSuccessfully().Shop.Warning);
@@ -151,7 +152,7 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         scenario.SetNodeState("paris", AvailabilityUnreachable).SetNodeState("oslo", AvailabilityDown);
         scenario.Probe(_ => "connect timed out").Probe(_ => "connect timed out");
         Assert.Equal(AvailabilityUnknown, scenario.State);
-        Assert.StartsWith("the seed's own line is cut: none of 2 agents", scenario.Shop.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("the seed appears to be isolated: all 2 remote agents", scenario.Shop.Reason, StringComparison.Ordinal);
         Assert.Empty(scenario.Shop.History.GetOutages(3_600_000, scenario.Now.WallMs));
 
         // A successful probe from the seed proves that its network connection works.
@@ -168,7 +169,7 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
         Assert.Equal("id-web-1", scenario.Shop.HostNode?.NodeId);
         scenario.SetNodeState("web-1", AvailabilityDown).Probe(_ => "no route").Probe(_ => "no route");
         Assert.Equal(AvailabilityDown, scenario.State);
-        Assert.StartsWith("its machine web-1 is down; no route", scenario.Shop.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("node web-1 is down; no route", scenario.Shop.Reason, StringComparison.Ordinal);
 
         // Check failures are expected while the host node is expected-off.
         scenario.SetNodeState("web-1", AvailabilityExpectedOff, scenario.Now.WallMs + 60_000);
@@ -188,11 +189,11 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
         scenario.Engine.ApplyMaintenance(
-            scenario.Shop, new SetMaintenance { ForMs = 60_000, Why = "new shelves", Who = "anna" }, scenario.Now);
+            scenario.Shop, new SetMaintenance { ForMs = 60_000, Why = "database upgrade", Who = "anna" }, scenario.Now);
         Assert.Equal(AvailabilityUp, scenario.State);
         scenario.Probe(_ => "refused").Probe(_ => "refused");
         Assert.Equal(
-            (AvailabilityExpectedOff, "maintenance (new shelves); refused (from a, b, c)"), (scenario.State, scenario.Shop.Reason));
+            (AvailabilityExpectedOff, "maintenance (database upgrade); refused (from a, b, c)"), (scenario.State, scenario.Shop.Reason));
         scenario.Probe(_ => "refused").Probe(_ => "refused").Probe(_ => "refused").Probe(_ => "refused");
         Assert.Equal(AvailabilityDown, scenario.State);
     }
@@ -218,7 +219,7 @@ public sealed class ChecksEngineTests(ITestOutputHelper output)
     {
         var scenario = new ChecksScenario(ShopConfig, "a", "b", "c").ProbeSuccessfully();
         scenario.LoadChecks(ShopConfig.Replace("shop {", "store {", StringComparison.Ordinal));
-        Assert.Equal("its check is called store now", scenario.ChecksState.Services["shop"].Transitions[^1].Reason);
+        Assert.Equal("check renamed to store", scenario.ChecksState.Services["shop"].Transitions[^1].Reason);
         var query = new StateTimelinesQuery(0, scenario.Now.WallMs + 1);
         Assert.Equal(["shop", "store"], scenario.ChecksState.GetTimelines(query).Timelines.Select(l => l.Name));
         Assert.Equal(["store", "store"], scenario.ChecksState.GetTimelines(query with { UseHistoricalIdentity = true })

@@ -90,7 +90,7 @@ internal sealed class ChecksScenario
         {
             var (node, reason) = (view.Location.Name, getFailureReason(view.Location.Name));
             var outcome = reason is null ? CheckOutcome.Good
-                : reason.StartsWith("may not", StringComparison.Ordinal) ? CheckOutcome.NotDone
+                : reason.StartsWith("not allowed", StringComparison.Ordinal) ? CheckOutcome.NotDone
                 : CheckOutcome.Bad;
             var key = (node, reason is null ? "good" : "bad");
             _consecutiveCounts.Remove((node, reason is null ? "bad" : "good"));

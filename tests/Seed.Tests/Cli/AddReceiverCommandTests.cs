@@ -20,7 +20,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
         var (code, output, error) = await RunAsync(line);
 
         Assert.Equal((ExitCodes.Success, ""), (code, error));
-        Assert.EndsWith($"ops is in {Folder.RulesFile}, and gets alerts from now on\n", output, StringComparison.Ordinal);
+        Assert.EndsWith($"Added receiver ops to {Folder.RulesFile}; it will receive alerts\n", output, StringComparison.Ordinal);
         Assert.Single(telegram.Messages);
         var rules = await File.ReadAllTextAsync(Folder.RulesFile);
         Assert.StartsWith(ExistingRules + "\n", rules, StringComparison.Ordinal);
@@ -37,7 +37,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
             (await receiver.TrySendAsync(NotificationTestData.Create(), NotificationTestData.CreateDependencies())).Outcome);
 
         var secondRun = await RunAsync(line);
-        Assert.Contains("there is receivers.ops already", secondRun.Error, StringComparison.Ordinal);
+        Assert.Contains("receivers.ops already exists", secondRun.Error, StringComparison.Ordinal);
         Assert.Equal((2, rules), (telegram.Messages.Count, await File.ReadAllTextAsync(Folder.RulesFile)));
     }
 
@@ -53,7 +53,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
         var (code, _, error) = await RunAsync("telegram", "--url", telegram.Url);
 
         Assert.Equal(ExitCodes.Success, code);
-        Assert.Contains("Token of the bot", error, StringComparison.Ordinal);
+        Assert.Contains("Bot token", error, StringComparison.Ordinal);
         Assert.Equal(FakeTelegramServer.ChatId, Assert.Single(telegram.Messages).Body.GetProperty("chat_id").GetString());
     }
 
@@ -69,7 +69,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
         var (code, _, error) = await RunAsync("telegram", "--url", telegram.Url, "--token", FakeTelegramServer.Token);
 
         Assert.Equal(ExitCodes.Success, code);
-        Assert.Contains($"Using the chat \"ops\" ({FakeTelegramServer.ChatId})", error, StringComparison.Ordinal);
+        Assert.Contains($"Using chat \"ops\" ({FakeTelegramServer.ChatId})", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
         var (code, output, _) = await RunAsync("slack", "--url", slack.Url);
 
         Assert.Equal(ExitCodes.Success, code);
-        Assert.StartsWith("delivered: slack to the given url, ", output, StringComparison.Ordinal);
+        Assert.Matches(@"^Notification delivered in \d+\.\ds: slack webhook at the provided url", output);
         Assert.StartsWith("*TEST: ", slack.Requests.Single().Json.GetProperty("text").GetString(), StringComparison.Ordinal);
     }
 
@@ -142,7 +142,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
         var (code, _, error) = await RunAsync(type);
 
         Assert.Equal(ExitCodes.Usage, code);
-        Assert.Contains($"needs {option}", error, StringComparison.Ordinal);
+        Assert.Contains($"{option} is required", error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -10,6 +10,6 @@ public sealed class ChecksAddTests : DataFolderTestBase
     public async Task Derives_the_check_name_from_the_host(string address, string name)
     {
         var added = await TestCli.RunSeedAsync(["checks", "add", address, "--data", Folder.Path]);
-        Assert.StartsWith($"{name} is in ", added.Output, StringComparison.Ordinal);
+        Assert.StartsWith($"Added check {name} to ", added.Output, StringComparison.Ordinal);
     }
 }

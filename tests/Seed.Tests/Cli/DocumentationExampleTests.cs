@@ -45,9 +45,9 @@ public sealed class DocumentationExampleTests
             select $"{command.Value.Trim()}: {error}");
 
     [Theory]
-    [InlineData("Tui history web-1 system.cpu.utilization --form 1h", "there is no option --form; did you mean --from?")]
-    [InlineData("Tui silence --lable rack=a5 --for 1h", "there is no option --lable; did you mean --label?")]
-    [InlineData("Tui top system.cpu.utilization -k x", "--count is \"x\"; it must be a number from 1 to 1000")]
+    [InlineData("Tui history web-1 system.cpu.utilization --form 1h", "unknown option --form; did you mean --from?")]
+    [InlineData("Tui silence --lable rack=a5 --for 1h", "unknown option --lable; did you mean --label?")]
+    [InlineData("Tui top system.cpu.utilization -k x", "invalid --count \"x\": must be between 1 and 1000")]
     [InlineData("Seed web incident update 7 -- --", null)]
     public void Validation_error_names_the_invalid_option(string line, string? error) => Assert.Equal(error, ValidateCommand(line));
 

@@ -21,14 +21,15 @@ public sealed class WebCommandTests : DataFolderTestBase
     [Fact]
     public async Task Opening_an_incident_needs_no_config_once_the_status_page_info_is_stored()
     {
-        string[] open = ["incident", "open", "Orders are slow", "--text", "We look into it.", "--service", "Orders"];
+        string[] open = ["incident", "open", "Orders are slow", "--text", "We are investigating.", "--service", "Orders"];
         var (exitCode, _, error) = await RunAsync(open);
         Assert.NotEqual(ExitCodes.Success, exitCode);
         Assert.Contains("--config", error, StringComparison.Ordinal);
 
         StatusIncidents.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
         Assert.Equal((ExitCodes.Success, "1\n", ""), await RunAsync(open));
-        Assert.Contains("has no service \"Mail\"", (await RunAsync([.. open[..^1], "Mail"])).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "unknown status page component \"Mail\"", (await RunAsync([.. open[..^1], "Mail"])).Error, StringComparison.Ordinal);
     }
 
     [Theory]

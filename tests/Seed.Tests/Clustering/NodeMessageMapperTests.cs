@@ -49,8 +49,8 @@ public sealed class NodeMessageMapperTests
     [Fact]
     public void A_rejected_query_includes_the_reason()
     {
-        var response = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 4 }, new QueryRefused { Text = "the journal can't be read" });
-        Assert.Equal((4, "the journal can't be read"), (response.Ask, response.Refusal));
+        var response = NodeMessageMapper.ToProto(new HistoryNeeded { Ask = 4 }, new QueryRefused { Text = "failed to read the journal" });
+        Assert.Equal((4, "failed to read the journal"), (response.Ask, response.Refusal));
     }
 
     private static void AssertSamplesEqual(Sample expected, Sample actual)

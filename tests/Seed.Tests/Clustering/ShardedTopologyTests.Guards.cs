@@ -20,14 +20,14 @@ public sealed partial class ShardedTopologyTests
         Assert.False(Directory.Exists(GetDataFolder("b").CaDirectory));
 
         await SeedTrust.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, _ => { });
-        await AssertStartFailsAsync("another monitor", "c", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("another cluster", "c", (StoreVariable, server.Address));
         await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
         // Simulate the database and data directory of an older release.
         server.Execute("DELETE FROM history_meta WHERE name IN ('seed_authority', 'seed_issuer'); DROP TABLE seed_revoked, seed_retention");
         File.Delete(GetDataFolder("a").StoreMarkerFile);
-        await AssertStartFailsAsync("another monitor", "b", (StoreVariable, server.Address));
-        await AssertStartFailsAsync("another monitor", "c", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("another cluster", "b", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("another cluster", "c", (StoreVariable, server.Address));
         await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
 
         // Simulate the first seed replacing a compromised CA.
@@ -76,13 +76,13 @@ public sealed partial class ShardedTopologyTests
         var config = Path.Combine(Folder.Path, "b.conf");
         await File.WriteAllTextAsync(config, "monitor.seed { port = 0, agent = off, web.enabled = off }");
         var b = SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(["--config", config, "--data", GetDataFolder("b").Path]);
-        await WaitUntilAsync("b runs", () => Task.FromResult(GetLog().Contains("Listens on", StringComparison.Ordinal)));
+        await WaitUntilAsync("seed b is running", () => Task.FromResult(GetLog().Contains("Listening on", StringComparison.Ordinal)));
 
         Assert.Contains("database password", await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b"), StringComparison.Ordinal);
 
         Assert.Equal(ExitCodes.Failure, await b.WaitAsync(Timeout));
         await AssertStartFailsAsync("revoked", "b");
-        await WaitUntilAsync("a goes on alone", () => Task.FromResult(Cluster.Get(a.System).State.Members.Count == 1));
+        await WaitUntilAsync("seed a continues without seed b", () => Task.FromResult(Cluster.Get(a.System).State.Members.Count == 1));
         Assert.Null(ProgramShutdown.Get(a.System).Reason);
 
         // Akka skips Acquire while CheckLease returns true, and Acquire must run because it marks seeds as removed.
@@ -123,7 +123,7 @@ public sealed partial class ShardedTopologyTests
         await JoinAsync("c", a);
         Assert.Equal(ExitCodes.Failure, await SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(
             ["token", "create", "--data", GetDataFolder("c").Path]));
-        Assert.Contains($"first seed, a at {a.Address}", GetLog(), StringComparison.Ordinal);
+        Assert.Contains($"the seed that holds the cluster CA: a at {a.Address}", GetLog(), StringComparison.Ordinal);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
 
@@ -152,12 +152,12 @@ public sealed partial class ShardedTopologyTests
         GetDataFolder("a").Create(GetDataFolder("a").SeedDirectory);
         await File.WriteAllTextAsync(GetDataFolder("a").RulesFile, webhook.ReceiverConfig + "rules.seed-database.for = 0s");
         var a = await StartAsync("a", (StoreVariable, server.Address));
-        await WaitUntilAsync("it is ready", IsReadyAsync);
+        await WaitUntilAsync("the seed is ready", IsReadyAsync);
 
         server.Execute("ALTER TABLE journal ADD CONSTRAINT refuse CHECK (FALSE) NOT VALID");
 
         await WaitUntilAsync("the receiver is notified", () => Task.FromResult(webhook.Kinds.Contains("firing")));
-        await WaitUntilAsync("it is not ready", async () => !await IsReadyAsync());
+        await WaitUntilAsync("the seed is not ready", async () => !await IsReadyAsync());
         server.Execute("ALTER TABLE journal DROP CONSTRAINT refuse");
         await a.StopAsync();
 

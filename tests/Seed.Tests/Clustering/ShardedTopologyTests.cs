@@ -34,11 +34,11 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
         using var stop = new CancellationTokenSource();
         var agent = RunAgentAsync(a.Address, stop.Token);
         await WaitUntilAsync(
-            "both show the node of the first", async () => await IsSampledAsync(a, "a") && await IsSampledAsync(b, "b"));
+            "both seeds show the node's samples", async () => await IsSampledAsync(a, "a") && await IsSampledAsync(b, "b"));
         var events = await QueryAsync(b, "b", "events", "--json");
 
         await a.StopAsync();
-        await WaitUntilAsync("the second one gets its samples", () => IsSampledAsync(b, "b"));
+        await WaitUntilAsync("the second seed receives samples", () => IsSampledAsync(b, "b"));
         Assert.Equal(events, await QueryAsync(b, "b", "events", "--json"));
 
         await stop.CancelAsync();
@@ -177,7 +177,7 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(300));
         while (!await condition())
         {
-            Assert.True(stopwatch.Elapsed < Timeout, $"not within {Timeout.TotalSeconds} s: {description}\n{_log}");
+            Assert.True(stopwatch.Elapsed < Timeout, $"Timed out after {Timeout.TotalSeconds}s waiting until {description}\n{_log}");
             await timer.WaitForNextTickAsync();
         }
     }

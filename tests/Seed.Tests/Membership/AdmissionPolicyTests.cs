@@ -21,7 +21,7 @@ public sealed class AdmissionPolicyTests
         var refusal = AdmissionPolicy.Evaluate(
             CreateHello(incarnation: 1, startedMs: 9_000), CreateRegistration(incarnation: 2, holdsName: false, replaced: 1), null);
         Assert.Equal(HelloRefusal.StaleIncarnation, refusal?.Reason);
-        Assert.Contains("copy of the other's data folder", refusal!.Text, StringComparison.Ordinal);
+        Assert.Contains("data directory was copied to another host", refusal!.Text, StringComparison.Ordinal);
     }
 
     [Theory]

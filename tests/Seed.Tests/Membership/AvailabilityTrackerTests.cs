@@ -177,7 +177,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-c", "c"), AddressC);
         SendSample("id-b");
         SendSample("id-c");
-        RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         Assert.Equal(AvailabilitySuspect, GetState("id-b"));
         Assert.Equal(AvailabilityUp, GetState("id-c"));
     }
@@ -213,7 +213,7 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-b-0123456", "b"), AddressB);
         SendSample("id-b-0123456");
-        RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         Assert.Null(Admit(CreateHello("id-c", "b"), AddressC));
         Assert.Equal("id-c", _tracker.State.FindByName("b")!.Hello.NodeId);
         Assert.Equal("b~id-b-012", _tracker.State.Find("id-b-0123456")!.Hello.Name);
@@ -235,7 +235,7 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-b", "b"), AddressB);
         _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
-        RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         var effects = RecordEffects(
             _tracker.HandleHello(CreateHello("id-b", "b", incarnation: 2, startedMs: 2_000), AddressC, _now, out var refusal));
         Assert.Null(refusal);
@@ -247,7 +247,7 @@ public sealed class AvailabilityTrackerTests
     public void Does_not_down_an_agent_that_reuses_the_address_of_a_failed_node()
     {
         Admit(CreateHello("id-b", "b"), AddressB);
-        RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         Admit(CreateHello("id-c", "c"), AddressB);
         _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
         Advance(60_000, () => SendSample("id-c"));
@@ -266,7 +266,7 @@ public sealed class AvailabilityTrackerTests
         Assert.Equal(HelloRefusal.NotAuthorized, refusal?.Reason);
         var refusalEvent = Assert.Single(effects.Events.OfType<ClaimRefused>());
         Assert.Contains("10.0.0.3", refusalEvent.ClaimedBy, StringComparison.Ordinal);
-        Assert.Contains("is connected from 10.0.0.2", refusalEvent.Reason, StringComparison.Ordinal);
+        Assert.Contains("is already connected from 10.0.0.2", refusalEvent.Reason, StringComparison.Ordinal);
         Assert.Contains("Seed cert revoke b", refusalEvent.Reason, StringComparison.Ordinal);
         Assert.Equal(AvailabilityUp, GetState("id-b"));
         Assert.Empty(_downedAddresses);
@@ -287,7 +287,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b"), AddressB);
         _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
         SendSample("id-b");
-        RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         Advance(20_800);
         Assert.Empty(_downedAddresses);
         Advance(400);
@@ -310,7 +310,7 @@ public sealed class AvailabilityTrackerTests
         RecordEffects(_tracker.HandleGoodbye(AddressB, _now));
         Advance(5_000);
         Assert.Empty(_downedAddresses);
-        RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
         Advance(200);
         Assert.Equal([AddressB], _downedAddresses);
     }
@@ -402,7 +402,7 @@ public sealed class AvailabilityTrackerTests
         var state = new MembershipState();
         var events = new List<Google.Protobuf.IMessage>();
         events.AddRange(_tracker.HandleHello(CreateHello("id-b", "b"), AddressB, _now, out _).Events);
-        events.AddRange(_tracker.HandleLinkClosed(AddressB, "link closed", _now).Events);
+        events.AddRange(_tracker.HandleLinkClosed(AddressB, "connection closed", _now).Events);
         events.AddRange(_tracker.HandleHello(CreateHello("id-c", "b"), AddressC, _now, out _).Events);
         events.AddRange(
             _tracker.HandleMaintenance(_tracker.State.Find("id-c")!, new SetMaintenance { ForMs = 5_000, Why = "disk" }, _now).Events);
@@ -418,6 +418,6 @@ public sealed class AvailabilityTrackerTests
         RecordEffects(_tracker.RemoveNode(_tracker.State.Find("id-b")!, "ops", _now));
         Assert.Null(_tracker.State.Find("id-b"));
         Assert.Null(_tracker.State.FindByName("b"));
-        RecordEffects(_tracker.HandleLinkClosed(AddressB, "link closed", _now));
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
     }
 }

@@ -105,7 +105,7 @@ public sealed class MembershipActorTests : IDisposable
         var first = Start();
         first.Admit(MembershipHarness.CreateHello());
         first.Membership.Tell(new SetMaintenance { Node = "id-b", ForMs = 3_600_000, Why = "disk", Who = "ops" }, first.TestActor);
-        Assert.Contains("b is expected off until", first.ExpectMsg<OperatorDone>().Text, StringComparison.Ordinal);
+        Assert.Contains("b is in maintenance until", first.ExpectMsg<OperatorDone>().Text, StringComparison.Ordinal);
         first.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), first.TestActor);
         first.WaitForState(AvailabilityExpectedOff);
         first.Stop();
@@ -122,7 +122,7 @@ public sealed class MembershipActorTests : IDisposable
         harness.Admit(MembershipHarness.CreateHello());
         harness.SendSample();
         harness.Membership.Tell(new ForgetNode { Node = "id-b" }, harness.TestActor);
-        Assert.Contains("stop its agent", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+        Assert.Contains("stop the agent", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
 
         harness.Membership.Tell(
             new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), harness.TestActor);
@@ -148,7 +148,7 @@ public sealed class MembershipActorTests : IDisposable
     {
         Directory.CreateDirectory(_directory);
         await File.WriteAllTextAsync(
-            Path.Combine(_directory, "journal.db"), string.Concat(Enumerable.Repeat("this is no database\n", 500)));
+            Path.Combine(_directory, "journal.db"), string.Concat(Enumerable.Repeat("this is not a database\n", 500)));
         var harness = Start();
 
         // Akka.NET can retry for up to 30 seconds before it reports the failure.

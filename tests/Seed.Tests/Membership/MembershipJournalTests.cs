@@ -26,7 +26,7 @@ public sealed class MembershipJournalTests : IDisposable
         ExpectWarning(harness, "the disk is full");
         Assert.False(IsReady(harness));
 
-        harness.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "link closed"), harness.TestActor);
+        harness.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "connection closed"), harness.TestActor);
         harness.WaitForState(AvailabilitySuspect);
         harness.Membership.Tell(new LinkStateChanged(MembershipHarness.AddressB, IsOpen: true, ""), harness.TestActor);
         harness.Admit(MembershipHarness.CreateHello());
@@ -36,7 +36,7 @@ public sealed class MembershipJournalTests : IDisposable
             Assert.Equal(AvailabilityUp, harness.GetAvailability().Transitions[0].To);
         });
         harness.Membership.Tell(new SetMaintenance { Node = "id-b", ForMs = 1_000 }, harness.TestActor);
-        Assert.Contains("is not available", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+        Assert.Contains("is unavailable", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
 
         FreeDisk();
         ExpectWarning(harness, "");
@@ -95,10 +95,10 @@ public sealed class MembershipJournalTests : IDisposable
             e =>
             {
                 messages.Add($"{e.Message}");
-                return messages[^1].Contains("written down again", StringComparison.Ordinal);
+                return messages[^1].Contains("Resumed persisting", StringComparison.Ordinal);
             },
             WaitTimeout);
-        Assert.Single(messages, s => s.Contains("not written down", StringComparison.Ordinal));
+        Assert.Single(messages, s => s.Contains("Failed to persist", StringComparison.Ordinal));
     }
 
     private static bool IsReady(MembershipHarness harness)

@@ -65,7 +65,7 @@ public sealed class MultiSeedAvailabilityTests
     public void Node_is_up_on_all_seeds_when_any_seed_receives_its_samples()
     {
         ConnectBoth();
-        _seedB.HandleLinkClosed(AgentAddress, "link broken: connection reset", _now);
+        _seedB.HandleLinkClosed(AgentAddress, "connection lost: connection reset", _now);
         Advance(60_000, _seedA);
         Assert.Equal((AvailabilityUp, AvailabilityUp), (GetState(_seedA), GetState(_seedB)));
         var evidence = _seedB.GetEvidence(_seedB.State.Find("id-n")!, _now);
@@ -86,8 +86,8 @@ public sealed class MultiSeedAvailabilityTests
     public void Failed_node_goes_down_on_both_seeds()
     {
         ConnectBoth();
-        _seedA.HandleLinkClosed(AgentAddress, "link closed", _now);
-        _seedB.HandleLinkClosed(AgentAddress, "link closed", _now);
+        _seedA.HandleLinkClosed(AgentAddress, "connection closed", _now);
+        _seedB.HandleLinkClosed(AgentAddress, "connection closed", _now);
         Advance(600);
         Assert.NotEqual(AvailabilityUp, GetState(_seedA));
         Assert.NotEqual(AvailabilityUp, GetState(_seedB));
@@ -118,7 +118,7 @@ public sealed class MultiSeedAvailabilityTests
         Connect(_seedB);
         _seedB.Members.SetStatus(AgentAddress, MemberStatus.Up, isSeed: false);
         Advance(1_000, _seedA, _seedB);
-        _seedB.HandleLinkClosed(AgentAddress, "link broken", _now);
+        _seedB.HandleLinkClosed(AgentAddress, "connection lost", _now);
         _seedB.Members.SetReachability(AgentAddress, _now.MonoMs);
         Advance(15_000, _seedA);
         Assert.Empty(_downedAddresses);
@@ -136,7 +136,7 @@ public sealed class MultiSeedAvailabilityTests
         _seedA.HandleGoodbye(AgentAddress, _now);
         Advance(400, _seedB);
         Assert.Equal(AvailabilityUp, GetState(_seedB));
-        _seedB.HandleLinkClosed(AgentAddress, "link closed", _now);
+        _seedB.HandleLinkClosed(AgentAddress, "connection closed", _now);
         Advance(1_000);
         _seedB.ApplyPeerObservations("a", _seedA.GetLocalObservations(includeAll: true, _now), _now);
         Assert.Equal(AvailabilityLeft, GetState(_seedB));
@@ -153,7 +153,7 @@ public sealed class MultiSeedAvailabilityTests
         restarted.Incarnation = 2;
         _seedB.HandleHello(restarted, AgentAddress, _now, out _);
         _seedB.HandleSample(NodeSampledFactory.Create("id-n", 2, _now.WallMs, 0), _now);
-        _seedB.HandleLinkClosed(AgentAddress, "link closed", _now);
+        _seedB.HandleLinkClosed(AgentAddress, "connection closed", _now);
         Advance(500);
         Connect(_seedA);
         _seedA.HandleGoodbye(AgentAddress, _now);

@@ -10,7 +10,7 @@ public sealed class NodeStateMachinePropertyTests
     private static readonly Gen<(NodeInput Input, int WaitMs)> EventGenerator =
         from input in Gen.OneOf(
             Gen.Constant<NodeInput>(new NodeInput.LinkOpened()),
-            Gen.Constant<NodeInput>(new NodeInput.LinkClosed("link closed")),
+            Gen.Constant<NodeInput>(new NodeInput.LinkClosed("connection closed")),
             Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.Hello(i)),
             Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.Sample(i)),
             Gen.Constant<NodeInput>(new NodeInput.Goodbye()),

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Membership;
 
 public sealed class NodeStateMachineTests
 {
-    private const string LinkClosedReason = "link closed by peer: process ended?";
+    private const string LinkClosedReason = "connection closed by peer";
 
     [Fact]
     public void New_node_is_joining_until_its_first_sample()
@@ -46,7 +46,7 @@ public sealed class NodeStateMachineTests
         Assert.Equal(AvailabilityUp, node.State);
         node.Apply(new NodeInput.FrameReceived(0)).Advance(1_200);
         Assert.Equal(AvailabilitySuspect, node.State);
-        Assert.Equal("no frame for 2.8s", node.LastChange.Reason);
+        Assert.Equal("no heartbeat for 2.8s", node.LastChange.Reason);
         Assert.Equal(LinkState.LinkSilent, node.LastChange.Evidence.Link);
     }
 
@@ -83,7 +83,7 @@ public sealed class NodeStateMachineTests
         var node = NodeScenario.CreateUp().Apply(new NodeInput.LinkClosed(LinkClosedReason)).Advance(4_000);
         node.Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(NodeScenario.FirstIncarnation));
         Assert.Equal(AvailabilityUp, node.State);
-        Assert.Equal("heard again after 4.0s", node.LastChange.Reason);
+        Assert.Equal("recovered after 4.0s", node.LastChange.Reason);
         Assert.Equal(AvailabilityUnreachable, node.LastChange.From);
     }
 
@@ -92,7 +92,7 @@ public sealed class NodeStateMachineTests
     {
         var node = NodeScenario.CreateUp().Apply(new NodeInput.Goodbye());
         Assert.Equal(AvailabilityLeft, node.State);
-        Assert.Equal("agent said goodbye", node.LastChange.Reason);
+        Assert.Equal("agent shut down", node.LastChange.Reason);
 
         node.Apply(node.CreateSample(), new NodeInput.LinkClosed(LinkClosedReason)).Advance(60_000);
         Assert.Equal(AvailabilityLeft, node.State);
@@ -113,7 +113,7 @@ public sealed class NodeStateMachineTests
         var node = NodeScenario.CreateUp().Apply(new NodeInput.LinkClosed(LinkClosedReason)).Advance(600);
         node.Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(12), new NodeInput.Sample(12));
         Assert.Equal([AvailabilityUp, AvailabilitySuspect, AvailabilityUp], node.States.TakeLast(3));
-        Assert.Equal("restarted: new incarnation", node.LastChange.Reason);
+        Assert.Equal("agent restarted", node.LastChange.Reason);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class NodeStateMachineTests
     {
         var node = new NodeScenario().Apply(new NodeInput.Hello(7), new NodeInput.Sample(7)).Advance(40_000);
         Assert.Equal([AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown], node.States.Skip(1));
-        Assert.Equal("silent for 23s", node.LastChange.Reason);
+        Assert.Equal("no heartbeat for 23s", node.LastChange.Reason);
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class NodeStateMachineTests
 
         node.Advance(61_000);
         Assert.Equal(AvailabilityLeft, node.State);
-        Assert.Equal("maintenance is over: agent said goodbye", node.LastChange.Reason);
+        Assert.Equal("maintenance ended: agent shut down", node.LastChange.Reason);
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class NodeStateMachineTests
     {
         var node = NodeScenario.CreateUp();
         node.Apply(new NodeInput.Maintenance(node.Now.WallMs, node.Now.WallMs + 50_000, "")).Advance(51_000);
-        Assert.Equal("maintenance is over: silent for 50s", node.LastChange.Reason);
+        Assert.Equal("maintenance ended: no heartbeat for 50s", node.LastChange.Reason);
     }
 
     [Fact]
@@ -185,7 +185,7 @@ public sealed class NodeStateMachineTests
         node.AdvanceWithoutTicks(600_000).Apply(new NodeInput.SeedOffline(lastSeenMs, node.Now.WallMs));
         Assert.Equal(AvailabilityUnknown, node.State);
         Assert.Equal(lastSeenMs, node.LastChange.TimeMs);
-        Assert.StartsWith("no seed was watching from", node.LastChange.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("no data: seed offline from", node.LastChange.Reason, StringComparison.Ordinal);
 
         node.Advance(2_000).Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(NodeScenario.FirstIncarnation), node.CreateSample());
         Assert.Equal([AvailabilityUp, AvailabilityUnknown, AvailabilityUp], node.States.TakeLast(3));
@@ -232,7 +232,7 @@ public sealed class NodeStateMachineTests
         Assert.Equal(AvailabilityUnknown, node.State);
         node.Advance(400);
         Assert.Equal(AvailabilityDown, node.State);
-        Assert.Equal("not seen since the seed's start", node.LastChange.Reason);
+        Assert.Equal("not seen since the seed started", node.LastChange.Reason);
         node.Advance(60_000);
         Assert.Equal(AvailabilityDown, node.State);
     }

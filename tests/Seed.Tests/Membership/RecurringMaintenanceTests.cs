@@ -25,7 +25,7 @@ public sealed class RecurringMaintenanceTests
     public void Rejects_a_duration_without_a_unit()
     {
         Assert.Null(new Client.Fleet.MaintenanceDraft("web-*", "sunday", "18:00", "2", "UTC", "").ToCommand("a", "ann", out var error));
-        Assert.Contains("write a unit", error);
+        Assert.Contains("include a unit", error);
     }
 
     [Theory]
@@ -136,15 +136,15 @@ public sealed class RecurringMaintenanceTests
     }
 
     [Theory]
-    [InlineData("maintenance.x { from = \"02:00\", to = \"04:00\", for = 2d }", "maintenance.x.for and to both set the end")]
-    [InlineData("maintenance.x { days = sunday, for = 32d }", "from 1m to 31d")]
-    [InlineData("maintenance.x { days = someday }", "maintenance.x.days has \"someday\"")]
-    [InlineData("maintenance.x { from = \"2:00\", to = \"04:00\" }", "maintenance.x.from must be a time of the day")]
-    [InlineData("maintenance.x { days = sunday, form = \"02:00\" }", "maintenance.x.form is no key")]
+    [InlineData("maintenance.x { from = \"02:00\", to = \"04:00\", for = 2d }", "maintenance.x.for cannot be combined with \"to\"")]
+    [InlineData("maintenance.x { days = sunday, for = 32d }", "between 1m and 31d")]
+    [InlineData("maintenance.x { days = someday }", "maintenance.x.days has invalid value \"someday\"")]
+    [InlineData("maintenance.x { from = \"2:00\", to = \"04:00\" }", "maintenance.x.from must be a quoted time of day")]
+    [InlineData("maintenance.x { days = sunday, form = \"02:00\" }", "unknown key \"maintenance.x.form\"")]
     [InlineData("maintenance.x { days = sunday, zone = Mars }", "Europe/Berlin")]
-    [InlineData("maintenance.\"a b\" { days = sunday }", "its name must be")]
-    [InlineData("quota { \"web-*\" = much }", "it must be a size such as 20TB")]
-    [InlineData("receivers.a { report { every = year } }", "receivers.a.report.every is \"year\"")]
+    [InlineData("maintenance.\"a b\" { days = sunday }", "name must be")]
+    [InlineData("quota { \"web-*\" = much }", "expected a size with an optional direction, such as 20TB")]
+    [InlineData("receivers.a { report { every = year } }", "receivers.a.report.every must be one of week, month, got \"year\"")]
     public void Reports_the_cause_of_invalid_config(string text, string error) =>
         Assert.Contains(error, Assert.Throws<HoconException>(() => AlertScenario.ParseRules(text)).Message, StringComparison.Ordinal);
 

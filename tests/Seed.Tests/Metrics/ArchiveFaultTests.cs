@@ -32,7 +32,7 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
         Harness.Ingest(aggregate, last: 60, first: 31);
         Compact(T0 + (3 * DayMs), nowMs: T0 + (3 * DayMs));
         Assert.Equal(300, CountMinuteRollupSamples());
-        Assert.Contains("only minutes are kept", Assert.Single(Warnings), StringComparison.Ordinal);
+        Assert.Contains("raw data has expired", Assert.Single(Warnings), StringComparison.Ordinal);
     }
 
     [Fact]

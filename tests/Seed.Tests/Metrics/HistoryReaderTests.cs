@@ -281,7 +281,7 @@ public sealed class HistoryReaderTests
         var cpu = await QuerySeriesAsync(NodeTestData.CreateSelector("system.cpu.utilization"));
 
         Assert.Equal([0, 1, 2, 3, 4, 10, 11, 12, 13, 14], GetSeconds(cpu));
-        Assert.Contains("block 2 of node-n1", Assert.Single(_warnings));
+        Assert.Contains("block 2 in node-n1", Assert.Single(_warnings));
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class HelloValidatorTests
     {
         var hello = CreateValidHello();
         hello.NodeId = id;
-        Assert.Contains("node id", HelloValidator.Validate(hello));
+        Assert.Contains("node ID", HelloValidator.Validate(hello));
     }
 
     [Fact]

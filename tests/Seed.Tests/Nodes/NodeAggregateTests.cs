@@ -279,7 +279,7 @@ public sealed class NodeAggregateTests : IDisposable
         _harness.SendBlock(aggregate, 2, 10);
 
         var warning = _harness.Fleet.FishForMessage<WarningRaised>(_ => true, WaitTimeout);
-        Assert.StartsWith("web-1 is not kept: ", warning.Text);
+        Assert.StartsWith("storage failed for web-1: ", warning.Text);
 
         // The window closes and then reopens, so the agent buffers and resends its blocks. No acknowledged block is lost.
         _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window == 0, WaitTimeout);

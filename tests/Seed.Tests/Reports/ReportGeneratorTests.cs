@@ -20,9 +20,9 @@ public sealed class ReportGeneratorTests : TestKit
     }
 
     [Theory]
-    [InlineData("2026-13", "", "\"2026-13\" is no period; write a month such as 2026-11")]
-    [InlineData("2026-11", "Mars", "there is no time zone \"Mars\"")]
-    [InlineData("2027-01", "", "January 2027 has not begun")]
+    [InlineData("2026-13", "", "invalid period \"2026-13\"; expected a month such as 2026-11")]
+    [InlineData("2026-11", "Mars", "unknown time zone \"Mars\"")]
+    [InlineData("2027-01", "", "January 2027 has not started yet")]
     public void Rejects_an_invalid_period_or_time_zone(string period, string zone, string text)
     {
         _generator.Tell(new ReportQuery { Period = period, Zone = zone }, TestActor);
@@ -42,7 +42,7 @@ public sealed class ReportGeneratorTests : TestKit
         requester.Tell(new StateTimelines(
             [new StateTimeline("id", "web-1", [new StateInterval(AvailabilityDown, november.FromMs, november.ToMs, "off")])]));
         var generated = ExpectMsg<SendNotification>().Notification;
-        Assert.Equal((mail.Key, "Report about November 2026: 0.00% available, 1 outage"), (generated.Key, generated.Report!.Subject));
+        Assert.Equal((mail.Key, "November 2026 report: 0.00% availability, 1 outage"), (generated.Key, generated.Report!.Subject));
 
         _membership.ExpectMsg<StateTimelinesQuery>();
         _membership.Reply(new StateTimelines([]));
@@ -71,8 +71,8 @@ public sealed class ReportGeneratorTests : TestKit
         _generator.Tell(new ReportQuery { Period = "2026-11" }, TestActor);
         _generator.Tell(new ReportQuery { Period = "2026-10" }, TestActor);
         _membership.ExpectMsg<StateTimelinesQuery>();
-        _membership.Reply(new QueryRefused { Text = "the journal is not available" });
-        Assert.Equal("the journal is not available", ExpectMsg<QueryRefused>().Text);
+        _membership.Reply(new QueryRefused { Text = "the journal is unavailable" });
+        Assert.Equal("the journal is unavailable", ExpectMsg<QueryRefused>().Text);
         _membership.ExpectMsg<StateTimelinesQuery>();
         _membership.Reply(new StateTimelines([]));
         ExpectMsg<ReportAnswer>();

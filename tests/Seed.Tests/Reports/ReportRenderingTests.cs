@@ -15,10 +15,10 @@ public sealed class ReportRenderingTests
         var report = ReportTestData.CreateReport();
         report.OutagesLeftOut = 1_234;
         var html = ReportMail.RenderHtml(report, ReportTestData.Berlin);
-        Assert.Contains("omits 1,234", html, StringComparison.Ordinal);
-        Assert.DoesNotContain("in the tables for spreadsheets", html, StringComparison.Ordinal);
+        Assert.Contains("1,234 omitted", html, StringComparison.Ordinal);
+        Assert.DoesNotContain("in the CSV export", html, StringComparison.Ordinal);
         Assert.Contains(
-            "omits 1,234", new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.Outages), StringComparison.Ordinal);
+            "1,234 omitted", new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.Outages), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ReportRenderingTests
         bytes.Position = 0;
         var mail = MimeMessage.Load(bytes);
 
-        Assert.StartsWith("Report about November 2026: 99.9", mail.Subject, StringComparison.Ordinal);
+        Assert.StartsWith("November 2026 report: 99.9", mail.Subject, StringComparison.Ordinal);
         Assert.Contains("Longest outages", mail.TextBody, StringComparison.Ordinal);
         Assert.InRange(Encoding.UTF8.GetByteCount(mail.HtmlBody!), 5_000, GmailMaxHtmlBytes);
         Assert.DoesNotContain("<img", mail.HtmlBody, StringComparison.OrdinalIgnoreCase);

@@ -27,7 +27,7 @@ internal static class ReportTestData
                     Name = node.Name,
                     FromMs = from,
                     ToMs = from + node.DownMs,
-                    Reason = "link broken (connection reset by peer), nothing heard for 3.1s",
+                    Reason = "connection lost (connection reset by peer), no heartbeat for 3.1s",
                 });
             }
         }

@@ -48,7 +48,7 @@ public sealed class SeedHostTests : DataFolderTestBase
             }
         });
         Assert.Equal("the disk is full", await outcome.WaitAsync(Timeout));
-        Assert.All(logMessages, message => Assert.StartsWith("still starting", message, StringComparison.Ordinal));
+        Assert.All(logMessages, message => Assert.StartsWith("Still starting", message, StringComparison.Ordinal));
     }
 
     /// <summary>A time provider whose timers first fire after 1 ms, regardless of the due time.</summary>
@@ -174,7 +174,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     public async Task Rejects_a_file_that_is_not_a_database_and_leaves_it_unchanged()
     {
         Folder.Create(Folder.SeedDirectory);
-        var content = string.Concat(Enumerable.Repeat("this is no database\n", 500));
+        var content = string.Concat(Enumerable.Repeat("this is not a database\n", 500));
         await File.WriteAllTextAsync(Folder.SeedDatabaseFile, content);
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync());
         Assert.Contains(Folder.SeedDatabaseFile, error.Message, StringComparison.Ordinal);
@@ -199,7 +199,7 @@ public sealed class SeedHostTests : DataFolderTestBase
         }
 
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync().WaitAsync(Timeout));
-        Assert.Contains("the database is damaged", error.Message, StringComparison.Ordinal);
+        Assert.Contains("the database is corrupt", error.Message, StringComparison.Ordinal);
         Assert.Contains("restore a backup", error.Message, StringComparison.Ordinal);
     }
 

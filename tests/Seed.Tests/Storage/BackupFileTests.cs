@@ -41,7 +41,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         CreateDatabase();
         var missing = Path.Combine(Folder.Path, "usb", "file");
         var error = Assert.Throws<UserError>(() => BackupFile.Write(SourceFolder, SourceFolder.SeedDatabaseFile, missing, Context));
-        Assert.Equal($"there is no folder {Folder.Path}/usb: make it, or name a file in another one", error.Message);
+        Assert.Equal($"directory {Folder.Path}/usb not found; create it or choose a different path", error.Message);
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         Assert.False(File.Exists(TargetFolder.SeedDatabaseFile));
         Assert.Contains("PostgreSQL", (await TestCli.RunSeedAsync(["check", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
         Assert.Contains(
-            "nothing to move", (await TestCli.RunSeedAsync(["move", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
+            "nothing to migrate", (await TestCli.RunSeedAsync(["move", "--data", SourceFolder.Path])).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class BackupFileTests : DataFolderTestBase
 
         var error = Assert.Throws<UserError>(() => BackupFile.Restore(SourceFolder, SourceFolder.SeedDatabaseFile, BackupPath, Context));
 
-        Assert.Contains("is damaged", error.Message, StringComparison.Ordinal);
+        Assert.Contains(truncate ? "is truncated" : "is corrupt", error.Message, StringComparison.Ordinal);
         Assert.Equal("the intact key", ReadFile(SourceFolder, "ca/ca.key"));
     }
 
@@ -209,7 +209,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         var files = FolderFiles.Read(SourceFolder, SourceFolder.SeedDatabaseFile);
 
         Assert.Equal("1/2/3/4/5/kept", Assert.Single(files.Files).Path);
-        Assert.Equal([$"{SourceFolder.Path}/1/2/3/4/5/6: more than 5 folders deep"], files.Skipped);
+        Assert.Equal([$"{SourceFolder.Path}/1/2/3/4/5/6: exceeds the maximum directory depth of 5"], files.Skipped);
     }
 
     [Theory]
@@ -223,7 +223,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         var backup = await TestCli.RunSeedAsync(["backup", BackupPath, "--data", SourceFolder.Path]);
 
         Assert.Equal((exitCode, exitCode != 0), (backup.Code, backup.Error.Contains("is incomplete", StringComparison.Ordinal)));
-        Assert.Contains("Not in the backup", backup.Error, StringComparison.Ordinal);
+        Assert.Contains("Skipped:", backup.Error, StringComparison.Ordinal);
         Assert.True(File.Exists(BackupPath));
     }
 

@@ -45,7 +45,7 @@ public sealed class DatabaseFileTests : IDisposable
         Assert.True(GetFreePageCount() > 1_000);
 
         Database.ValidateAndInitialize(_messages.Add);
-        Assert.Contains("rewritten once", Assert.Single(_messages), StringComparison.Ordinal);
+        Assert.Contains("once to enable auto-vacuum", Assert.Single(_messages), StringComparison.Ordinal);
         Assert.Equal("wal", QueryScalar("PRAGMA journal_mode"));
         Assert.Equal("2", QueryScalar("PRAGMA auto_vacuum"));
         Assert.Equal(0, GetFreePageCount());
@@ -70,9 +70,9 @@ public sealed class DatabaseFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("CREATE TABLE recipes(name)", "it has a table recipes and no journal")]
-    [InlineData("CREATE TABLE journal(day, text)", "its table journal has no column ordering")]
-    [InlineData("PRAGMA application_id = 1196444487; PRAGMA user_version = 1", "its application_id is set")]
+    [InlineData("CREATE TABLE recipes(name)", "found table recipes but no journal table")]
+    [InlineData("CREATE TABLE journal(day, text)", "the journal table is missing column ordering")]
+    [InlineData("PRAGMA application_id = 1196444487; PRAGMA user_version = 1", "application_id is set")]
     public void Rejects_a_database_of_another_application_without_modifying_it(string setupSql, string expectedError)
     {
         Execute(setupSql);
@@ -99,7 +99,7 @@ public sealed class DatabaseFileTests : IDisposable
         using var connection = Open(timeoutSeconds: 1);
         var error = Assert.Throws<SqliteException>(() => HistoryDatabase.Execute(connection, "DELETE FROM journal"));
         Assert.Equal(
-            "the database is locked by another program: end that program",
+            "the database is locked by another process; stop that process",
             DatabaseErrors.Describe(new AggregateException("a write failed", error)));
     }
 

@@ -80,7 +80,7 @@ public sealed class LegacyJournalTests : DataFolderTestBase
         public override string PersistenceId { get; }
 
         protected override void OnRecoveryFailure(Exception reason, object? message = null) =>
-            throw new InvalidOperationException($"{PersistenceId} can't be read", reason);
+            throw new InvalidOperationException($"Failed to recover {PersistenceId}", reason);
     }
 
     /// <summary>Implements the fixture format, in which an event is plain text and a snapshot has one entry per line.</summary>

@@ -31,7 +31,7 @@ public sealed partial class RecordedDataTests : IDisposable
     {
         using var server = new PostgresSchema();
         _store = server.Address;
-        Assert.StartsWith("Moved ", await RunAsync(SeedCommand.Build, "move"), StringComparison.Ordinal);
+        Assert.StartsWith("Migrated ", await RunAsync(SeedCommand.Build, "move"), StringComparison.Ordinal);
         Assert.False(File.Exists(_data.Seed.SeedDatabaseFile));
         await AssertUpgradeSucceedsAsync();
     }
@@ -44,7 +44,11 @@ public sealed partial class RecordedDataTests : IDisposable
 
         if (_store.Length == 0)
         {
-            Assert.Equal((string?)_data.Metadata["check"], (await RunAsync(SeedCommand.Build, "check")).Trim());
+            // The recorded release worded the summary differently, but the counts must match.
+            var counts = RecordedCheckSummaryRegex().Match((string)_data.Metadata["check"]!).Groups;
+            Assert.Equal(
+                $"Checked {counts[1]} event(s), {counts[2]} archived row(s), {counts[3]} sample(s): no problems found",
+                (await RunAsync(SeedCommand.Build, "check")).Trim());
         }
 
         var seed = await SeedHost.StartAsync(
@@ -58,7 +62,7 @@ public sealed partial class RecordedDataTests : IDisposable
         await AssertRecordedResponsesAsync(seed.Address);
 
         // The notification was still undelivered when the recorded seed stopped.
-        await WaitUntilAsync("the page is sent", () => Task.FromResult(webhook.Requests.Count > 0));
+        await WaitUntilAsync("the notification is sent", () => Task.FromResult(webhook.Requests.Count > 0));
         var notification = JsonNode.Parse(webhook.Requests[0].Body)!;
         Assert.Equal(("firing", "a2"), ((string?)notification["kind"], (string?)notification["alerts"]![0]!["id"]));
 
@@ -71,7 +75,7 @@ public sealed partial class RecordedDataTests : IDisposable
         foreach (var (name, outbox) in _data.Metadata["outboxes"]!.AsObject())
         {
             await WaitUntilAsync(
-                $"what {name} kept is in its history",
+                $"the buffered samples of {name} are in the history",
                 async () => await CountBackfilledSamplesAsync(seed.Address, name, outbox!) == (int)outbox!["samples"]!);
         }
 
@@ -82,7 +86,7 @@ public sealed partial class RecordedDataTests : IDisposable
         Assert.DoesNotContain(" ERROR ", _log.ToString(), StringComparison.Ordinal);
         if (_store.Length == 0)
         {
-            Assert.EndsWith("all well\n", await RunAsync(SeedCommand.Build, "check"), StringComparison.Ordinal);
+            Assert.EndsWith("no problems found\n", await RunAsync(SeedCommand.Build, "check"), StringComparison.Ordinal);
         }
     }
 
@@ -175,11 +179,14 @@ public sealed partial class RecordedDataTests : IDisposable
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         while (!await condition())
         {
-            Assert.True(stopwatch.Elapsed < Timeout, $"not within {Timeout.TotalSeconds} s: {description}");
+            Assert.True(stopwatch.Elapsed < Timeout, $"Timed out after {Timeout.TotalSeconds}s waiting until {description}");
             await timer.WaitForNextTickAsync();
         }
     }
 
     [GeneratedRegex(@"http://127\.0\.0\.1:\d+")]
     private static partial Regex LoopbackUrlRegex();
+
+    [GeneratedRegex(@"^(\d+) events, (\d+) archived rows, (\d+) samples read: all well$")]
+    private static partial Regex RecordedCheckSummaryRegex();
 }

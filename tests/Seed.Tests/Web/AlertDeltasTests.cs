@@ -29,7 +29,7 @@ public sealed class AlertDeltasTests
     [Fact]
     public void Sends_the_error_while_the_seed_rejects_alert_queries()
     {
-        _deltas.Apply(new QueryRefused { Text = "not read yet" }, 2);
+        _deltas.Apply(new QueryRefused { Text = "still loading" }, 2);
         Assert.Equal(["error"], GetPropertyNames(1));
         _deltas.Apply(CreateFrame(new AlertInfo { Id = "a1" }), 3);
         Assert.Equal(["alerts", "troubles", "silences"], GetPropertyNames(2));

@@ -24,11 +24,11 @@ public sealed class BadgeTests : WebTestKit
 
     [Theory]
     [InlineData("", "Nordhafen <b>", "1 of 3 down")]
-    [InlineData("?service=Website", "Website", "working")]
+    [InlineData("?service=Website", "Website", "operational")]
     [InlineData("?service=Orders%20%26%20%22bills%22%20%01%E6%95%B0", "Orders & \"bills\" \uFFFD数", "down")]
-    [InlineData("?service=Later", "Later", "not watched")]
-    [InlineData("?service=Later&availability=7d", "Later", "not watched")]
-    [InlineData("?service=Website&availability=30d", "Website", "100% in 30 days")]
+    [InlineData("?service=Later", "Later", "not monitored")]
+    [InlineData("?service=Later&availability=7d", "Later", "no data")]
+    [InlineData("?service=Website&availability=30d", "Website", "100% over 30 days")]
     public async Task A_badge_shows_the_name_and_the_requested_status_or_availability(string query, string name, string text)
     {
         await AwaitConditionAsync(
@@ -48,7 +48,7 @@ public sealed class BadgeTests : WebTestKit
     }
 
     [Theory]
-    [InlineData("status.svg?service=secret-db", HttpStatusCode.NotFound, "no service")]
+    [InlineData("status.svg?service=secret-db", HttpStatusCode.NotFound, "status page component \\u0022secret-db\\u0022 not found")]
     [InlineData("status.svg?availability=1y", HttpStatusCode.BadRequest, "7d, 30d, 90d")]
     [InlineData("status-embed?theme=%22%3E%3Cb%3E", HttpStatusCode.BadRequest, "light or dark")]
     public async Task An_invalid_query_is_rejected_with_a_helpful_error(string path, HttpStatusCode status, string remedy)

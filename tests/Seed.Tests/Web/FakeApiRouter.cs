@@ -16,7 +16,7 @@ internal sealed class FakeApiRouter : ReceiveActor
     {
         State = AvailabilityUp,
         SinceMs = NowMs,
-        Reason = "its samples arrive",
+        Reason = "reporting",
         MaintenanceUntilMs = NowMs,
         Availability1H = 1,
         Availability24H = 0.99,
@@ -69,7 +69,7 @@ internal sealed class FakeApiRouter : ReceiveActor
         ReplyTo<FleetAtQuery>(new FleetAt { TimeMs = NowMs, Nodes = { full }, Seed = new SeedInfo { Name = "seed-1" } });
         Receive<NodeQuery>(query => query.Node == "nonsense", _ => Sender.Tell("nonsense"));
         Receive<NodeQuery>(query => query.Node == "web-9", _ => Sender.Tell(
-            new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = "no node is called \"web-9\": `Tui status` lists them" }));
+            new QueryRefused { Reason = QueryRefusal.UnknownNode, Text = "node \"web-9\" not found; run `Tui status` to list nodes" }));
         ReplyTo<NodeQuery>(new NodeDetail
         {
             TimeMs = NowMs,
@@ -185,7 +185,7 @@ internal sealed class FakeApiRouter : ReceiveActor
             Alerts = { firing, new AlertInfo { State = AlertState.Pending, Value = double.NaN } },
             Silences = { silence, new SilenceInfo { Id = "s4", UntilMs = NowMs } },
             Troubles = { new ReceiverTrouble { Receiver = "oncall", Error = "connection refused" } },
-            RulesProblem = "rules.conf:1:1: what",
+            RulesProblem = "rules.conf:1:1: expected a key",
         });
         var checkResult = new CheckResult
         {
@@ -248,7 +248,7 @@ internal sealed class FakeApiRouter : ReceiveActor
         ReplyTo<ChecksPull>(new ChecksFrame
         {
             TimeMs = NowMs,
-            Problem = "checks.conf:1:1: what",
+            Problem = "checks.conf:1:1: expected a key",
             Services =
             {
                 new ServiceInfo
@@ -272,7 +272,7 @@ internal sealed class FakeApiRouter : ReceiveActor
                     Name = "updates",
                     Nodes = "web-*",
                     When = "first sunday 02:00 to 04:00, Europe/Berlin",
-                    Why = "new kernels",
+                    Why = "kernel upgrade",
                     FromMs = NowMs - 1,
                     ToMs = NowMs,
                 },

@@ -37,7 +37,7 @@ public sealed class HardwareScriptTests : IDisposable
         Assert.Equal(
             "raid md0: : degraded\ndisk sda: : \nfan cpu: 1100 rpm: ok\ngpu A4000: 63%, 61.5 W: ", exports.Get("parts").AsString());
         Assert.Equal("backup_size_bytes db=<b>: 3.00 GiB", exports.Get("own").AsString());
-        Assert.Equal("12 updates waiting, 3 for security, has to restart", exports.Get("upkeep").AsString());
+        Assert.Equal("12 updates pending, 3 security-related, reboot required", exports.Get("upkeep").AsString());
         Assert.Equal("0", exports.Get("nothing").AsString());
     }
 }

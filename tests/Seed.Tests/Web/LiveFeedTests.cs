@@ -31,7 +31,7 @@ public sealed class LiveFeedTests : TestKit
         _router.Reply(new AlertsFrame { Full = true, Version = 1, Counts = new AlertCounts { Critical = 1 } });
         var firstTick = await first;
         Assert.Equal(
-            "1 alert fires; nobody is on it", Decompress(_feed.GetFleetMessage(0)).GetProperty("answer").GetProperty("text").GetString());
+            "1 alert firing; unacknowledged", Decompress(_feed.GetFleetMessage(0)).GetProperty("answer").GetProperty("text").GetString());
         Assert.Equal(1, Decompress(_feed.GetHeaderMessage()).GetProperty("firing").GetInt32());
 
         // Two waiting clients share a single poll.
@@ -43,7 +43,7 @@ public sealed class LiveFeedTests : TestKit
         Assert.False(next.IsCompleted);
         _router.Reply(CreateFrame(2, new FleetNode { NodeId = "n-2", Vitals = new NodeVitals { TimeMs = _timeMs, Cpu = 0.5f } }));
         _router.ExpectMsg<AlertsPull>();
-        _router.Reply(new QueryRefused { Text = "alerts are not read yet" });
+        _router.Reply(new QueryRefused { Text = "alerts are still loading" });
         Assert.Equal(["web-2"], (await next).UpdatedNodes);
         Assert.Same(await next, await concurrent);
         Assert.Same(_feed.GetFleetMessage(1), _feed.GetFleetMessage(1));

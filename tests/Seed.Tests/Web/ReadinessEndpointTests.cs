@@ -12,7 +12,7 @@ public sealed class ReadinessEndpointTests : WebTestKit
     [InlineData("GET", "/monitor/ready", true, "ready\n")]
     [InlineData("HEAD", "/ready", true, "")]
     [InlineData("HEAD", "/ready", false, "")]
-    [InlineData("GET", "/ready", false, "The seed can't write its journal; its log has the reason.\n")]
+    [InlineData("GET", "/ready", false, "The seed cannot write to its journal. See the seed log for details.\n")]
     public async Task Reports_readiness_without_authentication(string method, string path, bool isWritable, string expectedBody)
     {
         SetAutoPilot(new DelegateAutoPilot((sender, message) =>

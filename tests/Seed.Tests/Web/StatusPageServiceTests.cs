@@ -30,7 +30,7 @@ public sealed class StatusPageServiceTests : WebTestKit
     public async Task Shows_component_states_anonymously_without_exposing_node_details()
     {
         var html = await WaitForContentAsync(
-            "status", text => text.Contains("Orders &amp; bills is down. All else works", StringComparison.Ordinal));
+            "status", text => text.Contains("Orders &amp; bills is down. All other systems operational", StringComparison.Ordinal));
         var json = await Http.GetStringAsync(GetUrl("status.json"));
         var feed = await Http.GetStringAsync(GetUrl("status.atom"));
         Assert.All([html, json, feed], text => Assert.DoesNotContain("secret", text, StringComparison.OrdinalIgnoreCase));
@@ -47,9 +47,9 @@ public sealed class StatusPageServiceTests : WebTestKit
         var store = StatusIncidents.OpenStore(Folder);
         var now = DateTimeOffset.UtcNow;
         var opened = store.Update(incidents => incidents.Open(
-            new(0, "Orders take long", ["Orders & bills"], "", now, null, null, [new(now, "We look <i>into</i> it.", "ann")]), now));
+            new(0, "Orders are slow", ["Orders & bills"], "", now, null, null, [new(now, "We are <i>investigating</i>.", "ann")]), now));
         var html = await WaitForContentAsync(
-            "status", text => text.Contains("We look &lt;i&gt;into&lt;/i&gt; it.", StringComparison.Ordinal));
+            "status", text => text.Contains("We are &lt;i&gt;investigating&lt;/i&gt;.", StringComparison.Ordinal));
         Assert.DoesNotContain("ann", html, StringComparison.Ordinal);
 
         store.Update(incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
@@ -62,13 +62,13 @@ public sealed class StatusPageServiceTests : WebTestKit
     public async Task Operators_can_open_update_and_resolve_an_incident_through_the_API()
     {
         SignIn(isOperator: true);
-        Assert.Equal("open", await PostIncidentAsync("", new { title = "Slow", text = "We look into it." }));
+        Assert.Equal("open", await PostIncidentAsync("", new { title = "Slow", text = "We are investigating." }));
         Assert.Equal("open", await PostIncidentAsync("/1/update", new { text = "A disk is full." }));
-        Assert.Equal("over", await PostIncidentAsync("/1/end", new { text = "It is over." }));
-        await WaitForContentAsync("status.json", text => text.Contains("It is over.", StringComparison.Ordinal));
+        Assert.Equal("over", await PostIncidentAsync("/1/end", new { text = "This incident has been resolved." }));
+        await WaitForContentAsync("status.json", text => text.Contains("This incident has been resolved.", StringComparison.Ordinal));
         foreach (var (path, body) in new (string, object)[]
         {
-            ("/1/update", new { text = "It ended already." }), ("/77/end", new { text = "" }), ("/1/end", new { text = 5 }),
+            ("/1/update", new { text = "Update after resolution." }), ("/77/end", new { text = "" }), ("/1/end", new { text = 5 }),
         })
         {
             using var rejected = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), body);
@@ -88,12 +88,13 @@ public sealed class StatusPageServiceTests : WebTestKit
     {
         SignIn(isOperator: true);
         using var invalid = await Http.PostAsJsonAsync(
-            GetUrl("api/v1/incidents"), new { title = "Slow", text = "We look into it.", services = new[] { "Mail" } });
+            GetUrl("api/v1/incidents"), new { title = "Slow", text = "We are investigating.", services = new[] { "Mail" } });
         Assert.Equal(HttpStatusCode.BadRequest, invalid.StatusCode);
         using var opened = await Http.PostAsJsonAsync(
-            GetUrl("api/v1/incidents"), new { title = "Slow", text = "We look into it.", services = new[] { "Website" }, alert = "a1" });
+            GetUrl("api/v1/incidents"),
+            new { title = "Slow", text = "We are investigating.", services = new[] { "Website" }, alert = "a1" });
         Assert.Equal(HttpStatusCode.OK, opened.StatusCode);
-        await WaitForContentAsync("status.json", text => text.Contains("It is over.", StringComparison.Ordinal));
+        await WaitForContentAsync("status.json", text => text.Contains("This incident has been resolved.", StringComparison.Ordinal));
     }
 
     /// <summary>Polls until the response matches, because the status page refreshes only every two seconds.</summary>

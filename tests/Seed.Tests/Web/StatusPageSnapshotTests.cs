@@ -61,7 +61,7 @@ public sealed class StatusPageSnapshotTests
     {
         var (store, _) = OpenIncident(CreateMaintenance("2026-11-12T06:00+01:00", "New disks", "The shop stays open."))
             .Resolve(1, new IncidentUpdate(At("2026-11-09T06:00+01:00"), "", "ann"));
-        Assert.Contains("maintenance, called off<", RenderHtml(store, EmptyHistory), StringComparison.Ordinal);
+        Assert.Contains("maintenance, canceled<", RenderHtml(store, EmptyHistory), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class StatusPageSnapshotTests
             new PlannedMaintenance { Name = "secret", Why = "secret", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "disks", Announcement = "New disks", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "kernels", Announcement = "New kernels", FromMs = At(-1), ToMs = At(1) },
-            new PlannedMaintenance { Name = "over", Announcement = "There is no next one" },
+            new PlannedMaintenance { Name = "over", Announcement = "No upcoming window" },
         ]);
         Assert.Equal(
             [("New disks", IncidentPhase.Scheduled), ("New kernels", IncidentPhase.Open)],

@@ -52,7 +52,7 @@ public sealed class WebServerTests : WebTestKit
         await _router.GracefulStop(TimeSpan.FromSeconds(30));
         using var response = await Http.GetAsync(GetUrl($"/api/v1/nodes/{NodeName}"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
-        Assert.Contains("drained", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("draining", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -75,12 +75,12 @@ public sealed class WebServerTests : WebTestKit
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
         using var repeated = await Http.PostAsync(GetUrl("/signin"), new FormUrlEncodedContent([new("k", "link")]));
         Assert.Equal(HttpStatusCode.Forbidden, repeated.StatusCode);
-        Assert.Contains("signed in already, as viewer", await repeated.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("already signed in with the viewer role", await repeated.Content.ReadAsStringAsync(), StringComparison.Ordinal);
 
         using var otherClient = new HttpClient();
         using var reused = await otherClient.PostAsync(GetUrl("/signin"), new FormUrlEncodedContent([new("k", "link")]));
         Assert.Equal(HttpStatusCode.Forbidden, reused.StatusCode);
-        Assert.Contains("prints another one", await reused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("To get a new link", await reused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
