@@ -66,13 +66,13 @@ internal static class AutoRemediation
 
         return FindRemediation(alert, config, suppressions) switch
         {
-            { EndedMs: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} failed: it takes too long)",
-            { ExitCode: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} did not help)",
+            { EndedMs: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} failed: timed out)",
+            { ExitCode: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} did not resolve the alert)",
             { } remediation => $" ({remediation.Verb} of {remediation.Target} failed: {remediation.Outcome})",
             null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop =>
-                $" (no {config.ActionName} of {config.Target}: {stop.Word.Who} has stopped it)",
+                $" ({config.ActionName} of {config.Target} skipped: stopped by {stop.Word.Who})",
             null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) =>
-                $" (no {config.ActionName} of {config.Target}: the limit of {config.MaxAttemptsPerHour} an hour is reached)",
+                $" ({config.ActionName} of {config.Target} skipped: limit of {config.MaxAttemptsPerHour} per hour reached)",
             null => null,
         };
     }
@@ -96,7 +96,7 @@ internal static class AutoRemediation
         }
 
         var bootedMs = suppressions.BootTimes.GetValueOrDefault(GetHostNodeId(alert));
-        var boot = new MachineAction { Verb = "boot", Target = "the machine", Word = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
+        var boot = new MachineAction { Verb = "reboot", Target = "the node", Word = new() { TimeMs = bootedMs }, EndedMs = bootedMs };
         return bootedMs > 0 && IsEquivalent("start") && IsRecent(boot) ? boot : null;
 
         bool IsEquivalent(string command) =>

@@ -32,7 +32,7 @@ public sealed class AlertRemediationTests
         Assert.Empty(scenario.Notifications);
         scenario.Advance(10);
         Assert.Equal(["a1"], Assert.Single(scenario.Notifications).Alerts);
-        Assert.EndsWith(" (run of tidy did not help)", scenario.GetAlert("a1").Text);
+        Assert.EndsWith(" (run of tidy did not resolve the alert)", scenario.GetAlert("a1").Text);
         Assert.Single(GetRemediations(scenario));
     }
 
@@ -51,7 +51,7 @@ public sealed class AlertRemediationTests
         Assert.Empty(scenario.Notifications);
         scenario.Advance(20);
         Assert.Single(scenario.Notifications);
-        Assert.EndsWith(" (run of tidy failed: it takes too long)", scenario.GetAlert("a1").Text);
+        Assert.EndsWith(" (run of tidy failed: timed out)", scenario.GetAlert("a1").Text);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class AlertRemediationTests
 
         Assert.Equal(["a1", "a2"], GetRemediations(scenario).Select(r => r.Alert));
         Assert.Contains(scenario.Notifications, p => p.Alerts.Contains("a3"));
-        Assert.EndsWith(" (no run of tidy: the limit of 2 an hour is reached)", scenario.GetAlert("a4").Text);
+        Assert.EndsWith(" (run of tidy skipped: limit of 2 per hour reached)", scenario.GetAlert("a4").Text);
         scenario.SetDiskUsage("a", 0.5).Advance(3600, stepMs: 1000).SetDiskUsage("a", 0.95).Advance(5);
         Assert.Equal(3, GetRemediations(scenario).Count);
     }
@@ -80,6 +80,24 @@ public sealed class AlertRemediationTests
         Assert.Empty(scenario.Notifications);
         scenario.CompleteRemediation().Advance(40);
         Assert.Single(scenario.Notifications);
+    }
+
+    [Fact]
+    public void Annotation_from_an_earlier_release_does_not_repeat_the_remediation_or_the_notification()
+    {
+        const string Annotation = " (restart of nginx.service did not resolve the alert)";
+        var scenario = AlertScenario.WithOpsRoute(RestartRule).AddNodes("a").Advance(2)
+            .SetCheckState("shop", AvailabilityDown, node: "a").Advance(3).CompleteRemediation().Advance(70);
+        Assert.Single(scenario.Notifications);
+        const string LegacyText = "shop is down: refused (restart of nginx.service did not help)";
+        scenario.Lifecycle.Emit(
+            new AlertChanged { Id = "a1", TimeMs = scenario.WallMs, State = AlertState.Firing, Text = LegacyText }, scenario.Now);
+
+        scenario.Restart(TimeSpan.FromSeconds(5), snapshot: true).SetCheckState("shop", AvailabilityDown, node: "a").Advance(120);
+
+        Assert.Single(GetRemediations(scenario));
+        Assert.Single(scenario.Notifications);
+        Assert.Equal(LegacyText + Annotation, scenario.GetAlert("a1").Text);
     }
 
     [Fact]
@@ -107,7 +125,7 @@ public sealed class AlertRemediationTests
         var scenario = AlertScenario.WithOpsRoute("rules.web { service = down, repair = restart nginx.service }").AddNodes("a").Advance(2);
         scenario.RecordOperatorAction("a", "stop", "nginx").SetCheckState("shop", AvailabilityDown, node: "a").Advance(3);
         Assert.Empty(GetRemediations(scenario));
-        Assert.EndsWith(" (no restart of nginx.service: ann has stopped it)", scenario.GetAlert("a1").Text);
+        Assert.EndsWith(" (restart of nginx.service skipped: stopped by ann)", scenario.GetAlert("a1").Text);
         Assert.Single(scenario.Notifications);
 
         scenario.RecordOperatorAction("a", "start", "nginx.service").SetCheckState("shop", AvailabilityUp, node: "a").Advance(61);
@@ -129,13 +147,13 @@ public sealed class AlertRemediationTests
         scenario.Restart(TimeSpan.FromSeconds(5), snapshot).SetCheckState("shop", AvailabilityDown, node: "a").Advance(3);
         Assert.DoesNotContain(scenario.EngineState.AuditLog, d => d.Action.Verb == "stop");
         Assert.Empty(GetRemediations(scenario));
-        Assert.EndsWith("ann has stopped it)", scenario.GetAlert("a1").Text);
+        Assert.EndsWith("skipped: stopped by ann)", scenario.GetAlert("a1").Text);
     }
 
     [Theory]
-    [InlineData("start", " (start of nginx did not help)")]
-    [InlineData("restart", " (restart of nginx did not help)")]
-    [InlineData("boot", " (boot of the machine did not help)")]
+    [InlineData("start", " (start of nginx did not resolve the alert)")]
+    [InlineData("restart", " (restart of nginx did not resolve the alert)")]
+    [InlineData("boot", " (reboot of the node did not resolve the alert)")]
     public void Recent_start_restart_or_boot_counts_as_the_remediation(string command, string expectedSuffix)
     {
         var scenario = AlertScenario.WithOpsRoute(RestartRule).AddNodes("a").Advance(2);
