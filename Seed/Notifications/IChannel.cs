@@ -9,8 +9,14 @@ namespace ClusterMonitor.Seed.Notifications;
 /// </summary>
 internal interface IChannel
 {
-    /// <summary>A human-readable description of the destination. Must not contain secrets.</summary>
+    /// <summary>
+    /// A human-readable description of the destination. Must not contain secrets. Stored message IDs are prefixed with this text, so a
+    /// channel that returns message IDs must keep the previous wording in <see cref="LegacyDestination"/>.
+    /// </summary>
     string Destination { get; }
+
+    /// <summary>The destination text in message IDs stored by earlier releases, or null if there is no such text to accept.</summary>
+    string? LegacyDestination => null;
 
     /// <summary>Whether the channel applies <c>timeout</c> to each step itself, in which case no overall timeout is enforced.</summary>
     bool HandlesTimeouts => false;

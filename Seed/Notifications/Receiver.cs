@@ -11,6 +11,7 @@ namespace ClusterMonitor.Seed.Notifications;
 internal sealed record Receiver(string Name, string Definition, IChannel Channel, TimeSpan SendTimeout)
 {
     private const int MaxReasonLength = 300;
+    private const string MessageIdSeparator = ": ";
     private static readonly TimeSpan LateThreshold = TimeSpan.FromMinutes(5);
 
     public ImmutableArray<string> SecretFiles { get; init; } = [];
@@ -27,13 +28,12 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         using var timeout = new CancellationTokenSource(SendTimeout, dependencies.Clock);
 
         // A message ID is only valid at the destination that issued it, and the receiver may have been reconfigured since.
-        var destinationPrefix = $"{Channel.Destination}: ";
         var outgoing = notification with
         {
             IsLate = dependencies.Clock.GetUtcNow() - notification.Timestamp > LateThreshold,
-            FirstMessageId = notification.FirstMessageId.StartsWith(destinationPrefix, StringComparison.Ordinal)
-                ? notification.FirstMessageId[destinationPrefix.Length..]
-                : "",
+            FirstMessageId = ParseMessageId(notification.FirstMessageId, Channel.Destination)
+                ?? ParseMessageId(notification.FirstMessageId, Channel.LegacyDestination)
+                ?? "",
         };
         DeliveryResult delivery;
         try
@@ -54,7 +54,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         return delivery with
         {
             Reason = TextSanitizer.ToSingleLine(redactor.Scrub(reason), MaxReasonLength),
-            MessageId = delivery.MessageId.Length == 0 ? "" : destinationPrefix + delivery.MessageId,
+            MessageId = delivery.MessageId.Length == 0 ? "" : Channel.Destination + MessageIdSeparator + delivery.MessageId,
         };
     }
 
@@ -65,4 +65,10 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         SocketException or AuthenticationException or IOException or SecretException or HttpRequestException => e.Message,
         _ => $"{e.GetType().Name}: {e.Message}",
     };
+
+    /// <summary>Returns the service's message ID, or null if the stored ID was not issued by the given destination.</summary>
+    private static string? ParseMessageId(string storedId, string? destination) =>
+        destination is not null && storedId.StartsWith(destination + MessageIdSeparator, StringComparison.Ordinal)
+            ? storedId[(destination.Length + MessageIdSeparator.Length)..]
+            : null;
 }

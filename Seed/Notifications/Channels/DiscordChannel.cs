@@ -23,7 +23,9 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
         BacksOffOnNotFound = true,
     };
 
-    public string Destination => $"Discord by {Address.DisplayText}";
+    public string Destination => $"Discord via {Address.DisplayText}";
+
+    public string LegacyDestination => $"Discord by {Address.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
         new DiscordChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);

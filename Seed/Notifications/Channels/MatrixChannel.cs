@@ -23,7 +23,9 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
         ErrorMessagePath = "error",
     };
 
-    public string Destination => $"Matrix room {Room} by {Server.DisplayText}";
+    public string Destination => $"Matrix room {Room} via {Server.DisplayText}";
+
+    public string LegacyDestination => $"Matrix room {Room} by {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new MatrixChannel(
         fields.GetUrl("url"),

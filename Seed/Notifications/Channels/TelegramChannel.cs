@@ -30,7 +30,9 @@ internal sealed partial record TelegramChannel(
         ErrorMessagePath = "description",
     };
 
-    public string Destination => $"Telegram chat {Chat} by {Server.DisplayText}";
+    public string Destination => $"Telegram chat {Chat} via {Server.DisplayText}";
+
+    public string LegacyDestination => $"Telegram chat {Chat} by {Server.DisplayText}";
 
     public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new TelegramChannel(
         fields.GetUrl("url", DefaultApiUrl),

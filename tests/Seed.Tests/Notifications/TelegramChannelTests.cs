@@ -24,7 +24,7 @@ public sealed class TelegramChannelTests
     public async Task Does_not_reply_to_a_message_from_another_chat()
     {
         await using var telegram = new FakeTelegramServer();
-        var otherChatMessageId = "Telegram chat -5 by https://api.telegram.org: 41";
+        var otherChatMessageId = "Telegram chat -5 via https://api.telegram.org: 41";
 
         await NotificationTestData.ParseReceiver(telegram.ReceiverConfig, Dependencies)
             .TrySendAsync(NotificationTestData.Create() with { FirstMessageId = otherChatMessageId }, Dependencies);
