@@ -15,7 +15,7 @@ internal static class NotificationBuilder
         {
             NotificationKind.Resolved => "resolved",
             NotificationKind.Reminder => "still " + severity.Word(),
-            NotificationKind.Escalation => "unacknowledged, " + severity.Word(),
+            NotificationKind.Escalation => "unacknowledged " + severity.Word(),
             _ => severity.Word(),
         };
         if (alerts is [var single])
@@ -28,14 +28,10 @@ internal static class NotificationBuilder
         var nodeList = string.Join(", ", nodes.Take(MaxListedNodes))
             + (nodes.Count > MaxListedNodes ? $" and {nodes.Count - MaxListedNodes} more" : "");
         var summary = rules is [var rule] ? rule : $"{alerts.Count} alerts";
-        if (kind == NotificationKind.Resolved)
-        {
-            summary = rules is [var ruleName] ? $"{ruleName}" : $"{alerts.Count} alerts";
-        }
-
+        var firingCount = kind != NotificationKind.Resolved && rules.Count == 1 ? $" ({alerts.Count} firing)" : "";
         var subjectKind = alerts.All(a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal)) ? "checks" : "nodes";
         return nodes.Count == 1
-            ? $"{prefix}: {summary} on {nodeList}{(kind == NotificationKind.Resolved ? "" : $" ({alerts.Count} firing)")}"
+            ? $"{prefix}: {summary} on {nodeList}{firingCount}"
             : $"{prefix}: {summary} on {nodes.Count} {subjectKind}: {nodeList}";
     }
 

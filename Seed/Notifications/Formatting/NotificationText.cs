@@ -27,7 +27,12 @@ internal static class NotificationText
     public static string FormatTitle(Notification notification)
     {
         var title = TextSanitizer.ToSingleLine(notification.Title, MaxSubjectLength);
-        var prefix = $"{FormatPrefix(notification)}: ";
+
+        // An escalation that was queued by an earlier release keeps its stored title.
+        var legacyPrefix = $"unanswered, {FormatSeverity(notification.Severity)}: ";
+        var prefix = notification.Kind == NotificationKind.Escalation && title.StartsWith(legacyPrefix, StringComparison.OrdinalIgnoreCase)
+            ? legacyPrefix
+            : $"{FormatPrefix(notification)}: ";
         return title.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) ? title[prefix.Length..] : title;
     }
 

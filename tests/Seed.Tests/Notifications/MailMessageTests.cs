@@ -106,7 +106,8 @@ public sealed class MailMessageTests
     [InlineData(NotificationKind.Firing, "critical: node-unreachable on 3 nodes", "CRITICAL: node-unreachable on 3 nodes")]
     [InlineData(NotificationKind.Resolved, "resolved: web-1 is back", "RESOLVED: web-1 is back")]
     [InlineData(NotificationKind.Reminder, "still critical: web-1", "STILL CRITICAL: web-1")]
-    [InlineData(NotificationKind.Escalation, "unanswered, critical: web-1", "UNANSWERED, CRITICAL: web-1")]
+    [InlineData(NotificationKind.Escalation, "unacknowledged critical: web-1", "UNACKNOWLEDGED CRITICAL: web-1")]
+    [InlineData(NotificationKind.Escalation, "unanswered, critical: web-1", "UNACKNOWLEDGED CRITICAL: web-1")] // Earlier releases.
     public void Subject_does_not_repeat_a_status_prefix_that_is_already_in_the_title(object kind, string title, string subject) =>
         Assert.Equal(subject, NotificationText.FormatSubject(NotificationTestData.Create(kind: (NotificationKind)kind, title: title)));
 
