@@ -106,7 +106,7 @@ def main():
     with Cluster() as c:
         port, settings = free_port(), os.path.join(c.dir, "pages.conf")
         with open(settings, "w") as f:
-            f.write('monitor.seed.web { port = %d, public { enabled = on, groups { Shop { Website = "rack=r1", Orders = "rack=r2" } } } }' % port)
+            f.write('monitor.seed.web { port = %d, status-page { enabled = on, groups { Shop { Website = "rack=r1", Orders = "rack=r2" } } } }' % port)
         seed = c.seed("--no-agent", "--config", settings)
         c.load("--nodes", str(nodes), "--metrics", "120", "--seconds", "900", "--probe")
         until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 400, 5)

@@ -52,7 +52,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         var end = duration > TimeSpan.FromDays(1) ? ("for", Duration) : ("to", FormatTime(from.Add(duration)));
         (string Key, string Value)[] fields =
         [
-            ("from", FormatTime(from)), end, ("zone", Zone), ("why", OperatorText.Truncate(Reason)),
+            ("from", FormatTime(from)), end, ("zone", Zone), ("reason", OperatorText.Truncate(Reason)),
             ("public", OperatorText.Truncate(Announcement)),
         ];
         var origin = new HoconOrigin("", 0, 0);
@@ -80,7 +80,9 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         return new KeepMaintenance
         {
             Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"),
-            Maintenance = block.ToHocon(),
+
+            // Older seeds accept only the legacy keys.
+            Maintenance = LegacyKeys.RulesFile.Downgrade(block, ["maintenance", name]).ToHocon(),
             Who = user,
         };
 

@@ -78,13 +78,24 @@ internal static class CheckTables
     public static string FormatTarget(ServiceInfo check) =>
         check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
 
+    /// <summary>Returns the display name of a location's result. The names must match <c>resultLabels</c> in services.js.</summary>
+    public static string FormatResult(PlaceSays result) => result switch
+    {
+        PlaceSays.Good => "OK",
+        PlaceSays.Doubtful => "retrying",
+        PlaceSays.Bad => "failed",
+        PlaceSays.Slow => "slow",
+        PlaceSays.NotDone => "skipped",
+        _ => "pending",
+    };
+
     public static void WriteLocations(ProgramContext context, IEnumerable<PlaceSeen> locations)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = locations.Select(p => new[]
         {
             p.Node,
-            p.Says.Word(),
+            FormatResult(p.Says),
             FormatLatency(p.Last?.Phases?.DnsUs ?? 0, buffer).ToString(),
             FormatLatency(p.Last?.Phases?.ConnectUs ?? 0, buffer).ToString(),
             FormatLatency(p.Last?.Phases?.TlsUs ?? 0, buffer).ToString(),

@@ -111,7 +111,7 @@ public sealed class ProgramRunner
     private ParseResult Parse(IReadOnlyList<string> args)
     {
         HelpCommands.AddTo(_root, _context, _examples);
-        return _root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        return _root.Parse(LegacyCommandLine.Upgrade(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
     }
 
     private int ReportUsageError(string error)

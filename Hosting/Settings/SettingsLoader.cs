@@ -51,7 +51,7 @@ public static class SettingsLoader
         var file = overrides.Find(ConfigKey) is HoconScalar { Text.Length: > 0 } path ? path : null;
         try
         {
-            var root = file is null ? Reference : HoconFile.ReadChecked(file.Text, environment.GetValueOrDefault, Reference, beforeRead);
+            var root = file is null ? Reference : ReadFile(file.Text, environment, beforeRead);
             ValidateTopLevelKeys(root);
             ValidateObject(root, Reference, []);
             warnings.AddRange(
@@ -66,6 +66,10 @@ public static class SettingsLoader
             throw new UserError(e.Message + sourceHint, e) { ExitCode = ExitCodes.Usage };
         }
     }
+
+    private static HoconObject ReadFile(string path, IReadOnlyDictionary<string, string> environment, Action<string>? beforeRead) =>
+        LegacyKeys.Settings.Upgrade(
+            HoconFile.ReadChecked(path, environment.GetValueOrDefault, LegacyKeys.Settings.AddLegacyNames(Reference), beforeRead), Reference);
 
     /// <summary>
     /// Returns a warning if a number without a unit, which is read as milliseconds or bytes, is less than 1% of the default value.
@@ -118,12 +122,16 @@ public static class SettingsLoader
         .Aggregate(value, (inner, name) => new HoconObject([new(name, inner)], value.Origin));
 
     /// <summary>Converts strings to a value of the type that the reference configuration defines for the key.</summary>
-    internal static HoconValue CreateValue(string key, IEnumerable<string> values, HoconOrigin origin) => Reference.Find(key) switch
-    {
-        HoconArray => new HoconArray([.. values.Select(t => CreateScalar(key, t, origin))], origin),
-        HoconObject => CreateMap(key, values, origin),
-        _ => CreateScalar(key, values.Single(), origin),
-    };
+    internal static HoconValue CreateValue(string key, IEnumerable<string> values, HoconOrigin origin) =>
+        CreateValue(key, Reference.Find(key), values, origin);
+
+    private static HoconValue CreateValue(string key, HoconValue? template, IEnumerable<string> values, HoconOrigin origin) =>
+        template switch
+        {
+            HoconArray => new HoconArray([.. values.Select(t => CreateScalar(key, t, origin))], origin),
+            HoconObject => CreateMap(key, values, origin),
+            _ => CreateScalar(key, values.Single(), origin),
+        };
 
     /// <summary>
     /// Rejects values that start with a curly quote. Shells and unit files recognize only straight quotes, so curly quotes pasted from a
@@ -156,7 +164,8 @@ public static class SettingsLoader
 
     private static HoconObject FromEnvironment(IReadOnlyDictionary<string, string> environment, List<string> warnings)
     {
-        var keys = GetKeys().ToDictionary(GetEnvironmentVariableName, StringComparer.Ordinal);
+        var defaults = LegacyKeys.Settings.AddLegacyNames(Reference);
+        var keys = GetLeafKeys(defaults, []).ToDictionary(GetEnvironmentVariableName, StringComparer.Ordinal);
         var layer = HoconObject.Empty;
         foreach (var (name, text) in environment
             .Where(e => e.Key.StartsWith(EnvironmentPrefix, StringComparison.Ordinal))
@@ -166,18 +175,26 @@ public static class SettingsLoader
             {
                 var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name)
                     ? ObsoleteSettingWarning
-                    : $"does not match any setting{DidYouMean.FormatHint(name, keys.Keys)}";
+                    : $"does not match any setting{DidYouMean.FormatHint(name, GetKeys().Select(GetEnvironmentVariableName))}";
                 warnings.Add($"environment variable {name} {warning}");
                 continue;
             }
 
             var origin = new HoconOrigin($"environment variable {name}", 0, 0);
-            var isScalar = Reference.Find(key) is HoconScalar;
+            var template = defaults.Find(key);
+            var isScalar = template is HoconScalar;
             var values = isScalar ? [text] : text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-            layer = CreateTree(key, CreateValue(key, values, origin)).Over(layer);
+            layer = CreateTree(key, CreateValue(key, template, values, origin)).Over(layer);
         }
 
-        return layer;
+        try
+        {
+            return LegacyKeys.Settings.Upgrade(layer);
+        }
+        catch (HoconException e)
+        {
+            throw new UserError(e.Message, e) { ExitCode = ExitCodes.Usage };
+        }
     }
 
     /// <summary>

@@ -130,7 +130,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
             !r.IsLog && action.Verb != ActionNames.Log && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
         {
             throw new IOException(
-                $"another action by {conflicting.Who} is in progress on this target: {conflicting.Verb} {conflicting.Target}");
+                $"another action by {conflicting.Who} is in progress on this target: "
+                    + $"{ActionVerbs.ToName(conflicting.Verb)} {conflicting.Target}");
         }
 
         if (activeRuns.Count >= MaxConcurrentRuns)

@@ -23,7 +23,7 @@ internal static class IncidentCommand
     {
         var title = new Argument<string>("TITLE") { Description = "Single-line public title" };
         var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public description", Required = true };
-        var components = new Option<string[]>("--service")
+        var components = new Option<string[]>("--component")
         {
             HelpName = "NAME",
             Description = "Affected status page component (repeatable)",

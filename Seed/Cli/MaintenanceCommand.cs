@@ -28,7 +28,7 @@ internal static class MaintenanceCommand
                 result.AddError($"invalid value \"{token.Value}\" for {duration.Name}: {error}");
             }
         });
-        var reason = CreateStringOption("--why", "TEXT", "Reason to display with the node");
+        var reason = CreateStringOption("--reason", "TEXT", "Reason to display with the node");
         var every = CreateStringOption(
             "--every",
             "DAYS",

@@ -21,7 +21,7 @@ internal static class NotifyCommand
         {
             var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault)
                 .WithSettings(run.Settings);
-            if (run.Arguments.GetValue(name) == DeadMansSwitchConfig.Key)
+            if (IsHeartbeat(run, run.Arguments.GetValue(name)!))
             {
                 return await SendHeartbeatAsync(run, dependencies).ConfigureAwait(false);
             }
@@ -60,13 +60,18 @@ internal static class NotifyCommand
         await context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
     }
 
+    /// <summary>A receiver named <c>heartbeat</c> takes precedence, because the name is not reserved.</summary>
+    private static bool IsHeartbeat(ProgramRun run, string name) => name == LegacyKeys.Heartbeat
+        || (name == DeadMansSwitchConfig.Key && ReadRulesFile(run).Find(["receivers", name]) is not HoconObject);
+
+    private static HoconObject ReadRulesFile(ProgramRun run) => run.GetRulesFilePath() is var path && File.Exists(path)
+        ? LegacyKeys.RulesFile.Upgrade(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault))
+        : HoconObject.Empty;
+
     private static async Task<int> SendHeartbeatAsync(ProgramRun run, ChannelDependencies dependencies)
     {
         var file = run.GetRulesFilePath();
-        var config = File.Exists(file)
-            ? DeadMansSwitchConfig.Read(
-                HoconFile.Read(file, run.Context.Environment.GetValueOrDefault).Find([DeadMansSwitchConfig.Key]), dependencies)
-            : null;
+        var config = DeadMansSwitchConfig.Read(ReadRulesFile(run).Find([DeadMansSwitchConfig.Key]), dependencies);
         if (config is null)
         {
             throw new UserError($"{DeadMansSwitchConfig.Key} is not configured in {file}; see docs/ALERTS.md");
@@ -86,8 +91,7 @@ internal static class NotifyCommand
             throw new UserError($"no receivers configured: {path} does not exist; see docs/RECEIVERS.md");
         }
 
-        var receivers = ReceiverSet.Read(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault).Find(["receivers"]), dependencies)
-            .ByName;
+        var receivers = ReceiverSet.Read(ReadRulesFile(run).Find(["receivers"]), dependencies).ByName;
         return receivers.GetValueOrDefault(name) ?? throw new UserError(receivers.IsEmpty
             ? $"no receivers configured in {path}; see docs/RECEIVERS.md"
             : $"receiver {name} not found in {path}; available receivers: "

@@ -17,7 +17,8 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         string BuildText()
         {
             EnsureNameAvailable(section, name);
-            return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} {{\n{FormatIndented(block)}}}\n";
+            var fields = FormatIndented(LegacyKeys.RulesFile.Upgrade(block, [section, name]));
+            return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} {{\n{fields}}}\n";
         }
     }
 

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Notifications;
 /// <summary>Configures the heartbeat sent to an external monitoring service, which raises an alert when the heartbeats stop.</summary>
 internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, TlsTrust Tls, ChannelDependencies Dependencies)
 {
-    public const string Key = "sign-of-life";
+    public const string Key = "heartbeat";
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 

@@ -42,6 +42,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
             throw new HoconException(block.Origin, $"invalid receiver name \"{name}\": must be {NodeName.Hint}");
         }
 
+        block = LegacyKeys.RulesFile.Upgrade(block, ["receivers", name]);
         var fields = new ReceiverFields(name, block) { UnsavedSecrets = dependencies.UnsavedSecrets };
         var type = fields.GetString(TypeKey);
         if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))

@@ -9,7 +9,7 @@ internal static class AckCommand
         var command = runner.Root.AddCommand("ack", "Acknowledge an alert to stop repeat notifications and escalation");
         var id = new Argument<string>("ID") { Description = "Alert ID (a17) or alert group ID (i3)" };
         var reason = new Option<string>(
-            "--why")
+            "--reason")
         { HelpName = "TEXT", Description = "Reason to show with the acknowledgement", DefaultValueFactory = _ => "" };
         var undo = new Option<bool>("--undo") { Description = "Remove the acknowledgement" };
         command.Add(id, reason, undo);

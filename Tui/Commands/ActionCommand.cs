@@ -7,11 +7,11 @@ internal static class ActionCommand
 {
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("do", "Run an allowed action on a node, or list the allowed actions");
+        var command = runner.Root.AddCommand("action", "Run an allowed action on a node, or list the allowed actions");
         var node = new Argument<string>("NODE") { Description = "Node name" };
         var action = new Argument<string?>("ACTION")
         {
-            Description = "restart, start, stop or log (unit or container), run (predefined command), or end (process)",
+            Description = "restart, start, stop or log (unit or container), run (predefined command), or kill (process)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var target = new Argument<string?>("TARGET")
@@ -20,20 +20,20 @@ internal static class ActionCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var skipConfirmation = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt" };
-        var reason = new Option<string>("--why") { HelpName = "TEXT", Description = "Reason to record in the audit log" };
+        var reason = new Option<string>("--reason") { HelpName = "TEXT", Description = "Reason to record in the audit log" };
         var alert = new Option<string>("--alert") { HelpName = "ID", Description = "ID of the related alert, such as a17" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow the log output (log only)" };
         var lines = new Option<int>(
             "--lines", "-n")
         { HelpName = "COUNT", Description = "Number of previous lines to show (log only) [default: 200]" };
-        var grep = new Option<string>("--with") { HelpName = "TEXT", Description = "Show only lines that contain TEXT (log only)" };
+        var grep = new Option<string>("--grep") { HelpName = "TEXT", Description = "Show only lines that contain TEXT (log only)" };
         command.Add(node, action, target, skipConfirmation, reason, alert, follow, lines, grep);
         command.SetHandler(async run =>
         {
             var actionRequest = new DoAction
             {
                 Node = run.Arguments.GetValue(node) ?? "",
-                Verb = run.Arguments.GetValue(action) ?? "",
+                Verb = ActionVerbs.FromName(run.Arguments.GetValue(action) ?? ""),
                 Target = run.Arguments.GetValue(target) ?? "",
                 Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
                 Why = run.Arguments.GetValue(reason) ?? "",
@@ -53,11 +53,11 @@ internal static class ActionCommand
             if (actionRequest.Target.Length == 0)
             {
                 throw new UsageError(
-                    $"{actionRequest.Verb} requires a target; "
+                    $"{ActionVerbs.ToName(actionRequest.Verb)} requires a target; "
                         + $"run `Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
             }
 
-            if (actionRequest.Verb == "end")
+            if (actionRequest.Verb == ActionVerbs.Kill)
             {
                 actionRequest.StartedMs = (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).StartedMs;
             }
@@ -83,7 +83,9 @@ internal static class ActionCommand
         }
 
         ReportTables.Write(
-            run.Context, ["ACTION", "TARGET", "STATE"], [.. allowed.Actions.Select(a => new[] { a.Verb, a.Target, a.State })]);
+            run.Context,
+            ["ACTION", "TARGET", "STATE"],
+            [.. allowed.Actions.Select(a => new[] { ActionVerbs.ToName(a.Verb), a.Target, a.State })]);
     }
 
     private static Task<ActionsAllowed> GetAllowedActionsAsync(SeedLink link, DoAction actionRequest) =>
@@ -103,12 +105,12 @@ internal static class ActionCommand
             throw new UsageError("cannot prompt for confirmation because standard input is not a terminal; use --yes");
         }
 
-        var state = actionRequest.Verb == "end"
+        var state = actionRequest.Verb == ActionVerbs.Kill
             ? (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).Name
             : (await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false))
                 .Actions.FirstOrDefault(a => ActionSession.Matches(actionRequest, a))?.State ?? "not allowed";
-        run.Context.Error.Write(
-            ControlCharEscaper.Escape($"{actionRequest.Verb} {actionRequest.Target} ({state}) on {actionRequest.Node}? [y/N] "));
+        var name = ActionVerbs.ToName(actionRequest.Verb);
+        run.Context.Error.Write(ControlCharEscaper.Escape($"{name} {actionRequest.Target} ({state}) on {actionRequest.Node}? [y/N] "));
         return run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
     }
 

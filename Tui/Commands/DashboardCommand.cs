@@ -19,7 +19,7 @@ internal static class DashboardCommand
             "Glyph set: auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(Appearance.GlyphTiers));
         runner.Root.AddOption(
             "--theme", "monitor.dashboard.theme", "NAME",
-            "Color theme: auto, dark, light, contrast, colour-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);
+            "Color theme: auto, dark, light, contrast, color-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);
         runner.Root.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Disable mouse input");
         runner.Root.SetHandler(run => RunAsync(run, JoinedSeed.ResolveAddress(run.Settings)));
     }
@@ -70,7 +70,7 @@ internal static class DashboardCommand
         return new()
         {
             Themes = themes,
-            Theme = run.Settings.GetChoice("monitor.dashboard.theme", [.. themes.Names]),
+            Theme = themes.GetConfiguredName(run.Settings),
             Preferences = run.Settings.GetBoolean("monitor.dashboard.remember")
                 ? PreferencesFile.Locate(run.Context.Environment.GetValueOrDefault)
                 : null,

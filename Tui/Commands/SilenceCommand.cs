@@ -20,7 +20,7 @@ internal static class SilenceCommand
         { HelpName = "DURATION", Description = "Silence duration, for example 30m, 2h or 1d" };
         durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
         var reason = new Option<string>(
-            "--why")
+            "--reason")
         { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
         var end = new Option<bool>("--end") { Description = "Expire the silence with the specified ID" };
         command.Add(id, rule, node, labels, durationOption, reason, end);

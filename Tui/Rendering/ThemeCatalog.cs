@@ -9,13 +9,16 @@ internal sealed class ThemeCatalog
     public const string Auto = "auto";
 
     private const string ConfigKey = "monitor.dashboard.themes";
+    private const string ThemeKey = "monitor.dashboard.theme";
+    private const string ColorBlind = "color-blind";
+    private const string LegacyColorBlind = "colour-blind";
 
     private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes =
         ImmutableSortedDictionary<string, ThemeColors>.Empty
             .Add("dark", ThemeColors.Dark)
             .Add("light", ThemeColors.Light)
             .Add("contrast", ThemeColors.HighContrast)
-            .Add("colour-blind", ThemeColors.ColorBlind);
+            .Add(ColorBlind, ThemeColors.ColorBlind);
 
     private static readonly (string Name, Func<ThemeColors, uint, ThemeColors> Set)[] Roles =
     [
@@ -55,7 +58,17 @@ internal sealed class ThemeCatalog
     }
 
     public ThemeColors? Find(string name) =>
-        name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(name);
+        name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(ResolveName(name));
+
+    /// <exception cref="UserError">The configured theme does not exist.</exception>
+    public string GetConfiguredName(MonitorSettings settings) =>
+        ResolveName(settings.GetString(ThemeKey)) is var name && Names.Contains(name) ? name : settings.GetChoice(ThemeKey, [.. Names]);
+
+    /// <summary>Translates a legacy theme name, unless a custom theme has that name.</summary>
+    public string ResolveName(string name) => ResolveName(name, _themes);
+
+    private static string ResolveName(string name, ImmutableSortedDictionary<string, ThemeColors> themes) =>
+        name == LegacyColorBlind && !themes.ContainsKey(name) ? ColorBlind : name;
 
     /// <summary>
     /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c> with the background last. Colors 7 and 15 are white.
@@ -65,14 +78,14 @@ internal sealed class ThemeCatalog
     private static ThemeColors ParseTheme(string name, HoconObject config, ImmutableSortedDictionary<string, ThemeColors> themes)
     {
         var colors = ThemeColors.Dark;
-        if (config.TryGet("like", out var baseTheme))
+        if (config.TryGet("extends", out var baseTheme))
         {
-            colors = baseTheme is HoconScalar { Text: var baseName } && themes.TryGetValue(baseName, out var found)
+            colors = baseTheme is HoconScalar { Text: var baseName } && themes.TryGetValue(ResolveName(baseName, themes), out var found)
                 ? found
-                : throw CreateInvalidValueError(baseTheme, $"{name}.like", $"one of {string.Join(", ", themes.Keys)}");
+                : throw CreateInvalidValueError(baseTheme, $"{name}.extends", $"one of {string.Join(", ", themes.Keys)}");
         }
 
-        foreach (var (role, value) in config.Fields.Where(f => f.Key != "like"))
+        foreach (var (role, value) in config.Fields.Where(f => f.Key != "extends"))
         {
             colors = role switch
             {
@@ -81,7 +94,7 @@ internal sealed class ThemeCatalog
                 _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colors, ParseColor(value, $"{name}.{role}")),
                 _ => throw new UserError(
                     $"{value.Origin}: unknown theme key "
-                        + $"\"{role}\"{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "like"])}")
+                        + $"\"{role}\"{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "extends"])}")
                 {
                     ExitCode = ExitCodes.Usage,
                 },

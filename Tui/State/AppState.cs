@@ -247,7 +247,7 @@ internal sealed class AppState
         }
 
         Theme = new Theme(Theme.Depth, Theme.Tier, colors);
-        ThemeName = name;
+        ThemeName = Themes.ResolveName(name);
         Node.Charts = ChartDefinition.GetDefaults(Theme);
         return true;
     }

@@ -8,6 +8,19 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
     private const int MaxVisibleSuggestions = 8;
     private const int MaxHistoryLength = 100;
 
+    /// <summary>The command names of earlier releases, mapped to the current names. Legacy names are never suggested.</summary>
+    private static readonly Dictionary<string, string> LegacyNames = new(StringComparer.Ordinal)
+    {
+        ["act"] = "action",
+        ["add-a-machine"] = "add-node",
+        ["all-of-the-message"] = "ack-group",
+        ["by"] = "rank",
+        ["filter-a-log"] = "filter-log",
+        ["node-then"] = "node-history",
+        ["warn-me"] = "new-alert",
+        ["why-this-state"] = "state-details",
+    };
+
     private readonly Prompt _prompt = new(":", "enter a view or command; Tab to complete, Esc to cancel");
     private readonly List<string> _history = [];
     private List<Suggestion> _suggestions = [];
@@ -101,6 +114,7 @@ internal sealed class CommandLine(Func<AppState, IReadOnlyList<PaletteCommand>> 
         var (name, arguments) = Split(text);
         var available = getCommands(state);
         var command = available.FirstOrDefault(c => c.Name == name)
+            ?? available.FirstOrDefault(c => c.Name == LegacyNames.GetValueOrDefault(name))
             ?? (available.Where(c => c.Name.StartsWith(name, StringComparison.Ordinal)).ToArray() is [var only] ? only : null);
         if (command is null)
         {

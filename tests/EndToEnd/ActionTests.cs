@@ -78,7 +78,7 @@ public sealed class ActionTests : ChromiumTestBase
             """, proxy.Port);
 
         await AssertActionFailsAsync(
-            1, "action \"restart dbus\" is not allowed on this node; see monitor.agent.deeds.restart", "restart", "dbus");
+            1, "action \"restart dbus\" is not allowed on this node; see monitor.agent.actions.restart", "restart", "dbus");
         await AssertActionFailsAsync(5, "Unit gone.service not found", "restart", "gone");
         await AssertActionFailsAsync(1, "unit app@root.service not found on this node", "restart", "app@root");
         await AssertActionFailsAsync(1, "terminating process 1 is not allowed", "end", "1");

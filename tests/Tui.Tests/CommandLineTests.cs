@@ -24,6 +24,23 @@ public sealed class CommandLineTests : ViewTestBase
         Assert.Null(_state.Prompt);
     }
 
+    [Theory]
+    [InlineData("nodes", "warn-me", "new-alert")]
+    [InlineData("alerts", "all-of-the-message", "ack-group")]
+    [InlineData("alerts", "node-then", "node-history")]
+    [InlineData("alerts", "act", "action")]
+    [InlineData("top", "by", "rank")]
+    public void A_legacy_command_name_is_accepted_but_not_listed(string view, string legacy, string current)
+    {
+        RunCommand(view);
+        var names = PaletteCommands.GetAll(_state).Select(c => c.Name).ToList();
+        Assert.Contains(current, names);
+        Assert.DoesNotContain(legacy, names);
+
+        RunCommand(legacy);
+        Assert.Null(_state.Prompt);
+    }
+
     [Fact]
     public void The_silence_command_parses_target_duration_and_reason()
     {

@@ -71,6 +71,7 @@ public sealed class RemoteActionTests : WindowTestBase
         Type("jx");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
         Assert.Contains("process 774 (postgres, user postgres)", ScreenText);
+        Assert.Contains("Confirm kill?", ScreenText);
         Type("y");
         Respond(GetActiveRequest<ActionsQuery>(), SampleActions.Allowed);
         var command = GetActiveRequest<DoAction>();

@@ -19,7 +19,7 @@ public sealed class ThemeTests
     [InlineData("dark", 0x000000, 4.4)]
     [InlineData("light", 0xFFFFFF, 4.5)]
     [InlineData("contrast", 0x000000, 7)]
-    [InlineData("colour-blind", 0x000000, 4.4)]
+    [InlineData("color-blind", 0x000000, 4.4)]
     public void Text_colors_meet_the_minimum_contrast_against_backgrounds_and_tiles(string name, int background, double minContrast)
     {
         var c = ThemeCatalog.Default.Find(name)!;
@@ -53,7 +53,7 @@ public sealed class ThemeTests
     public void A_custom_theme_overrides_only_the_specified_colors_of_its_base()
     {
         var themes = ThemeCatalog.Read(
-            LoadSettings("mine { like = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
+            LoadSettings("mine { extends = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
         var custom = themes.Find("mine")!;
         Assert.Equal((Rgb.FromHex(0x010203), ThemeColors.Light.Bad, 2), (custom.Good, custom.Bad, custom.HeatSteps.Count));
         Assert.Contains("mine", themes.Names);
@@ -72,6 +72,19 @@ public sealed class ThemeTests
         var e = Assert.Throws<UserError>(() => ThemeCatalog.Read(LoadSettings(theme), _ => null));
         Assert.Contains(expectedError, e.Message, StringComparison.Ordinal);
         Assert.Contains("themes.conf", e.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Legacy_theme_names_are_accepted_but_not_listed()
+    {
+        var themes = ThemeCatalog.Read(LoadSettings("mine { like = colour-blind }"), _ => null);
+        Assert.Equal(ThemeColors.ColorBlind, themes.Find("mine"));
+        Assert.Equal(ThemeColors.ColorBlind, themes.Find("colour-blind"));
+        Assert.DoesNotContain("colour-blind", themes.Names);
+
+        var settings = SettingsLoader.Load(
+            new Dictionary<string, string> { ["MONITOR_DASHBOARD_THEME"] = "colour-blind" }, HoconObject.Empty);
+        Assert.Equal("color-blind", themes.GetConfiguredName(settings));
     }
 
     private static MonitorSettings LoadSettings(string themes)

@@ -8,8 +8,8 @@ internal static class ActionNames
     public const string Stop = "stop";
     public const string Log = "log";
 
-    /// <summary>Terminates a process.</summary>
-    public const string Kill = "end";
+    /// <summary>Terminates a process. The configuration key is <see cref="ActionVerbs.KillName"/>.</summary>
+    public const string Kill = ActionVerbs.Kill;
 
     /// <summary>Runs a command that is defined in the agent configuration.</summary>
     public const string Run = "run";

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Helper.Actions;
 /// <summary>The actions that are allowed on this node. By default, no actions are allowed.</summary>
 internal sealed record ActionPermissions
 {
-    public const string ConfigKey = "monitor.agent.deeds";
+    public const string ConfigKey = "monitor.agent.actions";
 
     /// <summary>The prefix that identifies a target as a container rather than a unit.</summary>
     public const string ContainerPrefix = "container:";
@@ -40,7 +40,7 @@ internal sealed record ActionPermissions
                     t => t.Key, t => t.Value[false].Select(NormalizeUnitName).ToImmutableArray()),
                 ContainerPatterns = targets.ToImmutableSortedDictionary(
                     t => t.Key, t => t.Value[true].Select(c => c[ContainerPrefix.Length..]).ToImmutableArray()),
-                CanKillProcesses = block.GetBoolean(ActionNames.Kill, defaultValue: false),
+                CanKillProcesses = block.GetBoolean(ActionVerbs.KillName, defaultValue: false),
                 Commands = ParseCommands(block.GetSection(ActionNames.Run)),
             };
             block.RejectUnknownKeys();

@@ -33,7 +33,7 @@ internal static partial class ProcessTerminator
     {
         if (!request.Permissions.CanKillProcesses)
         {
-            throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{ActionNames.Kill}");
+            throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{ActionVerbs.KillName}");
         }
 
         if (!int.TryParse(actionRequest.Target, NumberStyles.None, CultureInfo.InvariantCulture, out var pid) || pid <= 0)

@@ -14,13 +14,14 @@ internal sealed record RemediationConfig(string ActionName, string Target, long 
     /// <exception cref="HoconException">The remediation settings are invalid.</exception>
     public static RemediationConfig? Read(ConfigBlock fields)
     {
-        var waitMs = fields.ReadDurationMs("repair-wait", 60_000);
-        var maxAttempts = fields.GetInt32("repair-limit", 3, min: 1, max: 60);
-        return fields.GetOptionalString("repair") is not { } text ? null
+        var waitMs = fields.ReadDurationMs("remediate-wait", 60_000);
+        var maxAttempts = fields.GetInt32("remediate-limit", 3, min: 1, max: 60);
+        return fields.GetOptionalString("remediate") is not { } text ? null
             : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var actionName, var target]
                 && SupportedActions.Contains(actionName)
                 ? new RemediationConfig(actionName, target, waitMs, maxAttempts)
                 : throw fields.InvalidValueError(
-                    "repair", $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
+                    "remediate",
+                    $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
     }
 }

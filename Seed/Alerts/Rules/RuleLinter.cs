@@ -13,7 +13,8 @@ internal static class RuleLinter
     /// <summary>The keys that hold a duration in any block.</summary>
     private static readonly string[] DurationKeys =
     [
-        "for", "clear-for", "within", "over", "wait", "gather", "interval", "repeat", "calm", "after", "timeout", "stay",
+        "for", "clear-for", "within", "over", "wait", "gather", "interval", "repeat", "stable-for", "after", "timeout", "idle-timeout",
+        "remediate-wait",
     ];
 
     /// <summary>The blocks whose keys are user-defined and therefore not checked.</summary>

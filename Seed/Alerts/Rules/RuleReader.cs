@@ -15,6 +15,7 @@ internal static class RuleReader
     /// <exception cref="HoconException">The rule is invalid.</exception>
     public static Rule? Read(string name, HoconObject block, IEnumerable<string>? ruleNames = null)
     {
+        block = LegacyKeys.RulesFile.Upgrade(block, ["rules", name]);
         var fields = new ConfigBlock(block, $"rules.{HoconPath.Render([name])}");
         if (!fields.GetBoolean("enabled", defaultValue: true))
         {
@@ -44,7 +45,8 @@ internal static class RuleReader
         var condition = ConditionCatalog.Read(fields);
         var rule = new Rule(name, condition, block.Origin)
         {
-            Definition = block.ToHocon(),
+            // The definition is sent for replay to the running seed, which may be an earlier release.
+            Definition = LegacyKeys.RulesFile.Downgrade(block, ["rules", name]).ToHocon(),
             ForMs = fields.ReadDurationMs("for", 0),
             ClearForMs = fields.ReadDurationMs("clear-for", 0),
             Severity = fields.GetChoice("severity", Severity.Warning, Severities),

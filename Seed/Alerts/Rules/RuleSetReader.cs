@@ -90,7 +90,7 @@ internal static class RuleSetReader
         {
             FireCount = fields.GetInt32("fires", defaults.FireCount, min: 2),
             WindowMs = fields.ReadDurationMs("within", defaults.WindowMs),
-            StableForMs = fields.ReadDurationMs("calm", defaults.StableForMs),
+            StableForMs = fields.ReadDurationMs("stable-for", defaults.StableForMs),
         };
     }
 
@@ -173,7 +173,7 @@ internal static class RuleSetReader
             string.Join(' ', nodes.Name.All.Concat(labels).DefaultIfEmpty("all")),
             hours,
             $"{(days.IsEmpty ? "every day" : string.Join(", ", days))} {hours.From:HH:mm} {endText}, {hours.Zone.Id}",
-            fields.GetOptionalString("why") ?? "",
+            fields.GetOptionalString("reason") ?? "",
             fields.GetOptionalString("public") ?? "");
         fields.RejectUnknownKeys();
         return schedule;

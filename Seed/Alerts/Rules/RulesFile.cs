@@ -56,7 +56,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     /// <exception cref="HoconException">The file is invalid.</exception>
     public RuleSet Read()
     {
-        var file = DefaultRules.AdjustInheritedClear(HoconFile.Read(path, environment, DefaultRules.File));
+        var merged = HoconFile.Read(path, environment, LegacyKeys.RulesFile.AddLegacyNames(DefaultRules.File));
+        var file = DefaultRules.AdjustInheritedClear(LegacyKeys.RulesFile.Upgrade(merged, DefaultRules.File));
         var rules = RuleSetReader.Read(file);
         return rules with
         {

@@ -16,7 +16,7 @@ internal static class CheckReader
     /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
     public static IReadOnlyList<Check> Read(HoconObject file)
     {
-        var checks = file.Fields
+        var checks = LegacyKeys.ChecksFile.Upgrade(file).Fields
             .Where(f => f.Value is not HoconScalar { IsNull: true })
             .Select(f => Read(f.Key, f.Value))
             .OfType<Check>()
@@ -69,7 +69,7 @@ internal static class CheckReader
         {
             From = from,
             LocationCount = locationCount,
-            Quorum = fields.GetInt32("agree", IsPerNodeCheck(target.Kind) ? 1 : 2, min: 1),
+            Quorum = fields.GetInt32("quorum", IsPerNodeCheck(target.Kind) ? 1 : 2, min: 1),
             SlowerThanMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
             RunsOn = fields.GetOptionalString("runs-on") ?? "",
             Labels = fields.GetDictionary("labels"),
@@ -77,8 +77,8 @@ internal static class CheckReader
         };
         fields.RejectUnknownKeys();
         return check.Quorum <= locationCount
-            ? ApplyRevisionAndDefaults(check, fields.Contains("days"))
-            : throw fields.CreateError("agree", $"({check.Quorum}) must not exceed the number of locations ({locationCount})");
+            ? ApplyRevisionAndDefaults(check, fields.Contains("min-days-valid"))
+            : throw fields.CreateError("quorum", $"({check.Quorum}) must not exceed the number of locations ({locationCount})");
     }
 
     private static CheckTask CreateTask(string name, CheckTarget target) =>
@@ -129,13 +129,13 @@ internal static class CheckReader
         }
 
         locationCount = IsPerNodeCheck(kind) ? int.MaxValue : locationCount;
-        return fields.GetOptionalString("places") switch
+        return fields.GetOptionalString("locations") switch
         {
             null => (from, locationCount),
             "all" => (from, int.MaxValue),
             var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
                 && number > 0 => (from, number),
-            var text => throw fields.CreateError("places", $"has invalid value \"{text}\"; expected a positive number or \"all\""),
+            var text => throw fields.CreateError("locations", $"has invalid value \"{text}\"; expected a positive number or \"all\""),
         };
     }
 }

@@ -13,7 +13,7 @@ internal static class ExpectationReader
         {
             case CheckKind.Http:
                 task.Http = ReadHttp(fields);
-                task.Tls = fields.Contains("days") || fields.Contains("any-chain") ? ReadTls(fields) : null;
+                task.Tls = fields.Contains("min-days-valid") || fields.Contains("tls-skip-verify") ? ReadTls(fields) : null;
                 break;
             case CheckKind.Tls:
                 task.Tls = ReadTls(fields);
@@ -28,9 +28,9 @@ internal static class ExpectationReader
                         "match", $"has invalid value \"{fields.GetOptionalString("match")}\"; expected \"all\" or \"any\"");
                 break;
             case CheckKind.Version:
-                task.Version = ReadText(fields, "runs") is { Length: > 0 } currentVersion
+                task.Version = ReadText(fields, "current-version") is { Length: > 0 } currentVersion
                     ? currentVersion
-                    : throw fields.CreateError("missing current version; set it with runs = \"1.2.3\"");
+                    : throw fields.CreateError("missing current version; set it with current-version = \"1.2.3\"");
                 if (fields.Contains("text") || fields.Contains("json"))
                 {
                     task.Http = new HttpExpected { Text = ReadText(fields, "text") };
@@ -41,8 +41,11 @@ internal static class ExpectationReader
         }
     }
 
-    private static TlsExpected ReadTls(ConfigBlock fields) =>
-        new() { Days = fields.GetInt32("days", 0, min: 0), AnyChain = fields.GetBoolean("any-chain", defaultValue: false) };
+    private static TlsExpected ReadTls(ConfigBlock fields) => new()
+    {
+        Days = fields.GetInt32("min-days-valid", 0, min: 0),
+        AnyChain = fields.GetBoolean("tls-skip-verify", defaultValue: false),
+    };
 
     private static HttpExpected ReadHttp(ConfigBlock fields)
     {
@@ -50,11 +53,11 @@ internal static class ExpectationReader
         {
             Method = ReadText(fields, "method").ToUpperInvariant(),
             Text = ReadText(fields, "text"),
-            MinBytes = ReadSize(fields, "at-least"),
-            MaxBytes = ReadSize(fields, "at-most"),
+            MinBytes = ReadSize(fields, "min-size"),
+            MaxBytes = ReadSize(fields, "max-size"),
         };
         http.Headers.Add(fields.GetDictionary("headers"));
-        http.AnswerHeaders.Add(fields.GetDictionary("answer-headers"));
+        http.AnswerHeaders.Add(fields.GetDictionary("response-headers"));
         foreach (var status in fields.GetStrings("status"))
         {
             http.Statuses.Add(int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var statusCode)

@@ -55,7 +55,7 @@ internal sealed partial record IrcChannel(
             fields.GetOptionalSecret("channel-key"),
             fields.GetInt32("lines", 8, 1, 30),
             new IrcConnectionCache(
-                fields.GetDuration("stay", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
+                fields.GetDuration("idle-timeout", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
             dependencies.Clock);
     }
 

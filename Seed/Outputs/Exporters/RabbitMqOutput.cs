@@ -41,7 +41,7 @@ internal sealed record RabbitMqOutput(
             user is null ? null : fields.GetSecret("password"),
             fields.GetOptionalString("exchange") ?? "clustermonitor",
             SampleIntervalSetting.Read(fields),
-            fields.GetBoolean("questions", defaultValue: false));
+            fields.GetBoolean("rpc", defaultValue: false));
     }
 
     public async Task RunAsync(OutputRun run, CancellationToken cancellationToken)

@@ -19,6 +19,12 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
 {
     private const string RoutePrefix = "/api/v1";
 
+    /// <summary>The paths of earlier releases, keyed by current path. They are served but omitted from the OpenAPI document.</summary>
+    private static readonly Dictionary<string, string> LegacyPaths = new(StringComparer.Ordinal)
+    {
+        [RoutePrefix + "/audit"] = RoutePrefix + "/deeds",
+    };
+
     private readonly List<ApiRoute> _routes = [];
 
     public void Get<T>(
@@ -41,7 +47,13 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
     private void MapRoute<T>(ApiRoute route, Func<ApiRequest, Task<T>> handler)
     {
         _routes.Add(route);
-        app.MapMethods(route.Path, [route.Method], async context =>
+        app.MapMethods(route.Path, [route.Method], HandleAsync);
+        if (LegacyPaths.TryGetValue(route.Path, out var legacyPath))
+        {
+            app.MapMethods(legacyPath, [route.Method], HandleAsync);
+        }
+
+        async Task HandleAsync(HttpContext context)
         {
             try
             {
@@ -53,6 +65,6 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
                 // Any other UserError indicates a corrupt file on the seed and is not a client error.
                 throw new BadHttpRequestException(e.Message, e);
             }
-        });
+        }
     }
 }

@@ -47,7 +47,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             until,
             ("node", "Filter by node or check"));
         routes.Get(
-            "/deeds",
+            "/audit",
             "List audit log entries for operator and rule actions in chronological order",
             history.GetAuditLogAsync,
             since,

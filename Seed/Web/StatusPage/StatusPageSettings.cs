@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// <summary>The status page settings from <c>monitor.seed.web.status-page</c>.</summary>
 internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentGroup> Groups)
 {
-    private const string GroupsKey = "monitor.seed.web.public.groups";
+    private const string GroupsKey = "monitor.seed.web.status-page.groups";
 
     public IEnumerable<StatusComponent> Components => Groups.SelectMany(g => g.Components);
 
@@ -18,13 +18,13 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
     /// <summary>Reads the settings, or returns null if the status page is disabled.</summary>
     public static StatusPageSettings? From(MonitorSettings settings)
     {
-        if (!settings.GetBoolean("monitor.seed.web.public.enabled"))
+        if (!settings.GetBoolean("monitor.seed.web.status-page.enabled"))
         {
             return null;
         }
 
         var groups = settings.GetObject(GroupsKey).Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(g.Key, g.Value))).ToList();
-        var page = new StatusPageSettings(settings.GetString("monitor.seed.web.public.title"), groups);
+        var page = new StatusPageSettings(settings.GetString("monitor.seed.web.status-page.title"), groups);
         return page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate
             ? throw new UserError(
                 $"duplicate component \"{duplicate.Key}\" in {GroupsKey}; component names must be unique")
@@ -41,7 +41,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         var fields = value as HoconObject;
         var (nodes, node, check, minUpValue) = fields is null
             ? (value, null, null, null)
-            : (fields.Find("nodes"), fields.Find("node"), fields.Find("check"), fields.Find("needs"));
+            : (fields.Find("nodes"), fields.Find("node"), fields.Find("check"), fields.Find("min-up"));
         HoconValue?[] selectors = [nodes, node, check];
         if (selectors.OfType<HoconValue>().ToList() is not [HoconScalar { Text: { Length: > 0 } text }])
         {

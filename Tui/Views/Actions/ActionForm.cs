@@ -22,12 +22,13 @@ internal sealed class ActionForm : Form
         _target = target;
 
         // Cancel is listed first so that pressing Enter does not run an action by accident.
-        Actions = [CancelAction, .. actions.Select((a, i) => new FormAction(a.Verb, state => OutputView.Start(state, target, a.Verb))
+        Actions = [CancelAction, .. actions.Select((a, i) => new FormAction(
+            ActionVerbs.ToName(a.Verb), state => OutputView.Start(state, target, a.Verb))
         {
             ShortcutKeys = i == 0 ? "yY" : "",
         })];
         var state = target.Process is null && actions[0].State.Length > 0 ? $": {actions[0].State}" : "";
-        Message = new FormMessage($"{target.Name} on {target.Node.Name}{state}\nConfirm {actions[0].Verb}? (y/n)");
+        Message = new FormMessage($"{target.Name} on {target.Node.Name}{state}\nConfirm {ActionVerbs.ToName(actions[0].Verb)}? (y/n)");
     }
 
     private ActionForm(ActionTarget target, string error)
@@ -73,5 +74,5 @@ internal sealed class ActionForm : Form
 
     private bool MatchesTarget(AllowedAction action) => _target.Process is null
         ? action.Target == _target.Target && action.Verb != OutputView.LogCommand
-        : action.Verb == "end";
+        : action.Verb == ActionVerbs.Kill;
 }

@@ -29,7 +29,7 @@ internal sealed class ActionsView : IView
         };
         _table = new ViewTable<AllowedAction>
         {
-            { new("ACTION", 8, 10, 12, 0), (cell, action, _) => cell.DrawText(action.Verb, cell.NameStyle) },
+            { new("ACTION", 8, 10, 12, 0), (cell, action, _) => cell.DrawText(ActionVerbs.ToName(action.Verb), cell.NameStyle) },
             {
                 new("TARGET", 16, 32, 60, 0),
                 (cell, action, _) => cell.DrawText(action.Target.Length > 0 ? action.Target : action.State, cell.DefaultStyle)
@@ -133,7 +133,7 @@ internal sealed class ActionsView : IView
     private void UpdateRows() => _rows.SetRows(
     [
         .. (_allowed?.Actions ?? [])
-            .Where(a => $"{a.Verb} {a.Target} {a.State}".Contains(_filter, StringComparison.OrdinalIgnoreCase))
+            .Where(a => $"{ActionVerbs.ToName(a.Verb)} {a.Target} {a.State}".Contains(_filter, StringComparison.OrdinalIgnoreCase))
             .OrderBy(a => _alert is { } alert && MentionsTarget(alert, a.Target) ? 0 : 1),
     ]);
 

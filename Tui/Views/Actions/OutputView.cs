@@ -70,7 +70,8 @@ internal sealed class OutputView : IView
 
         var action = session.Command;
         var filter = action.Filter.Length > 0 ? $": {action.Filter}" : "";
-        var inner = Panel.Draw(screen, area, theme, $"{action.Verb} {target.Name} on {target.Node.Name}{filter}", GetStatusLabel(session));
+        var title = $"{ActionVerbs.ToName(action.Verb)} {target.Name} on {target.Node.Name}{filter}";
+        var inner = Panel.Draw(screen, area, theme, title, GetStatusLabel(session));
         _height = inner.Height;
         if (_scrollOffset > 0)
         {

@@ -7,7 +7,8 @@ internal sealed class LocationsTable
         { new("LOCATION", 8, 16, 26, 0), (cell, location, _) => cell.DrawText(location.Node, cell.DefaultStyle.Bold) },
         {
             new("RESULT", 8, 8, 8, 0),
-            (cell, location, _) => cell.DrawText(location.Says.Word(), cell.GetStyle(GetColor(location.Says, cell.Theme)))
+            (cell, location, _) =>
+                cell.DrawText(CheckTables.FormatResult(location.Says), cell.GetStyle(GetColor(location.Says, cell.Theme)))
         },
         { new("DNS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.DnsUs) },
         { new("CONNECT", 7, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.ConnectUs) },

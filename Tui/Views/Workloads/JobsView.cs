@@ -10,7 +10,10 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
     {
         { new("NAME", 10, 24, 48, 0), (cell, job, _) => cell.DrawText(job.Name, cell.NameStyle) },
         { new("NODE", 8, 14, 24, 1), (cell, job, _) => cell.DrawText(job.Node, cell.DefaultStyle) },
-        { new("STATE", 7, 11, 14, 0), (cell, job, _) => cell.DrawText(job.State, cell.GetStyle(GetStateColor(job.State, cell.Theme))) },
+        {
+            new("STATE", 9, 11, 14, 0),
+            (cell, job, _) => cell.DrawText(WorkloadRows.FormatState(job), cell.GetStyle(GetStateColor(job.State, cell.Theme)))
+        },
         { new("LAST RUN", 8, 15, 19, 2), (cell, job, state) => DrawTime(cell, job.StartedMs, state) },
         { new("ELAPSED", 7, 8, 8, 3, RightAligned: true), (cell, job, _) => DrawDuration(cell, job.DurationMs) },
         { new("NEXT", 8, 15, 19, 4), (cell, job, state) => DrawTime(cell, job.NextMs, state) },

@@ -24,6 +24,9 @@ internal sealed class WorkloadRows : RowList<WorkloadLine>
     public bool IsReversed { get; private set; }
     public string Filter { get; private set; } = "";
 
+    /// <summary>Returns the state as it is displayed, filtered and sorted. Only jobs have the state <c>good</c>.</summary>
+    public static string FormatState(WorkloadLine workload) => workload.State == "good" ? "succeeded" : workload.State;
+
     public void Update(WorkloadList? list)
     {
         _list = list;
@@ -61,7 +64,7 @@ internal sealed class WorkloadRows : RowList<WorkloadLine>
     }
 
     private bool MatchesFilter(WorkloadLine workload) =>
-        new[] { workload.Name, workload.Node, workload.Image, workload.State, workload.Health, workload.Engine }
+        new[] { workload.Name, workload.Node, workload.Image, FormatState(workload), workload.Health, workload.Engine }
             .Any(text => text.Contains(Filter, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>By default, usage columns sort in descending order, and the age and text columns sort in ascending order.</summary>
@@ -76,7 +79,7 @@ internal sealed class WorkloadRows : RowList<WorkloadLine>
             WorkloadOrder.Age => b.StartedMs.CompareTo(a.StartedMs),
             WorkloadOrder.Name => NaturalOrder.Comparer.Compare(a.Name, b.Name),
             WorkloadOrder.Node => NaturalOrder.Comparer.Compare(a.Node, b.Node),
-            _ => string.CompareOrdinal(a.State, b.State),
+            _ => string.CompareOrdinal(FormatState(a), FormatState(b)),
         };
         order = IsReversed ? -order : order;
         return order != 0 ? order

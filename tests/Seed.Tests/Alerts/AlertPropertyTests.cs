@@ -12,7 +12,7 @@ public sealed class AlertPropertyTests
           errors { metric = system.network.errors, above = 1, for = 2s, clear-for = 2s }
           away { state = [unreachable, down], for = 4s, clear-for = 2s, severity = critical, inhibits { rules = "*" } }
         }
-        flapping { fires = 3, within = 2m, calm = 30s }
+        flapping { fires = 3, within = 2m, stable-for = 30s }
         grouping { interval = 10s }
         routes = [ { receivers = ops, repeat = 0s, escalate = [ { after = 1m, receivers = boss } ] } ]
         """;

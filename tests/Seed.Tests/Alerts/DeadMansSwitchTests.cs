@@ -52,12 +52,12 @@ public sealed class DeadMansSwitchTests : TestKit
 
     [Theory]
     [InlineData(
-        "sign-of-life { url = \"ftp://x\" }",
-        "sign-of-life.url has invalid value \"ftp://x\": must be a URL without credentials, such as https://")]
-    [InlineData("sign-of-life { url = \"https://x\", evry = 1m }", "did you mean every?")]
-    [InlineData("sign-of-life { url = \"https://x\", every = 1s }", "between 5s and 1d")]
-    [InlineData("sign-of-life = on", "use sign-of-life {")]
-    [InlineData("sign-of-life {}", "sign-of-life: missing key \"url\"")]
+        "heartbeat { url = \"ftp://x\" }",
+        "heartbeat.url has invalid value \"ftp://x\": must be a URL without credentials, such as https://")]
+    [InlineData("heartbeat { url = \"https://x\", evry = 1m }", "did you mean every?")]
+    [InlineData("heartbeat { url = \"https://x\", every = 1s }", "between 5s and 1d")]
+    [InlineData("heartbeat = on", "use heartbeat {")]
+    [InlineData("heartbeat {}", "heartbeat: missing key \"url\"")]
     public void Reports_invalid_config(string text, string expectedError)
     {
         var block = HoconReader.Read(text, "rules.conf").Find([DeadMansSwitchConfig.Key]);

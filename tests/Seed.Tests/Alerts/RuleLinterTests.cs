@@ -57,9 +57,10 @@ public sealed class RuleLinterTests
 
     [Fact]
     public void Warns_about_durations_without_a_unit_in_any_section() => Assert.Equal(
-        ["grouping.wait", "receivers.a.stay", "routes[0].escalate[0].after"],
+        ["grouping.wait", "receivers.a.idle-timeout", "routes[0].escalate[0].after"],
         Lint(
-            "grouping.wait = 5\nreceivers.a { stay = 600 }\nroutes = [ { receivers = a, escalate = [ { after = 900, receivers = a } ] } ]")
+            "grouping.wait = 5\nreceivers.a { idle-timeout = 600 }\nroutes = [ { receivers = a, escalate = [ { after = 900, "
+                + "receivers = a } ] } ]")
             .Select(d => d.Split(' ')[1]).Order(StringComparer.Ordinal));
 
     [Fact]

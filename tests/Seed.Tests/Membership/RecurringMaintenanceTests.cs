@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Membership;
 public sealed class RecurringMaintenanceTests
 {
     private const string Rules = """
-        maintenance.updates { nodes { name = "web-*" }, days = "first sunday", from = "02:00", to = "04:00", why = updates }
+        maintenance.updates { nodes { name = "web-*" }, days = "first sunday", from = "02:00", to = "04:00", reason = updates }
         """;
 
     private readonly MembershipState _state = new();

@@ -15,7 +15,7 @@ public sealed class IrcChannelTests
         using var listener = await ChannelListener.JoinAsync("#ops");
         var notification = NotificationTestData.CreateWithInjectionPayload();
 
-        var receiver = CreateRealServerReceiver("to = \"#ops\", stay = 1m");
+        var receiver = CreateRealServerReceiver("to = \"#ops\", idle-timeout = 1m");
         var delivery = await receiver.TrySendAsync(notification, CreateDependencies());
 
         Assert.Equal(DeliveryResult.Delivered(), delivery);
@@ -94,7 +94,7 @@ public sealed class IrcChannelTests
             ("PING", ":s PONG s :said"),
             ("QUIT", ""));
 
-        var delivery = await SendAsync(server, "nickserv-password = \"env:PASSWORD\", password = \"env:PASSWORD\", stay = 0s");
+        var delivery = await SendAsync(server, "nickserv-password = \"env:PASSWORD\", password = \"env:PASSWORD\", idle-timeout = 0s");
 
         Assert.Equal(DeliveryResult.Delivered(), delivery);
         Assert.Equal(
@@ -192,7 +192,7 @@ public sealed class IrcChannelTests
             ("PING", ":s PONG s :said"),
             ("QUIT", ""));
 
-        Assert.Equal(DeliveryResult.Delivered(), await SendAsync(server, "stay = 0s"));
+        Assert.Equal(DeliveryResult.Delivered(), await SendAsync(server, "idle-timeout = 0s"));
     }
 
     [Theory]
@@ -249,7 +249,7 @@ public sealed class IrcChannelTests
     {
         var parts = FactRequiresAttribute.GetServerSettings(IrcServerVariable);
         return NotificationTestData.ParseReceiver(
-            $"type = irc, server = \"{parts[0]}\", tls-ca = \"{parts[1]}\", password = \"env:PASSWORD\", stay = 0s, {extraConfig}",
+            $"type = irc, server = \"{parts[0]}\", tls-ca = \"{parts[1]}\", password = \"env:PASSWORD\", idle-timeout = 0s, {extraConfig}",
             CreateDependencies());
     }
 

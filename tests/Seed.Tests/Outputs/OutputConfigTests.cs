@@ -10,7 +10,7 @@ public sealed class OutputConfigTests : DataFolderTestBase
     public void Parses_the_documented_examples()
     {
         var outputs = Parse("""
-            bus { type = rabbitmq, server = mq.example.org, user = monitor, password = "file:/etc/clustermonitor/mq", questions = on }
+            bus { type = rabbitmq, server = mq.example.org, user = monitor, password = "file:/etc/clustermonitor/mq", rpc = on }
             local { type = rabbitmq, server = "localhost", tls = off, samples = off }
             metrics { type = otlp, url = "https://collector.example.org:4318", headers { Authorization = "env:OTLP_TOKEN" } }
             gone = null

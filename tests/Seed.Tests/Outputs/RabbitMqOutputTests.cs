@@ -53,7 +53,7 @@ public sealed class RabbitMqOutputTests : TestKit, IDisposable
 
     private static IOutput CreateOutput(FakeAmqpBroker broker)
     {
-        var config = HoconReader.Read($"server = \"127.0.0.1:{broker.Port}\", tls = off, samples = 1s, questions = on", "seed.conf");
+        var config = HoconReader.Read($"server = \"127.0.0.1:{broker.Port}\", tls = off, samples = 1s, rpc = on", "seed.conf");
         return RabbitMqOutput.FromConfig(new ReceiverFields("bus", config), s_channelDependencies);
     }
 

@@ -37,6 +37,19 @@ public sealed class ApiTests() : WebTestKit(new FixedTimeProvider(DateTimeOffset
         Assert.Empty(errors);
     }
 
+    [Fact]
+    public async Task The_legacy_audit_route_is_served_but_not_documented()
+    {
+        using var legacy = await SendAsync(HttpMethod.Get, "/api/v1/deeds", null);
+        using var current = await SendAsync(HttpMethod.Get, "/api/v1/audit", null);
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (legacy.StatusCode, current.StatusCode));
+        Assert.Equal(await current.Content.ReadAsStringAsync(), await legacy.Content.ReadAsStringAsync());
+
+        var paths = GetRoutes(await GetOpenApiDocumentAsync()).Select(r => r.Path).ToList();
+        Assert.Contains(paths, path => path.Contains("/audit", StringComparison.Ordinal));
+        Assert.DoesNotContain(paths, path => path.Contains("/deeds", StringComparison.Ordinal));
+    }
+
     /// <summary>
     /// Scripts depend on the recorded fields, so a field must never be removed. To cover a new request, add a line to the golden file and
     /// run with <c>UPDATE_GOLDEN=1</c>.

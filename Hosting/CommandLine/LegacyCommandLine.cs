@@ -1,0 +1,51 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Hosting.CommandLine;
+
+/// <summary>
+/// Translates the command and option names of earlier releases (see docs/COMPATIBILITY.md). The arguments are rewritten before parsing
+/// because System.CommandLine aliases would appear in the help.
+/// </summary>
+internal static class LegacyCommandLine
+{
+    private static readonly Dictionary<string, string> CurrentNames = new(StringComparer.Ordinal)
+    {
+        ["do"] = "action",
+        ["--why"] = "--reason",
+        ["--with"] = "--grep",
+        ["--service"] = "--component",
+    };
+
+    /// <summary>
+    /// Replaces each legacy name whose current name is defined by the selected command. Option values and arguments after <c>--</c> are
+    /// left unchanged.
+    /// </summary>
+    public static string[] Upgrade(Command root, IReadOnlyList<string> args)
+    {
+        string[] result = [.. args];
+        var command = root;
+        for (var i = 0; i < result.Length && result[i] != "--"; i++)
+        {
+            // System.CommandLine accepts both --name=value and --name:value.
+            var name = result[i].StartsWith('-') ? result[i].Split('=', ':')[0] : result[i];
+            var inlineValue = result[i][name.Length..];
+            var currentName = CurrentNames.GetValueOrDefault(name, name);
+            var options = command.Options.Concat(root.Options.Where(o => o.Recursive));
+            if (command.Subcommands.FirstOrDefault(c => c.Name == currentName) is { } subcommand)
+            {
+                result[i] = currentName;
+                command = subcommand;
+            }
+            else if (options.FirstOrDefault(o => o.Name == currentName || o.Aliases.Contains(currentName)) is { } option)
+            {
+                result[i] = currentName + inlineValue;
+                if (inlineValue.Length == 0 && option.Arity.MinimumNumberOfValues > 0)
+                {
+                    i++;
+                }
+            }
+        }
+
+        return result;
+    }
+}
