@@ -69,7 +69,8 @@ public static class SettingsLoader
 
     private static HoconObject ReadFile(string path, IReadOnlyDictionary<string, string> environment, Action<string>? beforeRead) =>
         LegacyKeys.Settings.Upgrade(
-            HoconFile.ReadChecked(path, environment.GetValueOrDefault, LegacyKeys.Settings.AddLegacyNames(Reference), beforeRead), Reference);
+            HoconFile.ReadChecked(path, environment.GetValueOrDefault, LegacyKeys.Settings.AddLegacyNames(Reference), beforeRead),
+            Reference);
 
     /// <summary>
     /// Returns a warning if a number without a unit, which is read as milliseconds or bytes, is less than 1% of the default value.

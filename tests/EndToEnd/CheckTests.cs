@@ -32,7 +32,7 @@ public sealed class CheckTests
         // A check can be added with a single command.
         await network.QueryAsync(Programs.Seed, "checks", "add", "http://10.77.3.2:8080/", "--name", "again");
         await WaitForAsync("the added check is up", s => s.State == "up", "again");
-        Assert.Equal(4, (await network.QueryAsync(Programs.Seed, "checks", "test", "shop")).Split(" good ").Length);
+        Assert.Equal(4, (await network.QueryAsync(Programs.Seed, "checks", "test", "shop")).Split(" OK ").Length);
 
         await File.WriteAllTextAsync(checks, CheckConfig);
         await network.BlockRouteAsync(2, targetHost: ShopHost);
