@@ -2,7 +2,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Opens connections for checks and records the duration of each phase.</summary>
 internal sealed class ProbeDialer(
-    EgressPolicy egressPolicy, SystemHostResolver resolver, ProbeTlsClient tlsClient, TimeProvider timeProvider)
+    EgressPolicy egressPolicy, SystemHostResolver resolver, TcpConnector connector, ProbeTlsClient tlsClient, TimeProvider timeProvider)
 {
     // Four addresses are enough to determine whether a host is reachable.
     private const int MaxAddresses = 4;
@@ -40,7 +40,7 @@ internal sealed class ProbeDialer(
             {
                 if (addresses.TryDequeue(out var address))
                 {
-                    attempts.Add(DialAsync(new IPEndPoint(address, port), attemptsSource.Token));
+                    attempts.Add(connector(new IPEndPoint(address, port), attemptsSource.Token));
                 }
 
                 if (await WaitForAttemptAsync(attempts, addresses.Count > 0, attemptsSource.Token)
@@ -125,7 +125,7 @@ internal sealed class ProbeDialer(
 
     private static int GetErrorPriority(SocketException e) => Array.IndexOf(ErrorsByPriority, e.SocketErrorCode);
 
-    private static async Task<Socket> DialAsync(IPEndPoint endpoint, CancellationToken cancellationToken)
+    public static async Task<Socket> DialAsync(IPEndPoint endpoint, CancellationToken cancellationToken)
     {
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try

@@ -11,7 +11,12 @@ internal sealed class Prober
     private readonly Dictionary<CheckKind, Lazy<IProber>> _probers;
 
     public Prober(
-        CheckPermissions permissions, SystemHostResolver resolver, TrustedRoots trustedRoots, IMachine machine, TimeProvider timeProvider)
+        CheckPermissions permissions,
+        SystemHostResolver resolver,
+        TrustedRoots trustedRoots,
+        IMachine machine,
+        TimeProvider timeProvider,
+        TcpConnector? connector = null)
     {
         _timeProvider = timeProvider;
         if (permissions.Egress is not { } egressPolicy)
@@ -22,7 +27,8 @@ internal sealed class Prober
             return;
         }
 
-        var dialer = new ProbeDialer(egressPolicy, resolver, new ProbeTlsClient(trustedRoots, timeProvider), timeProvider);
+        var dialer = new ProbeDialer(
+            egressPolicy, resolver, connector ?? ProbeDialer.DialAsync, new ProbeTlsClient(trustedRoots, timeProvider), timeProvider);
         _probers = new()
         {
             [CheckKind.Http] = new(() => new HttpProber(dialer)),

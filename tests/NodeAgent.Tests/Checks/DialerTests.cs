@@ -33,16 +33,18 @@ public sealed class DialerTests
             resolver: _ => [IPAddress.IPv6Loopback, IPAddress.Parse("127.0.0.2"), IPAddress.Loopback]).AssertPassedAsync();
     }
 
-    [Fact]
-    public async Task Reports_the_most_specific_error_when_all_addresses_fail()
+    [Theory]
+    [InlineData(SocketError.ConnectionRefused, SocketError.NetworkUnreachable)]
+    [InlineData(SocketError.NetworkUnreachable, SocketError.ConnectionRefused)]
+    public async Task Reports_the_most_specific_error_when_all_addresses_fail(SocketError firstError, SocketError secondError)
     {
-        using var boundSocket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        boundSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-
-        // A TCP connection to a multicast address fails as unreachable.
-        await ProbeHelpers.ProbeAsync(
-            ProbeHelpers.CreateTask(CheckKind.Tcp, $"web.test:{((IPEndPoint)boundSocket.LocalEndPoint!).Port}"),
-            resolver: _ => [IPAddress.Loopback, IPAddress.Parse("224.0.0.1")]).AssertFailedAsync("connect failed: connection refused");
+        var errors = new Queue<SocketError>([firstError, secondError]);
+        await ProbeHelpers.ProbeWithConnectorAsync(
+            ProbeHelpers.CreateTask(CheckKind.Tcp, "web.test:80"),
+            resolver: _ => [IPAddress.Loopback, IPAddress.IPv6Loopback],
+            connector: (_, _) => Task.FromException<Socket>(new SocketException((int)errors.Dequeue())))
+            .AssertFailedAsync("connect failed: connection refused");
+        Assert.Empty(errors);
     }
 
     [Fact]
@@ -67,7 +69,7 @@ public sealed class DialerTests
     {
         await ProbeHelpers.ProbeAsync(
             ProbeHelpers.CreateTask(CheckKind.Tcp, "web.test:80"), resolver: _ => throw new SocketException((int)SocketError.HostNotFound))
-            .AssertFailedAsync("name lookup failed: no such name");
+            .AssertFailedAsync("DNS lookup failed: no such host");
     }
 
     [Fact]
@@ -81,13 +83,13 @@ public sealed class DialerTests
             return [];
         });
         release.Set();
-        Assert.Equal("name lookup timed out after 0.1s", result.Reason);
+        Assert.Equal("DNS lookup timed out after 0.1s", result.Reason);
     }
 
     [Theory]
-    [InlineData("no port", "names no valid host; it must be HOST:PORT, as in 10.0.0.5:4053, seed.example:4053 or [::1]:4053")]
-    [InlineData("web.test", "has no port; write web.test:4053")]
+    [InlineData("no port", "must have a valid host; expected HOST:PORT, such as 10.0.0.5:4053, seed.example:4053 or [::1]:4053")]
+    [InlineData("web.test", "must include a port, such as web.test:4053")]
     public async Task Check_is_skipped_when_the_target_is_invalid(string target, string expectedError) =>
         await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Tcp, target))
-            .AssertSkippedAsync($"the target is \"{target}\"; it {expectedError}");
+            .AssertSkippedAsync($"invalid target \"{target}\": {expectedError}");
 }

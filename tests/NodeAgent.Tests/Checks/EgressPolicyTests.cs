@@ -1,9 +1,13 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 
 namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
 public sealed class EgressPolicyTests
 {
+    private readonly ConcurrentQueue<IPAddress> _dialedAddresses = new();
+
     [Theory]
     [InlineData("169.254.0.1", true)]
     [InlineData("169.254.169.254", true)]
@@ -51,14 +55,14 @@ public sealed class EgressPolicyTests
         Assert.Equal(entry, invalidEntry);
     }
 
-    /// <summary>The address is rejected before any connection is attempted.</summary>
     [Fact]
     public async Task Host_that_resolves_to_a_link_local_address_is_blocked()
     {
-        await ProbeHelpers.ProbeAsync(
-            ProbeHelpers.CreateTask(CheckKind.Tcp, "web.test:80"), resolver: _ => [IPAddress.Parse("169.254.0.1")])
+        await ProbeHelpers.ProbeWithConnectorAsync(
+            ProbeHelpers.CreateTask(CheckKind.Tcp, "web.test:80"), resolver: _ => [IPAddress.Parse("169.254.0.1")], RecordAndConnectAsync)
             .AssertSkippedAsync(
-                "web.test is at 169.254.0.1, where clouds keep secrets of their machines: agents look at no link-local address");
+                "web.test resolves to 169.254.0.1, which is blocked: link-local addresses and cloud metadata endpoints are not allowed");
+        Assert.Empty(_dialedAddresses);
     }
 
     [Fact]
@@ -66,10 +70,18 @@ public sealed class EgressPolicyTests
     {
         await using var server = LoopbackServer.RespondWith(
             _ => "HTTP/1.1 302 Found\r\nLocation: http://secrets.test/\r\nContent-Length: 0\r\n\r\n");
-        var result = await ProbeHelpers.ProbeAsync(
+        var result = await ProbeHelpers.ProbeWithConnectorAsync(
             ProbeHelpers.CreateHttpTask(server.Url.Replace("127.0.0.1", "web.test", StringComparison.Ordinal)),
-            resolver: name => [name == "web.test" ? IPAddress.Loopback : IPAddress.Parse("169.254.0.1")]);
+            resolver: name => [name == "web.test" ? IPAddress.Loopback : IPAddress.Parse("169.254.0.1")],
+            RecordAndConnectAsync);
         Assert.Equal(CheckOutcome.NotDone, result.Outcome);
-        Assert.StartsWith("secrets.test is at 169.254.0.1", result.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("secrets.test resolves to 169.254.0.1", result.Reason, StringComparison.Ordinal);
+        Assert.Equal([IPAddress.Loopback], _dialedAddresses);
+    }
+
+    private Task<Socket> RecordAndConnectAsync(IPEndPoint endpoint, CancellationToken cancellationToken)
+    {
+        _dialedAddresses.Enqueue(endpoint.Address);
+        return ProbeHelpers.ConnectToLoopbackAsync(endpoint, cancellationToken);
     }
 }

@@ -1,8 +1,11 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace ClusterMonitor.NodeAgent.Tests.Checks;
 
-/// <summary>Runs checks with the agent's prober and a fake resolver that maps every name to loopback by default.</summary>
+/// <summary>
+/// Runs checks with the agent's prober. By default, every name resolves to loopback and TCP connections are limited to loopback.
+/// </summary>
 internal static class ProbeHelpers
 {
     private static readonly CheckPermissions AllowAll = new(EgressPolicy.AllowAll, new Dictionary<string, string>());
@@ -24,13 +27,18 @@ internal static class ProbeHelpers
         CheckTask task, CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
         CreateProber(permissions, resolver, caFiles).ProbeAsync(task);
 
+    public static Task<CheckResult> ProbeWithConnectorAsync(CheckTask task, Func<string, IPAddress[]> resolver, TcpConnector connector) =>
+        CreateProber(AllowAll, resolver, connector, []).ProbeAsync(task);
+
     public static Prober CreateProber(
-        CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) => new(
-            permissions ?? AllowAll,
-            new SystemHostResolver(resolver ?? (_ => [IPAddress.Loopback])),
-            new TrustedRoots(caFiles),
-            new LinuxMachine("", TimeProvider.System),
-            TimeProvider.System);
+        CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
+        CreateProber(permissions ?? AllowAll, resolver ?? (_ => [IPAddress.Loopback]), ConnectToLoopbackAsync, caFiles);
+
+    /// <summary>Rejects other addresses before opening a socket, so that tests stay local even if the egress policy regresses.</summary>
+    public static Task<Socket> ConnectToLoopbackAsync(IPEndPoint endpoint, CancellationToken cancellationToken) =>
+        IPAddress.IsLoopback(endpoint.Address)
+            ? ProbeDialer.DialAsync(endpoint, cancellationToken)
+            : Task.FromException<Socket>(new InvalidOperationException($"Unexpected connection attempt to {endpoint}."));
 
     public static Task<CheckResult> ProbeHttpAsync(string url, Action<HttpExpected>? configure = null) =>
         ProbeAsync(CreateHttpTask(url, configure));
@@ -50,4 +58,13 @@ internal static class ProbeHelpers
         Assert.Equal((outcome, reason), (result.Outcome, result.Reason));
         return result;
     }
+
+    private static Prober CreateProber(
+        CheckPermissions permissions, Func<string, IPAddress[]> resolver, TcpConnector connector, string[] caFiles) => new(
+            permissions,
+            new SystemHostResolver(resolver),
+            new TrustedRoots(caFiles),
+            new LinuxMachine("", TimeProvider.System),
+            TimeProvider.System,
+            connector);
 }
