@@ -33,7 +33,7 @@ public sealed class FileTests : IDisposable
 
         Assert.Equal("{a:1}", ParseBytes(Encoding.Latin1.GetBytes("# Büro\na = 1 // größer")));
         Assert.Contains(
-            "not in UTF-8",
+            "invalid UTF-8",
             Assert.Throws<HoconException>(() => ParseBytes(Encoding.Unicode.GetBytes(Settings))).Message,
             StringComparison.Ordinal);
     }
@@ -42,7 +42,7 @@ public sealed class FileTests : IDisposable
     public void Rejects_a_device_with_unbounded_content()
     {
         var error = Assert.Throws<HoconException>(() => HoconFile.Read("/dev/zero", _ => null));
-        Assert.StartsWith("/dev/zero: can't read this file: it is longer than", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("/dev/zero: cannot read file: the file exceeds the limit of", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -57,7 +57,7 @@ public sealed class FileTests : IDisposable
 
         File.WriteAllText(_directory.File("main.conf"), text);
         Assert.Contains(
-            "pipe to which nobody writes",
+            "timed out waiting for a writer on the named pipe",
             Assert.Throws<HoconException>(() => HoconFile.Read(_directory.File("main.conf"), _ => null)).Message,
             StringComparison.Ordinal);
 
@@ -80,11 +80,11 @@ public sealed class FileTests : IDisposable
 
         Assert.Equal("{a:1}", HoconFile.Read("~/main.conf", name => name == "HOME" ? _directory.Path : null).ToCompactString());
         Assert.Contains(
-            "write the whole path",
+            "use an absolute path",
             Assert.Throws<HoconException>(() => HoconFile.Read("~/main.conf", _ => null)).Message,
             StringComparison.Ordinal);
         Assert.Contains(
-            "write the whole path",
+            "use an absolute path",
             Assert.Throws<HoconException>(() => HoconFile.Read("~bob/main.conf", _ => "/home")).Message,
             StringComparison.Ordinal);
     }

@@ -25,7 +25,7 @@ public sealed class IncludeTests
     {
         Assert.Equal("{x:1}", TestHocon.ParseWithIncludes("include \"gone\"\nx = 1").ToCompactString());
         var error = Assert.Throws<HoconException>(() => TestHocon.ParseWithIncludes("x = 1\ninclude required(\"gone\")"));
-        Assert.Equal("main.conf:2:1: the required include \"gone\" does not exist", error.Message);
+        Assert.Equal("main.conf:2:1: required include \"gone\" not found", error.Message);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class IncludeTests
     {
         var error = Assert.Throws<HoconException>(
             () => TestHocon.ParseWithIncludes("include \"b\"", ("b", "include \"c\""), ("c", "include \"b\"")));
-        Assert.Equal("c:1:1: include goes in a circle: main.conf -> b -> c -> b", error.Message);
+        Assert.Equal("c:1:1: include cycle detected: main.conf -> b -> c -> b", error.Message);
     }
 
     [Fact]

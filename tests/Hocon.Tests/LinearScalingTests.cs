@@ -81,17 +81,17 @@ public sealed class LinearScalingTests
         var fields = string.Concat(Enumerable.Range(0, 10_000).Select(n => $"x{n} = 1\n"));
         var error = TestHocon.AssertParseFails($"b {{\n{fields}}}\n{string.Concat(Enumerable.Repeat(line, 10_000))}");
         Assert.InRange(error.Origin.Line, 10_000, 30_000);
-        Assert.Contains("simplify them", error.Message, StringComparison.Ordinal);
+        Assert.Contains("simplify the configuration", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Error_messages_omit_very_long_keys()
     {
         Assert.Equal(
-            "test.conf:1:1: this key of 49999 characters has no value; write KEY = …",
+            "test.conf:1:1: missing value for a key of 49999 characters; expected KEY = …",
             TestHocon.AssertParseFails(string.Concat(Enumerable.Repeat("word.", 50)) + new string('x', 49_749)).Message);
         var error = TestHocon.AssertParseFails($"a = ${{\"//ann:{new string('x', 10_000)}@host\"}}");
-        Assert.Contains("is set neither here", error.Message, StringComparison.Ordinal);
+        Assert.Contains("is undefined in the configuration", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("xx", error.Message, StringComparison.Ordinal);
     }
 
@@ -105,7 +105,7 @@ public sealed class LinearScalingTests
             HoconParser.ParseInto(root, new HoconSource("test.conf", text), [], 1, new IncludeScope(null));
             resolver.Resolve();
         }
-        catch (HoconException e) when (e.Problem.Contains("has no value", StringComparison.Ordinal))
+        catch (HoconException e) when (e.Problem.Contains("missing value for", StringComparison.Ordinal))
         {
             // Input that contains only a key is expected to be rejected.
         }

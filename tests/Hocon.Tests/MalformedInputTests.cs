@@ -49,7 +49,7 @@ public sealed class MalformedInputTests
             }
         }
 
-        Assert.True(parsedCount > 1_500, $"only {parsedCount} texts were read: the pieces do not fit together");
+        Assert.True(parsedCount > 1_500, $"Only {parsedCount} generated inputs were valid HOCON.");
     }
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class MalformedInputTests
     public void Rejects_a_long_substitution_chain_without_overflowing_the_stack()
     {
         var text = string.Join('\n', Enumerable.Range(0, 20_000).Select(i => $"a{i} = ${{a{i + 1}}}"));
-        Assert.Contains("shorten the chain", TestHocon.AssertParseFails(text).Message, StringComparison.Ordinal);
+        Assert.Contains("reduce the number of indirections", TestHocon.AssertParseFails(text).Message, StringComparison.Ordinal);
     }
 
     [Fact]

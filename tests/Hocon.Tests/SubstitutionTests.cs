@@ -63,7 +63,10 @@ public sealed class SubstitutionTests
     public void Unresolved_substitution_error_includes_the_position_and_a_suggestion()
     {
         var error = TestHocon.AssertParseFails("x = 1\na = 5${no.such}");
-        Assert.StartsWith("test.conf:2:6: ${no.such} is set neither here nor in the environment", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "test.conf:2:6: cannot resolve ${no.such}: it is undefined in the configuration and the environment",
+            error.Message,
+            StringComparison.Ordinal);
         Assert.Contains("${?no.such}", error.Message, StringComparison.Ordinal);
     }
 }

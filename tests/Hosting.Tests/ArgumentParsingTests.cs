@@ -18,24 +18,24 @@ public sealed class ArgumentParsingTests
     }
 
     [Theory]
-    [InlineData("", "has no host")]
-    [InlineData(":4053", "has no host")]
-    [InlineData("host:", "port from 1 to 65535")]
-    [InlineData("host:0", "port from 1 to 65535")]
-    [InlineData("host:65536", "port from 1 to 65535")]
-    [InlineData("host:x", "port from 1 to 65535")]
-    [InlineData("host:+1", "port from 1 to 65535")]
+    [InlineData("", "must include a host")]
+    [InlineData(":4053", "must include a host")]
+    [InlineData("host:", "port between 1 and 65535")]
+    [InlineData("host:0", "port between 1 and 65535")]
+    [InlineData("host:65536", "port between 1 and 65535")]
+    [InlineData("host:x", "port between 1 and 65535")]
+    [InlineData("host:+1", "port between 1 and 65535")]
     [InlineData("::1", "in brackets: [::1]:9")]
     [InlineData("[::1", "must be HOST:PORT")]
     [InlineData("[::1]x", "must be HOST:PORT")]
     [InlineData("[host]:1", "must be HOST:PORT")]
     [InlineData("a:b:c", "must be HOST:PORT")]
-    [InlineData("10.0.0:1", "names no valid host")]
-    [InlineData("300.1.1.1:1", "names no valid host")]
-    [InlineData("-host:1", "names no valid host")]
-    [InlineData("a host:1", "names no valid host")]
-    [InlineData("host\u001b[2J:1", "names no valid host")]
-    [InlineData("a..b:1", "names no valid host")]
+    [InlineData("10.0.0:1", "must have a valid host")]
+    [InlineData("300.1.1.1:1", "must have a valid host")]
+    [InlineData("-host:1", "must have a valid host")]
+    [InlineData("a host:1", "must have a valid host")]
+    [InlineData("host\u001b[2J:1", "must have a valid host")]
+    [InlineData("a..b:1", "must have a valid host")]
     public void Rejects_an_invalid_address_with_an_error_message(string text, string expectedError)
     {
         Assert.False(HostPort.TryParse(text, 9, out _, out var error));
@@ -73,7 +73,7 @@ public sealed class ArgumentParsingTests
     public void Requires_a_port_when_there_is_no_default()
     {
         Assert.False(HostPort.TryParse("host", null, out _, out var error));
-        Assert.Equal("has no port; write host:4053", error);
+        Assert.Equal("must include a port, such as host:4053", error);
     }
 
     [Theory]

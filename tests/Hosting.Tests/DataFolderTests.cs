@@ -46,7 +46,7 @@ public sealed class DataFolderTests : IDisposable
         var data = new DataFolder(_folder.File("data"));
         var error = Assert.Throws<UserError>(() => data.Create(data.SeedDirectory));
         Assert.Contains(data.SeedDirectory, error.Message, StringComparison.Ordinal);
-        Assert.Contains("give --data", error.Message, StringComparison.Ordinal);
+        Assert.Contains("specify a different directory with --data", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
     }
 
@@ -60,7 +60,8 @@ public sealed class DataFolderTests : IDisposable
         }
 
         var data = new DataFolder("/proc/monitor");
-        Assert.Contains("give --data", Assert.Throws<UserError>(() => data.Create(data.SeedDirectory)).Message, StringComparison.Ordinal);
+        Assert.Contains("specify a different directory with --data", Assert.Throws<UserError>(() => data.Create(data.SeedDirectory))
+            .Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -126,6 +126,6 @@ public sealed class MonitorSystemTests
         public override void WriteLine(string? value) => _lines.Add(value ?? "");
 
         public string ReadLine() =>
-            _lines.TryTake(out var line, TimeSpan.FromSeconds(20)) ? line : throw new TimeoutException("no log line came");
+            _lines.TryTake(out var line, TimeSpan.FromSeconds(20)) ? line : throw new TimeoutException("Timed out waiting for a log line.");
     }
 }

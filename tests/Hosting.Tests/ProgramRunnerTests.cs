@@ -70,22 +70,22 @@ public sealed class ProgramRunnerTests
     }
 
     [Theory]
-    [InlineData("there is no option --prot; did you mean --port?", "--prot", "1")]
-    [InlineData("there is no option --entirely-else", "--entirely-else")]
-    [InlineData("\"statsu\" is not expected here; did you mean status?", "statsu")]
-    [InlineData("--port is \"x\"; it must be a port from 0 to 65535", "--port", "x")]
-    [InlineData("--seed is \"h:0\"; it must have a port from 1 to 65535", "--seed", "h:0")]
-    [InlineData("--log-level is \"loud\"; it must be one of debug, info, warning, error", "--log-level", "loud")]
+    [InlineData("unknown option --prot; did you mean --port?", "--prot", "1")]
+    [InlineData("unknown option --entirely-else", "--entirely-else")]
+    [InlineData("unknown command or argument \"statsu\"; did you mean status?", "statsu")]
+    [InlineData("invalid value \"x\" for --port: must be a port between 0 and 65535", "--port", "x")]
+    [InlineData("invalid value \"h:0\" for --seed: must have a port between 1 and 65535", "--seed", "h:0")]
+    [InlineData("invalid value \"loud\" for --log-level: must be one of debug, info, warning, error", "--log-level", "loud")]
     [InlineData("--port", "--port")]
     [InlineData("--port", "--port", "1", "--port", "2")]
-    [InlineData("--label is \"x\"; it must be KEY=VALUE", "--label", "x")]
+    [InlineData("invalid value \"x\" for --label: must be KEY=VALUE", "--label", "x")]
     public async Task Prints_one_line_and_exits_with_2_for_an_invalid_command_line(string expectedError, params string[] args)
     {
         Assert.Equal(2, await Run(args));
         var line = Assert.Single(GetLines(_error));
         Assert.StartsWith("Seed: ", line, StringComparison.Ordinal);
         Assert.Contains(expectedError, line, StringComparison.Ordinal);
-        Assert.EndsWith("; see Seed --help", line, StringComparison.Ordinal);
+        Assert.EndsWith(" (see Seed --help)", line, StringComparison.Ordinal);
         Assert.Equal("", _out.ToString());
         Assert.Empty(_capturedSettings);
     }
@@ -150,17 +150,17 @@ public sealed class ProgramRunnerTests
     [Fact]
     public async Task Prints_one_line_and_exits_with_1_for_a_UserError()
     {
-        _handler = _ => throw new UserError("the port is taken; stop the other\nprogram \u001b[2J");
+        _handler = _ => throw new UserError("the port is in use; stop the other\nprogram \u001b[2J");
         Assert.Equal(1, await Run());
-        Assert.Equal(["Seed: the port is taken; stop the other\\nprogram \\u001b[2J"], GetLines(_error));
+        Assert.Equal(["Seed: the port is in use; stop the other\\nprogram \\u001b[2J"], GetLines(_error));
     }
 
     [Fact]
     public async Task Exits_with_2_when_the_handler_throws_a_UsageError()
     {
-        _handler = _ => throw new UsageError("say where the seed is: --seed HOST:PORT");
+        _handler = _ => throw new UsageError("no seed configured; specify --seed HOST:PORT");
         Assert.Equal(2, await Run());
-        Assert.Equal(["Seed: say where the seed is: --seed HOST:PORT; see Seed --help"], GetLines(_error));
+        Assert.Equal(["Seed: no seed configured; specify --seed HOST:PORT (see Seed --help)"], GetLines(_error));
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed class ProgramRunnerTests
             throw new InvalidOperationException("odd");
         };
         Assert.Equal(1, await Run());
-        Assert.Equal(["Seed: unexpected InvalidOperationException: odd (run with --log-level debug for the details)"], GetLines(_error));
+        Assert.Equal(["Seed: unexpected InvalidOperationException: odd (run with --log-level debug for details)"], GetLines(_error));
         Assert.Equal(1, await Run("--log-level", "debug"));
         Assert.Contains(
             nameof(Prints_the_stack_trace_of_an_unexpected_exception_only_at_debug_level), _error.ToString(), StringComparison.Ordinal);
@@ -185,7 +185,7 @@ public sealed class ProgramRunnerTests
         File.WriteAllText(folder.File("x.conf"), "monitor {\n  name = \"open\n}");
         Assert.Equal(2, await Run("--config", folder.File("x.conf")));
         Assert.StartsWith(
-            $"Seed: {folder.File("x.conf")}:2:10: the quote is not closed", Assert.Single(GetLines(_error)), StringComparison.Ordinal);
+            $"Seed: {folder.File("x.conf")}:2:10: unterminated string", Assert.Single(GetLines(_error)), StringComparison.Ordinal);
     }
 
     [Fact]

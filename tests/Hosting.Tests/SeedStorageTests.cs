@@ -32,10 +32,10 @@ public sealed class SeedStorageTests
 
     [Theory]
     [InlineData("sslmode=on", "whose sslmode is one of disable, allow, prefer, require, verify-ca, verify-full")]
-    [InlineData("port=x", "whose port is a number from 1 to 65535")]
-    [InlineData("connect_timeout=5000", "whose connect_timeout is a number from 0 to 1024")]
+    [InlineData("port=x", "in which port is an integer between 1 and 65535")]
+    [InlineData("connect_timeout=5000", "in which connect_timeout is an integer between 0 and 1024")]
     [InlineData("target_session_attrs=standby", "is one of any, read-write, primary")]
-    [InlineData("colour=blue", "no parameters but host, port,")]
+    [InlineData("colour=blue", "only these parameters: host, port,")]
     public void Reports_an_invalid_parameter_without_revealing_the_password(string parameter, string expected)
     {
         var settings = Load(("MONITOR_SEED_STORE", "postgres://me:secret@db/m?" + parameter));

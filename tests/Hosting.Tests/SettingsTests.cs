@@ -48,17 +48,17 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("monitor.seed.prot = 1", "1:21: there is no setting monitor.seed.prot; did you mean monitor.seed.port?")]
+    [InlineData("monitor.seed.prot = 1", "1:21: unknown setting \"monitor.seed.prot\"; did you mean monitor.seed.port?")]
     [InlineData(
-        "monitor {\n  seed {\n    hots = x\n  }\n}", "3:12: there is no setting monitor.seed.hots; did you mean monitor.seed.host?")]
-    [InlineData("monitor.entirely.elsewhere = 1", "1:1: there is no setting monitor.entirely")]
-    [InlineData("montior.seed.port = 1", "1:1: there is no group montior; did you mean monitor?")]
-    [InlineData("monitor.seed.port { a = 1 }", "1:19: monitor.seed.port is an object; it must be a single value")]
-    [InlineData("monitor.seed = 5", "1:16: monitor.seed is a plain value; it must be a group { … }")]
-    [InlineData("monitor.agent.seeds = \"a:1\"", "1:23: monitor.agent.seeds is a plain value; it must be a list [a, b]")]
+        "monitor {\n  seed {\n    hots = x\n  }\n}", "3:12: unknown setting \"monitor.seed.hots\"; did you mean monitor.seed.host?")]
+    [InlineData("monitor.entirely.elsewhere = 1", "1:1: unknown setting \"monitor.entirely\"")]
+    [InlineData("montior.seed.port = 1", "1:1: unknown top-level key \"montior\"; did you mean monitor?")]
+    [InlineData("monitor.seed.port { a = 1 }", "1:19: monitor.seed.port must be a single value, got an object")]
+    [InlineData("monitor.seed = 5", "1:16: monitor.seed must be a block: { … }, got a scalar value")]
+    [InlineData("monitor.agent.seeds = \"a:1\"", "1:23: monitor.agent.seeds must be a list: [a, b], got a scalar value")]
     [InlineData("monitor.name = null", "1:16: monitor.name has no value")]
-    [InlineData("monitor.config = x", "1:18: a configuration file can't name another one here")]
-    [InlineData("monitor {", "1:9: this { is never closed")]
+    [InlineData("monitor.config = x", "1:18: monitor.config cannot be set in a configuration file")]
+    [InlineData("monitor {", "1:9: unclosed {")]
     public void Reports_the_position_and_cause_of_an_invalid_config_file(string text, string expectedMessage)
     {
         var file = WriteConfigFile(text);
@@ -71,7 +71,7 @@ public sealed class SettingsTests : IDisposable
     public void Missing_file_error_names_the_source_of_the_path()
     {
         var error = Assert.Throws<UserError>(() => Load(new() { ["MONITOR_CONFIG"] = "/no/such.conf" }));
-        Assert.Equal("/no/such.conf: no such file (named by environment variable MONITOR_CONFIG)", error.Message);
+        Assert.Equal("/no/such.conf: file not found (specified by environment variable MONITOR_CONFIG)", error.Message);
     }
 
     [Fact]
@@ -94,7 +94,8 @@ public sealed class SettingsTests : IDisposable
     public void Warns_about_an_unknown_environment_variable_and_suggests_the_closest_match()
     {
         var settings = Load(new() { ["MONITOR_SEED_PROT"] = "1" });
-        Assert.Equal(["the environment variable MONITOR_SEED_PROT sets nothing; did you mean MONITOR_SEED_PORT?"], settings.Warnings);
+        Assert.Equal(
+            ["environment variable MONITOR_SEED_PROT does not match any setting; did you mean MONITOR_SEED_PORT?"], settings.Warnings);
     }
 
     [Fact]
@@ -104,17 +105,17 @@ public sealed class SettingsTests : IDisposable
         var settings = Load(new() { ["MONITOR_CLUSTER_RETRY_AFTER"] = "1s" }, (SettingsLoader.ConfigKey, file));
         Assert.Equal(
             [
-                "the environment variable MONITOR_CLUSTER_RETRY_AFTER has no effect; remove it",
-                $"{file}:2:19: monitor.cluster.overdue-after has no effect; remove it",
+                "environment variable MONITOR_CLUSTER_RETRY_AFTER is obsolete and has no effect; remove it",
+                $"{file}:2:19: monitor.cluster.overdue-after is obsolete and has no effect; remove it",
             ],
             settings.Warnings);
         Assert.Equal(TimeSpan.FromSeconds(30), settings.GetDuration("monitor.cluster.down-after"));
     }
 
     [Theory]
-    [InlineData("monitor.cluster.down-after = 20", "is 20, which is 20 milliseconds; write a unit, as in 20s")]
-    [InlineData("monitor.seed.history.keep-raw = 86400", "which is 86400 milliseconds")]
-    [InlineData("monitor.log.file-size = 10", "is 10, which is 10 bytes; write a unit, as in 10 MiB")]
+    [InlineData("monitor.cluster.down-after = 20", "= 20 is interpreted as 20 milliseconds; specify a unit, such as 20s")]
+    [InlineData("monitor.seed.history.keep-raw = 86400", "is interpreted as 86400 milliseconds")]
+    [InlineData("monitor.log.file-size = 10", "= 10 is interpreted as 10 bytes; specify a unit, such as 10 MiB")]
     [InlineData("monitor.cluster.down-after = 5000", null)]
     [InlineData("monitor.log.file-size = 1000000", null)]
     [InlineData("monitor { seed.port = 1, log.files = 1, cluster.down-after = 20s }", null)]
@@ -142,31 +143,31 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("70000", "from 0 to 65535")]
-    [InlineData("-1", "from 0 to 65535")]
-    [InlineData("1.5", "from 0 to 65535")]
-    [InlineData("", "from 0 to 65535")]
+    [InlineData("70000", "between 0 and 65535")]
+    [InlineData("-1", "between 0 and 65535")]
+    [InlineData("1.5", "between 0 and 65535")]
+    [InlineData("", "between 0 and 65535")]
     public void Invalid_number_error_states_the_allowed_range(string text, string expectedMessage)
     {
         var settings = Load(new() { ["MONITOR_SEED_PORT"] = text });
         var error = Assert.Throws<UserError>(() => settings.GetPort("monitor.seed.port"));
         Assert.StartsWith(
-            $"environment variable MONITOR_SEED_PORT: monitor.seed.port is \"{text}\"; it must be",
+            $"environment variable MONITOR_SEED_PORT: monitor.seed.port must be",
             error.Message,
             StringComparison.Ordinal);
-        Assert.Contains(expectedMessage, error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{expectedMessage}, got \"{text}\"", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("-5s", "a duration such as 10s, 5m, 2h, 1d")]
-    [InlineData("infinite", "a duration such as 10s, 5m, 2h, 1d")]
+    [InlineData("-5s", "a duration such as 10s, 5m, 2h or 1d")]
+    [InlineData("infinite", "a duration such as 10s, 5m, 2h or 1d")]
     [InlineData("10ms", "at least 1s")]
-    [InlineData("400", "at least 1s; without a unit it is milliseconds")]
+    [InlineData("400", "at least 1s (a number without a unit is in milliseconds)")]
     public void Invalid_duration_error_states_the_allowed_values(string text, string expectedMessage)
     {
         var settings = Load(new() { ["MONITOR_CLUSTER_DOWN_AFTER"] = text });
         var error = Assert.Throws<UserError>(() => settings.GetDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)));
-        Assert.EndsWith($"monitor.cluster.down-after is \"{text}\"; it must be {expectedMessage}", error.Message, StringComparison.Ordinal);
+        Assert.EndsWith($"monitor.cluster.down-after must be {expectedMessage}, got \"{text}\"", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -186,7 +187,9 @@ public sealed class SettingsTests : IDisposable
     {
         var error = Assert.Throws<UserError>(() => Load(new() { ["HOME"] = "/home/ann", ["MONITOR_DATA"] = "~bob/state" }));
         Assert.StartsWith(
-            "environment variable MONITOR_DATA: monitor.data is \"~bob/state\"; it starts with ~", error.Message, StringComparison.Ordinal);
+            "environment variable MONITOR_DATA: invalid value \"~bob/state\" for monitor.data: starts with ~",
+            error.Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -196,7 +199,7 @@ public sealed class SettingsTests : IDisposable
     public void Rejects_curly_quotes_in_environment_variables(string variable, string text)
     {
         var error = Assert.Throws<UserError>(() => Load(new() { [variable] = text }));
-        Assert.Contains("write straight ones", error.Message, StringComparison.Ordinal);
+        Assert.Contains("use straight quotes", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

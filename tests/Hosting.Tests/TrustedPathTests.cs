@@ -47,7 +47,8 @@ public sealed class TrustedPathTests : IDisposable
     public void Rejects_a_missing_file_and_a_symbolic_link_loop()
     {
         Assert.Contains("does not exist", TrustedPath.Validate(_folder.File("missing")));
-        Assert.Contains("can't be resolved", TrustedPath.Validate(File.CreateSymbolicLink(_folder.File("loop"), "loop").FullName));
+        Assert.Contains(
+            "cannot resolve symbolic link", TrustedPath.Validate(File.CreateSymbolicLink(_folder.File("loop"), "loop").FullName));
     }
 
     [FactRequires("root chown")]

@@ -61,7 +61,7 @@ public sealed class MonitorSerializerTests
     {
         var bytes = File.ReadAllBytes(Path.Combine(WireFixtureDirectory, manifest + ".bin"));
         var message = (IMessage)_serializer.FromBinary(bytes, manifest);
-        Assert.True(message.CalculateSize() >= bytes.Length, "something in it is not understood any more");
+        Assert.True(message.CalculateSize() >= bytes.Length, "Some fields were lost during deserialization.");
         Assert.Equal(manifest, _serializer.Manifest(message));
     }
 

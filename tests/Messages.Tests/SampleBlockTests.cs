@@ -63,8 +63,8 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
         var microseconds = TimeProvider.System.GetElapsedTime(started).TotalMicroseconds / 10 / recording.Samples.Length;
         output.WriteLine($"{microseconds:F1} us to encode one second");
         var values = recording.Samples.Length * recording.Schema.Count;
-        output.WriteLine($"{samplesPerBlock} samples a block: {(double)bytes / values:F3} bytes per value, {bytes} bytes");
-        Assert.True(bytes < 2L * values, "twice the expected size");
+        output.WriteLine($"{samplesPerBlock} samples per block: {(double)bytes / values:F3} bytes per value, {bytes} bytes");
+        Assert.True(bytes < 2L * values, "The encoded size is at least 2 bytes per value.");
     }
 
     [Theory]
@@ -136,7 +136,7 @@ public sealed class SampleBlockTests(ITestOutputHelper output)
             }
         }
 
-        Assert.True(rejected > minRejected, $"only {rejected} of {rounds} were refused");
+        Assert.True(rejected > minRejected, $"Only {rejected} of {rounds} corrupted blocks were rejected.");
     }
 
     [Fact]

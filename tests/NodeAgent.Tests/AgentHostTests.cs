@@ -39,7 +39,7 @@ public sealed class AgentHostTests : IAsyncLifetime
         var hello = await _seed.WaitForHelloAsync(0);
         Assert.Equal(("n1", 7UL), (hello.Name, hello.Incarnation));
         await WaitUntilAsync(() => _seed.IsAgentUp, "the agent is up");
-        await WaitUntilAsync(() => _state.SampleCount >= 2, "two samples");
+        await WaitUntilAsync(() => _state.SampleCount >= 2, "two samples are collected");
         await _stopCts.CancelAsync();
         await _agentTask.WaitAsync(TimeSpan.FromSeconds(20));
         AssertNoSamplesLost();
@@ -60,7 +60,7 @@ public sealed class AgentHostTests : IAsyncLifetime
                 GC.Collect();
                 return !_systems.First().IsAlive;
             },
-            "its first actor system is collected");
+            "the first actor system is garbage collected");
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class AgentHostTests : IAsyncLifetime
         var first = await _seed.WaitForHelloAsync(0);
         await WaitUntilAsync(() => _seed.IsAgentUp, "the agent is up");
         _seed.Down(_seed.UpAgents.Single());
-        await WaitUntilAsync(() => _addresses.Count == 2, "its next actor system");
+        await WaitUntilAsync(() => _addresses.Count == 2, "the second actor system has started");
         var second = await _seed.WaitForHelloAsync(1);
         Assert.Equal(first.Incarnation, second.Incarnation);
         await WaitUntilAsync(() => _seed.UpAgents.Contains(_addresses.Last()), "the agent is up again");
@@ -85,7 +85,7 @@ public sealed class AgentHostTests : IAsyncLifetime
         StartAgent();
         await WaitUntilAsync(() => _addresses.Count == 1 && _seed.IsAgentUp, "the agent is up");
         _ = CoordinatedShutdown.Get(_state.Running.System!).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
-        await WaitUntilAsync(() => _addresses.Count == 2, "its next actor system");
+        await WaitUntilAsync(() => _addresses.Count == 2, "the second actor system has started");
 
         // A real seed also downs the old member, because the leader promotes no new member while the old one remains.
         _seed.Down(_addresses.First());
@@ -98,12 +98,12 @@ public sealed class AgentHostTests : IAsyncLifetime
         _seed.Start();
         StartAgent();
         await _seed.WaitForHelloAsync(0);
-        await WaitUntilAsync(() => _state.SampleCount >= 1, "a sample");
+        await WaitUntilAsync(() => _state.SampleCount >= 1, "a sample is collected");
         await _seed.KillAsync();
         await WaitUntilAsync(() => _reports.Contains(UplinkReport.Lost), "the link is lost");
         _seed.Start();
-        await WaitUntilAsync(() => _seed.IsAgentUp, "the agent is up at the new seed");
-        await WaitUntilAsync(() => _reports.Count(r => r == UplinkReport.Accepted) >= 2, "accepted again");
+        await WaitUntilAsync(() => _seed.IsAgentUp, "the agent is up on the new seed");
+        await WaitUntilAsync(() => _reports.Count(r => r == UplinkReport.Accepted) >= 2, "the agent is accepted again");
         await StopAndAssertNoSamplesLostAsync();
     }
 
@@ -112,7 +112,7 @@ public sealed class AgentHostTests : IAsyncLifetime
     {
         _seed.Start();
         StartAgent(_seed.CreateSettings(WaitForSampleExtension.CreateConfig(_state)));
-        await WaitUntilAsync(() => _addresses.Count == 1, "its actor system");
+        await WaitUntilAsync(() => _addresses.Count == 1, "the actor system has started");
         Assert.True(WaitForSampleExtension.WasSampled);
     }
 
@@ -128,7 +128,7 @@ public sealed class AgentHostTests : IAsyncLifetime
                 collector.Read(default);
                 return collector.Descriptors.Length > 0;
             },
-            "a round trip");
+            "a round trip is measured");
         Assert.Equal("actor.remote.round_trip{seed=seed}", Assert.Single(collector.Descriptors).ToString());
         var value = new long[1];
         collector.Write(value);
@@ -155,7 +155,7 @@ public sealed class AgentHostTests : IAsyncLifetime
 
     private async Task StopAndAssertNoSamplesLostAsync()
     {
-        await WaitUntilAsync(() => _state.Outbox.Counters.Blocks == 0 || _state.SampleCount > 3, "some samples");
+        await WaitUntilAsync(() => _state.Outbox.Counters.Blocks == 0 || _state.SampleCount > 3, "samples are collected");
         await _stopCts.CancelAsync();
         await _agentTask.WaitAsync(TimeSpan.FromSeconds(20));
         AssertNoSamplesLost();
@@ -184,7 +184,7 @@ public sealed class AgentHostTests : IAsyncLifetime
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (!condition())
         {
-            Assert.False(timeout.IsCancellationRequested, $"after a minute, still not: {description}");
+            Assert.False(timeout.IsCancellationRequested, $"Timed out after 1 minute waiting until {description}");
             await Task.Delay(TimeSpan.FromMilliseconds(20), TimeProvider.System);
         }
     }

@@ -66,7 +66,7 @@ public sealed class AgentIdentityTests : IDisposable
         Directory.CreateDirectory(Data.GetAgentDirectory("n1"));
         File.WriteAllText(IdFile, content);
         var error = Assert.Throws<UserError>(() => AgentIdentity.Open(Data, "n1", new Random(1)));
-        Assert.Contains("remove it", error.Message, StringComparison.Ordinal);
+        Assert.Contains("delete it", error.Message, StringComparison.Ordinal);
         Assert.Equal(content, File.ReadAllText(IdFile));
     }
 

@@ -69,7 +69,7 @@ public sealed class JobCommandTests : IDisposable
     [InlineData("A=1 echo uname", "uname\n")]
     public async Task Job_name_defaults_to_the_command_name(string command, string output)
     {
-        Assert.EndsWith($"using \"echo\"\n{output}", await RunAsync($"./agent job $UNSET -- {command}"));
+        Assert.EndsWith($"using \"echo\" instead\n{output}", await RunAsync($"./agent job $UNSET -- {command}"));
         Assert.Equal((0, "echo"), (WaitForLastRun().ExitCode, _jobs.All.Single().Name));
     }
 
@@ -77,7 +77,7 @@ public sealed class JobCommandTests : IDisposable
     [InlineData("job -- nightly echo ran", "ran\n")]
     [InlineData("job nightly echo --config a --data b --log-level c -- -h", "--config a --data b --log-level c -- -h\n")]
     [InlineData("--config missing job --config=missing nightly --config empty -- echo ran", "ran\n")]
-    [InlineData("job nightly --config $UNSET -- echo ran", "NodeAgent: ignoring --config: it must not be empty\nran\n")]
+    [InlineData("job nightly --config $UNSET -- echo ran", "NodeAgent: ignoring --config: value must not be empty\nran\n")]
     public async Task All_arguments_are_passed_to_the_command(string arguments, string output)
     {
         Assert.Equal(output, await RunAsync($"touch empty; ./agent {arguments}"));
@@ -86,7 +86,7 @@ public sealed class JobCommandTests : IDisposable
 
     [Fact]
     public async Task Missing_command_is_a_usage_error() =>
-        Assert.Matches("^NodeAgent: either a command.*\n2\n$", await RunAsync("./agent job test --; echo $?"));
+        Assert.Matches("^NodeAgent: specify either a command.*\n2\n$", await RunAsync("./agent job test --; echo $?"));
 
     [Fact]
     public async Task Background_process_outlives_the_job_and_can_still_write() => Assert.Equal(

@@ -76,7 +76,7 @@ public sealed class OutboxFileTests : IDisposable
         "--taken-"u8.CopyTo(bytes);
         System.IO.File.WriteAllBytes(FilePath, bytes);
         Assert.Null(CreateOutboxFile().Restore());
-        Assert.Contains("taken up before", Assert.Single(_warnings), StringComparison.Ordinal);
+        Assert.Contains("already restored", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -112,6 +112,6 @@ public sealed class OutboxFileTests : IDisposable
         Assert.Null(CreateOutboxFile().Restore());
         System.IO.File.WriteAllBytes(FilePath, original);
         Assert.Null(CreateOutboxFile("n2").Restore());
-        Assert.Contains("another node", _warnings[^1], StringComparison.Ordinal);
+        Assert.Contains("different node", _warnings[^1], StringComparison.Ordinal);
     }
 }

@@ -26,8 +26,8 @@ public sealed class OutboxRetentionTests
         var blocks = outbox.CreateSnapshot().Blocks;
         Assert.InRange(outbox.Counters.Bytes, 1, 12_000);
         Assert.InRange(blocks[0].FirstMs, 0, (RetentionSeconds + 7200) * 1000L);
-        Assert.Contains("means of 10 s", logMessages[0], StringComparison.Ordinal);
-        Assert.Contains("so that a day fits", logMessages[1], StringComparison.Ordinal);
+        Assert.Contains("10s averages", logMessages[0], StringComparison.Ordinal);
+        Assert.Contains("to retain one day", logMessages[1], StringComparison.Ordinal);
 
         // Samples are kept in pairs ten seconds apart so that rates can be computed, and the block's time range matches its first and last
         // sample.
@@ -80,6 +80,7 @@ public sealed class OutboxRetentionTests
         outbox.Add(schema, Samples.CreateSample(1, 1));
         outbox.Flush();
         var overhead = outbox.Counters.Bytes;
-        Assert.True((86_400 / 10) * (overhead + (long)(120 * 10 * 1.3)) < new OutboxLimits().MaxBytes, "a day would not fit");
+        Assert.True((86_400 / 10) * (overhead + (long)(120 * 10 * 1.3)) < new OutboxLimits()
+            .MaxBytes, "One day of samples exceeds the outbox capacity.");
     }
 }

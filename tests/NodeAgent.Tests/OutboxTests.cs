@@ -314,7 +314,8 @@ public sealed class OutboxTests
             }
             else
             {
-                Assert.True(block.Sequence <= _lastSequence, $"block {block.Sequence} came after {_lastSequence}");
+                Assert.True(
+                    block.Sequence <= _lastSequence, $"Block {block.Sequence} skips ahead of the last sequence number {_lastSequence}.");
             }
         }
 

@@ -166,7 +166,7 @@ public sealed class UplinkActorTests : TestKit
     {
         var uplink = StartUplink(Samples.CreateAgentState());
         _registry.ExpectMsg<NodeHello>();
-        uplink.Tell(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "n1 is taken; use --name" }, _registry.Ref);
+        uplink.Tell(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "node name n1 is already in use" }, _registry.Ref);
         AwaitAssert(() => Assert.Equal([UplinkReport.Refused], _reports));
         AdvanceTime(TimeSpan.FromSeconds(4));
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));

@@ -111,7 +111,7 @@ public sealed class AkkaTrafficFixture : IAsyncLifetime
             .Where(s => s.From == from && s.To == to)
             .Select(s => DecodedAkkaPayload.Decode(s.Payload).Kind))]).Count > 0)
         {
-            Assert.False(cts.IsCancellationRequested, $"{from} has not said to {to}: {string.Join(", ", missing)}");
+            Assert.False(cts.IsCancellationRequested, $"Timed out waiting for payloads from {from} to {to}: {string.Join(", ", missing)}");
             await timer.WaitForNextTickAsync();
         }
     }

@@ -47,7 +47,9 @@ public sealed class FrameTests
         using var reader = new FrameReader(new MemoryStream(bytes), 1000);
         await reader.FillAsync();
         Assert.Contains(
-            $"{length} bytes", Assert.Throws<InvalidDataException>(() => reader.TryReadFrame(out _)).Message, StringComparison.Ordinal);
+            $"invalid frame size {length} ",
+            Assert.Throws<InvalidDataException>(() => reader.TryReadFrame(out _)).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]

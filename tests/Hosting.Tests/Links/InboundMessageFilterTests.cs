@@ -102,7 +102,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
             new[] { PeerRoles.Dashboard, PeerRoles.Operator, "king" },
             role => Assert.All(
                 cluster, p => Assert.Equal(
-                    $"{PeerRoles.FormatWithArticle(role)} may not send AkkaInternalMessage there", CreateFilter(role).Inspect(p).Reason)));
+                    $"{PeerRoles.FormatWithArticle(role)} is not allowed to send AkkaInternalMessage to this actor",
+                    CreateFilter(role).Inspect(p).Reason)));
     }
 
     [Fact]
@@ -153,7 +154,8 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
                 5,
                 $"Akka.Cluster.ClusterUserAction+{action}, Akka.Cluster",
                 AkkaPayloadBuilder.UniqueAddress(s_agent));
-            Assert.Equal("an agent may not send AkkaInternalMessage there", CreateFilter(PeerRoles.Agent).Inspect(command).Reason);
+            Assert.Equal(
+                "an agent is not allowed to send AkkaInternalMessage to this actor", CreateFilter(PeerRoles.Agent).Inspect(command).Reason);
         }
 
         bool IsAllowed(string action, byte[] content) =>
@@ -225,7 +227,7 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
         var payload = AkkaPayloadBuilder.Tell($"{s_seed}/user/nodes", "", 4053, "a999", [8, 1]);
         var result = CreateFilter(PeerRoles.Agent).Inspect(payload);
         Assert.False(result.IsAllowed || result.ShouldCloseLink);
-        Assert.Contains("newer release", result.Reason, StringComparison.Ordinal);
+        Assert.Contains("newer version", result.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     {
         var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
         Assert.Equal(
-            $"no answer from {seed}: TCP connected, TLS refused: certificate not signed by this cluster's CA",
+            $"cannot connect to {seed}: TLS certificate verification failed: certificate not signed by this cluster's CA",
             await GetConnectErrorAsync(seed, _foreignCa.CreateFiles("web-1", PeerRoles.Agent)));
     }
 
@@ -61,7 +61,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     {
         var agent = Listen(_clusterCa.CreateFiles("web-2", PeerRoles.Agent));
         Assert.Equal(
-            $"no answer from {agent}: TCP connected, TLS refused: its certificate is for the role 'agent', not 'seed'",
+            $"cannot connect to {agent}: TLS certificate verification failed: peer certificate has role 'agent', expected 'seed'",
             await GetConnectErrorAsync(agent, _clusterCa.CreateFiles("web-1", PeerRoles.Agent)));
     }
 
@@ -71,7 +71,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
         // The client trusts this cluster's CA, but its own certificate is signed by a different CA.
         var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
         var error = await GetConnectErrorAsync(seed, _foreignCa.CreateFiles("web-x", PeerRoles.Agent, trustedCa: _clusterCa));
-        Assert.Equal($"no answer from {seed}: it refuses: certificate not signed by this cluster's CA", error);
+        Assert.Equal($"cannot connect to {seed}: rejected by the seed: certificate not signed by this cluster's CA", error);
         Assert.Equal(
             "connection from web-x (agent at 127.0.0.1) refused: certificate not signed by this cluster's CA",
             await _rejected.Task.WaitAsync(s_timeout));
@@ -83,7 +83,8 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     {
         var seed = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
         var error = await GetConnectErrorAsync(seed, _clusterCa.CreateFiles("web-1", PeerRoles.Agent, fromDays: -20, toDays: -10));
-        Assert.StartsWith($"no answer from {seed}: it refuses: certificate expired: valid from ", error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"cannot connect to {seed}: rejected by the seed: certificate expired: valid from ", error, StringComparison.Ordinal);
         Assert.False(_accepted.Task.IsCompleted);
     }
 
@@ -112,7 +113,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
         unresponsiveServer.Start();
         var endpoint = new HostPort("127.0.0.1", ((IPEndPoint)unresponsiveServer.LocalEndpoint).Port);
         Assert.Equal(
-            $"no answer from {endpoint} in 2 s: TCP connected, TLS not answered",
+            $"connection to {endpoint} timed out after 2 s: TCP connected, no TLS response",
             await GetConnectErrorAsync(endpoint, _clusterCa.CreateFiles("web-1", PeerRoles.Agent), TimeSpan.FromSeconds(2)));
     }
 
@@ -122,7 +123,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
         var closedEndpoint = Listen(_clusterCa.CreateFiles("north", PeerRoles.Seed));
         _listeners.ForEach(l => l.Dispose());
         Assert.Equal(
-            $"no answer from {closedEndpoint}: connection refused, nothing listens there",
+            $"cannot connect to {closedEndpoint}: connection refused",
             await GetConnectErrorAsync(closedEndpoint, _clusterCa.CreateFiles("web-1", PeerRoles.Agent)));
     }
 
@@ -130,7 +131,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     public void Load_error_includes_the_path_of_a_missing_certificate_file()
     {
         var error = Assert.Throws<UserError>(() => LinkTls.Load(new CertificateFiles("no-such.pfx", "no-such.crt"), clientSecurity));
-        Assert.StartsWith("can't read the certificate no-such.pfx: ", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("cannot read certificate no-such.pfx: ", error.Message, StringComparison.Ordinal);
     }
 
     private static LinkSettings CreateSettings(CertificateFiles files, string host = "127.0.0.1", TimeSpan? timeout = null) =>

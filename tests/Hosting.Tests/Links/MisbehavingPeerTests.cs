@@ -49,10 +49,10 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(new byte[] { 0xFF, 0xFF, 0xFF, 0x7F, 12 }, "a frame of 2147483647 bytes")]
-    [InlineData(new byte[] { 0, 0, 0, 0, 12 }, "a frame of 0 bytes")]
-    [InlineData(new byte[] { 2, 0, 0, 0, 99, 0 }, "a frame of kind 99")]
-    [InlineData(new byte[] { 3, 0, 0, 0, 12, 0, 0 }, "a frame of kind 12 has 2 bytes")]
+    [InlineData(new byte[] { 0xFF, 0xFF, 0xFF, 0x7F, 12 }, "invalid frame size 2147483647")]
+    [InlineData(new byte[] { 0, 0, 0, 0, 12 }, "invalid frame size 0")]
+    [InlineData(new byte[] { 2, 0, 0, 0, 99, 0 }, "unexpected frame kind 99")]
+    [InlineData(new byte[] { 3, 0, 0, 0, 12, 0, 0 }, "frame of kind 12 is too short to contain a channel ID: 2 bytes")]
     public async Task Closes_the_link_with_a_reason_for_a_malformed_frame(byte[] frame, string reason)
     {
         Assert.Contains(reason, await SendAndGetCloseReasonAsync([CreateHelloFrame("10.9.9.9:9"), frame]), StringComparison.Ordinal);
@@ -73,39 +73,39 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     [Fact]
     public async Task Rejects_an_oversized_frame_before_the_hello() =>
         Assert.Contains(
-            "a frame of 8192 bytes, where 4096 are the most",
+            "invalid frame size 8192 (maximum 4096 bytes)",
             await SendAndGetCloseReasonAsync([[0x00, 0x20, 0, 0, 8]]),
             StringComparison.Ordinal);
 
     [Fact]
     public async Task Rejects_the_previous_protocol_version_with_an_upgrade_hint() =>
         Assert.Contains(
-            "install the new version on this machine", await SendAndGetCloseReasonAsync([[2, 0, 0, 0, 1, 0]]), StringComparison.Ordinal);
+            "upgrade this node", await SendAndGetCloseReasonAsync([[2, 0, 0, 0, 1, 0]]), StringComparison.Ordinal);
 
     [Fact]
     public async Task Rejects_a_hello_that_claims_the_address_of_the_seed_or_a_connected_peer()
     {
         Assert.Contains("is this seed's own address", await SendAndGetCloseReasonAsync(
             [CreateHelloFrame(FormatHostPort(_seedAddress))]), StringComparison.Ordinal);
-        Assert.Contains("is in use by friend", await SendAndGetCloseReasonAsync(
+        Assert.Contains("is already in use by friend", await SendAndGetCloseReasonAsync(
             [CreateHelloFrame(FormatHostPort(_healthyPeerAddress))]), StringComparison.Ordinal);
         await AssertHealthyPeerUnaffectedAsync();
     }
 
     [Fact]
     public async Task Rejects_a_hello_with_an_invalid_address() =>
-        Assert.Contains("an address that", await SendAndGetCloseReasonAsync([CreateHelloFrame("nowhere")]), StringComparison.Ordinal);
+        Assert.Contains("invalid address", await SendAndGetCloseReasonAsync([CreateHelloFrame("nowhere")]), StringComparison.Ordinal);
 
     [Fact]
     public async Task Closes_the_link_for_a_spoofed_handshake_or_a_malformed_payload()
     {
         var open = LinkFrame.CreateWithStrings(FrameKind.Open, BitConverter.GetBytes(1), FormatHostPort(_seedAddress), "10.9.9.9:9");
         Assert.Contains(
-            "a handshake in another's name",
+            "handshake origin does not match the peer address",
             await SendAndGetCloseReasonAsync(
                 [CreateHelloFrame("10.9.9.9:9"), open, CreateDataFrame(1, AkkaPayloadBuilder.Associate(_healthyPeerAddress))]),
             StringComparison.Ordinal);
-        Assert.Contains("a field", await SendAndGetCloseReasonAsync(
+        Assert.Contains("truncated field", await SendAndGetCloseReasonAsync(
             [CreateHelloFrame("10.9.9.9:9"), open, CreateDataFrame(1, [0x0A, 0x7F, 1])]), StringComparison.Ordinal);
         await AssertHealthyPeerUnaffectedAsync();
     }

@@ -54,7 +54,7 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
         }
 
         // Some mutations are harmless, so the filter must still accept part of the input.
-        Assert.True(passed > 100 && relayed > 50, $"{passed} passed, {relayed} were passed on");
+        Assert.True(passed > 100 && relayed > 50, $"Too few payloads passed the filter (allowed: {passed}, relayed: {relayed}).");
     }
 
     [Fact]

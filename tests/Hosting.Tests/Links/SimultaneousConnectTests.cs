@@ -68,7 +68,7 @@ public sealed class SimultaneousConnectTests : IAsyncLifetime
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (!identified.Task.IsCompleted)
         {
-            Assert.False(cts.IsCancellationRequested, $"{target} does not answer");
+            Assert.False(cts.IsCancellationRequested, $"Timed out waiting for a response from {target}.");
             system.ActorSelection($"{target}/user").Tell(new Identify(null), probe);
             await timer.WaitForNextTickAsync();
         }

@@ -32,7 +32,7 @@ public sealed class TimerSchedulerTests : IDisposable
                 thirdRun.SetResult();
             }
 
-            throw new InvalidOperationException("on purpose");
+            throw new InvalidOperationException("Test exception");
         }, cancel);
         await thirdRun.Task.WaitAsync(TestTimeout);
 

@@ -25,7 +25,7 @@ public sealed class TransportStartupFailureTests : IDisposable
         listener.Start();
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         Assert.Equal(
-            $"port {port} of 127.0.0.1 is in use: give --port another, or stop what listens there",
+            $"port {port} on 127.0.0.1 is already in use; specify a different --port or stop the other process",
             await GetStartupErrorAsync(AkkaConfig.ForSeed(LoadSettings(port), _data)));
     }
 
@@ -39,7 +39,7 @@ public sealed class TransportStartupFailureTests : IDisposable
     // 192.0.2.0/24 is reserved for documentation (RFC 5737). Binding to it sends no traffic.
     [Fact]
     public async Task Reports_an_address_that_is_not_assigned_to_the_host() => Assert.StartsWith(
-        "can't use this machine's address 192.0.2.77: ",
+        "cannot bind to local address 192.0.2.77: ",
         await GetStartupErrorAsync(AkkaConfig.ForAgent(LoadSettings(0), _data.SeedCertificate, "192.0.2.77")));
 
     public void Dispose()

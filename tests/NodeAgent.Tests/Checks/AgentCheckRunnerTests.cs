@@ -179,12 +179,12 @@ public sealed class AgentCheckRunnerTests : IDisposable
         return result!;
     }
 
-    private static async Task WaitUntilAsync(Func<bool> condition, string description = "it")
+    private static async Task WaitUntilAsync(Func<bool> condition, string description = "the condition")
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (!condition())
         {
-            Assert.False(timeout.IsCancellationRequested, $"after a minute, still not: {description}");
+            Assert.False(timeout.IsCancellationRequested, $"Timed out after 1 minute waiting for {description}");
             await System.Threading.Tasks.Task.Delay(10);
         }
     }

@@ -22,10 +22,11 @@ public sealed class CheckPermissionsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("checks = [web.test, \"a b\"]", "1:26: monitor.agent.checks has \"a b\"; it must be on, off, or a list of hosts")]
-    [InlineData("checks = []", "1:26: monitor.agent.checks is a list; it must be on, off, or a list of what may be reached")]
-    [InlineData("checks { a = b }", "1:24: monitor.agent.checks is an object; it must be a single value")]
-    [InlineData("commands { backup = \"\" }", "1:37: monitor.agent.commands.backup is \"\"; it must be a command line")]
+    [InlineData(
+        "checks = [web.test, \"a b\"]", "1:26: invalid entry \"a b\" in monitor.agent.checks; expected on, off, or a list of hosts")]
+    [InlineData("checks = []", "1:26: monitor.agent.checks must be on, off, or a list of allowed destinations, got a list")]
+    [InlineData("checks { a = b }", "1:24: monitor.agent.checks must be a single value, got an object")]
+    [InlineData("commands { backup = \"\" }", "1:37: monitor.agent.commands.backup must be a command line, got \"\"")]
     public void Invalid_setting_is_reported_with_its_position(string text, string expectedMessage)
     {
         var error = Assert.Throws<UserError>(() => Load(text));

@@ -12,10 +12,10 @@ public sealed class DnsProberTests
         await ProbeAsync(server, "web.test", d => d.Type = "A").AssertPassedAsync("192.0.2.1, 192.0.2.2");
         await ProbeAsync(server, "web.test", d => d.Values.AddRange(["192.0.2.2", "192.0.2.1"])).AssertPassedAsync("192.0.2.1, 192.0.2.2");
         await ProbeAsync(server, "web.test", d => d.Values.Add("192.0.2.9"))
-            .AssertFailedAsync("web.test is 192.0.2.1, 192.0.2.2; expected 192.0.2.9");
+            .AssertFailedAsync("web.test resolves to 192.0.2.1, 192.0.2.2; expected 192.0.2.9");
         await ProbeAsync(server, "web.test", d => d.Type = "mx").AssertPassedAsync("10 mail.test");
         await ProbeAsync(server, "web.test", d => d.Type = "CNAME").AssertFailedAsync("web.test has no CNAME record");
-        await ProbeAsync(server, "other.test").AssertFailedAsync("there is no name other.test");
+        await ProbeAsync(server, "other.test").AssertFailedAsync("other.test does not exist (NXDOMAIN)");
     }
 
     [Fact]
@@ -35,10 +35,10 @@ public sealed class DnsProberTests
     {
         using var server = new FakeDnsServer();
         await ProbeAsync(server, "web.test", d => d.Type = "HOST")
-            .AssertSkippedAsync("\"HOST\" is no type of DNS records; it must be one as A, AAAA, CNAME, MX, TXT");
+            .AssertSkippedAsync("unknown DNS record type \"HOST\"; expected a type such as A, AAAA, CNAME, MX or TXT");
         var permissions = new CheckPermissions(EgressPolicy.Parse(["other.test"], out _), new Dictionary<string, string>());
         await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Dns, "web.test"), permissions)
-            .AssertSkippedAsync("monitor.agent.checks of this machine does not allow web.test");
+            .AssertSkippedAsync("web.test is not allowed by monitor.agent.checks on this node");
     }
 
     [Theory]
@@ -93,7 +93,7 @@ public sealed class DnsProberTests
         await ProbeAsync(server, "web.test").AssertPassedAsync("192.0.2.1, 192.0.2.2");
         Assert.InRange(server.QueryCount, 2, 4);
         server.FailingRecordType = 1;
-        await ProbeAsync(server, "web.test", d => d.Type = "A").AssertFailedAsync("the name server answers ServerFailure");
+        await ProbeAsync(server, "web.test", d => d.Type = "A").AssertFailedAsync("name server returned ServerFailure");
     }
 
     private static Task<CheckResult> ProbeAsync(

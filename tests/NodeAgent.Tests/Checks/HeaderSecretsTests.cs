@@ -7,7 +7,7 @@ public sealed class HeaderSecretsTests
     [Theory]
     [InlineData($"401 Unknown token {Token}", "status 401 Unknown token ***")]
     [InlineData(
-        $"302 Found\r\nLocation: app://sign-in/again?token={Token}", "redirects to \"app://sign-in/again?token=***…\", which is no page")]
+        $"302 Found\r\nLocation: app://sign-in/again?token={Token}", "invalid redirect location \"app://sign-in/again?token=***…\"")]
     [InlineData("406 No application/json", "status 406 No application/json")]
     public async Task Credentials_echoed_by_the_server_are_redacted(string status, string reason)
     {

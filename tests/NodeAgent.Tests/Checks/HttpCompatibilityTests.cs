@@ -52,7 +52,7 @@ public sealed class HttpCompatibilityTests
         await using var server = CreateServer("HTTP/1.1 200 OK\r\nContent-Encoding: gzip, gzip\r\n", bomb);
         var before = GC.GetTotalAllocatedBytes();
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello")
-            .AssertFailedAsync("\"hello\" is not in the first 4 MiB of the body");
+            .AssertFailedAsync("\"hello\" not found in the first 4 MiB of the response body");
         Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 50_000_000);
     }
 
@@ -75,7 +75,7 @@ public sealed class HttpCompatibilityTests
         await using var server = CreateServer(
             $"HTTP/1.1 200 OK\r\nContent-Type: {contentType}\r\n", encoding.GetBytes($"{head}<p>{text}</p>"));
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = expectedText).AssertPassedAsync();
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "ÄÖ").AssertFailedAsync("\"ÄÖ\" is not in the body");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "ÄÖ").AssertFailedAsync("\"ÄÖ\" not found in the response body");
     }
 
     [Theory]
@@ -120,10 +120,10 @@ public sealed class HttpCompatibilityTests
     }
 
     [Theory]
-    [InlineData("220 mail.test ESMTP\r\n", "answer failed: it is no HTTP but \"220 mail.test ESMTP\"")]
-    [InlineData("", "answer failed: the connection was closed without an answer")]
-    [InlineData($"{OkHeaders}Content-Length: 6\r\n\r\nhello!", "answer failed: it has two lengths, 5 and 6")]
-    [InlineData("HTTP/1.1 302 Found\r\nLocation: http://[bad\r\n\r\n", "redirects to \"http://[bad\", which is no page")]
+    [InlineData("220 mail.test ESMTP\r\n", "answer failed: malformed HTTP response \"220 mail.test ESMTP\"")]
+    [InlineData("", "answer failed: connection closed before a response was received")]
+    [InlineData($"{OkHeaders}Content-Length: 6\r\n\r\nhello!", "answer failed: conflicting Content-Length headers: 5 and 6")]
+    [InlineData("HTTP/1.1 302 Found\r\nLocation: http://[bad\r\n\r\n", "invalid redirect location \"http://[bad\"")]
     public async Task Rejects_responses_that_browsers_reject(string response, string reason)
     {
         await using var server = LoopbackServer.RespondWith(_ => response);
@@ -135,7 +135,7 @@ public sealed class HttpCompatibilityTests
     {
         await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 200 OK\r\n\r\n<!DOCTYPE html>\n<p>Please sign in");
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.JsonPath = "state")
-            .AssertFailedAsync("the body is no JSON, it starts with \"<!DOCTYPE html>\"");
+            .AssertFailedAsync("response body is not JSON; it starts with \"<!DOCTYPE html>\"");
     }
 
     [Theory]

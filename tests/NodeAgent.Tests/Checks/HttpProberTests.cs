@@ -19,13 +19,14 @@ public sealed class HttpProberTests
 
     [Theory]
     [InlineData("HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", "status 503 Service Unavailable")]
-    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nother", "\"hello\" is not in the body")]
+    [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nother", "\"hello\" not found in the response body")]
     [InlineData(
         "HTTP/1.1 200 OK\r\nContent-Encoding: zstd\r\nContent-Length: 4\r\n\r\nzzzz",
-        "\"hello\" is not in the body, which came packed as \"zstd\"")]
+        "\"hello\" not found in the response body (unsupported Content-Encoding \"zstd\")")]
     [InlineData(
-        "HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Length: 4\r\n\r\nzzzz", "the body is not gzip, though its header says so")]
-    [InlineData("HTTP/1.1 302 Found\r\nLocation: ftp://x/\r\nContent-Length: 0\r\n\r\n", "redirects to \"ftp://x/\", which is no page")]
+        "HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\nContent-Length: 4\r\n\r\nzzzz",
+        "failed to decode response body with Content-Encoding gzip")]
+    [InlineData("HTTP/1.1 302 Found\r\nLocation: ftp://x/\r\nContent-Length: 0\r\n\r\n", "invalid redirect location \"ftp://x/\"")]
     public async Task Unexpected_response_fails_with_a_descriptive_reason(string response, string reason)
     {
         await using var server = LoopbackServer.RespondWith(_ => response);
@@ -38,11 +39,13 @@ public sealed class HttpProberTests
         await using var server = LoopbackServer.RespondWith(_ => OkResponse);
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Statuses.Add(404)).AssertFailedAsync("status 200 OK; expected 404");
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["X-Other"] = "")
-            .AssertFailedAsync("the answer has no header X-Other");
+            .AssertFailedAsync("missing response header X-Other");
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.AnswerHeaders["Server"] = "x")
-            .AssertFailedAsync("the header Server is \"test\"; expected \"x\"");
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MinBytes = 6).AssertFailedAsync("the body has 5 bytes; expected at least 6");
-        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MaxBytes = 4).AssertFailedAsync("the body has 5 bytes; expected at most 4");
+            .AssertFailedAsync("response header Server is \"test\"; expected \"x\"");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MinBytes = 6)
+            .AssertFailedAsync("response body is 5 bytes; expected at least 6");
+        await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.MaxBytes = 4)
+            .AssertFailedAsync("response body is 5 bytes; expected at most 4");
         await ProbeHelpers.ProbeHttpAsync(server.Url, e =>
         {
             e.Statuses.AddRange([200, 404]);
@@ -80,7 +83,8 @@ public sealed class HttpProberTests
     public async Task Fails_after_ten_redirects()
     {
         await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 302 Found\r\nLocation: /again\r\nContent-Length: 0\r\n\r\n");
-        await ProbeHelpers.ProbeHttpAsync(server.Url).AssertFailedAsync($"more than 10 redirects, the last to \"{server.Url}again\"");
+        await ProbeHelpers.ProbeHttpAsync(server.Url)
+            .AssertFailedAsync($"stopped after 10 redirects; last location was \"{server.Url}again\"");
         Assert.Equal(11, server.ConnectionCount);
     }
 
@@ -113,7 +117,7 @@ public sealed class HttpProberTests
         });
         await ProbeHelpers.ProbeHttpAsync(server.Url).AssertPassedAsync();
         await ProbeHelpers.ProbeHttpAsync(server.Url, e => e.Text = "hello")
-            .AssertFailedAsync("\"hello\" is not in the first 4 MiB of the body");
+            .AssertFailedAsync("\"hello\" not found in the first 4 MiB of the response body");
     }
 
     [Fact]
@@ -166,7 +170,7 @@ public sealed class HttpProberTests
     public async Task Check_is_skipped_when_the_target_is_not_a_URL()
     {
         var result = await ProbeHelpers.ProbeHttpAsync("web.test")
-            .AssertSkippedAsync("the target is \"web.test\"; it must be a URL that starts with http:// or https://");
+            .AssertSkippedAsync("invalid target \"web.test\": must be an http:// or https:// URL");
         Assert.Equal("0", result.Phases.AllUs.ToString(CultureInfo.InvariantCulture));
     }
 }

@@ -13,7 +13,7 @@ public sealed class LocalProberTests
         Assert.Equal(CheckOutcome.Good, result.Outcome);
         Assert.Matches(@"^\d+ process(es)?$", result.Reason);
         await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, "no-such-program"))
-            .AssertFailedAsync("no process is no-such-program");
+            .AssertFailedAsync("no running process matches no-such-program");
         Assert.Equal(CheckOutcome.NotDone, (await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Process, ""))).Outcome);
     }
 
@@ -56,7 +56,7 @@ public sealed class LocalProberTests
     [Fact]
     public async Task Check_is_skipped_when_the_command_is_not_configured_on_the_agent() =>
         await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(CheckKind.Command, "echo hello"), AllowCommand("true"))
-            .AssertSkippedAsync("this machine has no command echo hello: write it into monitor.agent.commands of its agent");
+            .AssertSkippedAsync("command echo hello is not configured on this node; add it to monitor.agent.commands");
 
     [Fact]
     public async Task All_check_kinds_are_skipped_when_checks_are_disabled()
@@ -64,7 +64,7 @@ public sealed class LocalProberTests
         foreach (var kind in Enum.GetValues<CheckKind>())
         {
             await ProbeHelpers.ProbeAsync(ProbeHelpers.CreateTask(kind, "own"), AllowCommand("true") with { Egress = null })
-                .AssertSkippedAsync("monitor.agent.checks is off on this machine");
+                .AssertSkippedAsync("checks are disabled on this node (monitor.agent.checks is off)");
         }
     }
 
@@ -122,9 +122,9 @@ public sealed class LocalProberTests
         Assert.InRange(result.Phases.AllUs, 1, 10_000_000);
 
         await ProbeHelpers.ProbeAsync(peer, new CheckPermissions(null, new Dictionary<string, string>()))
-            .AssertSkippedAsync("monitor.agent.checks is off on this machine");
+            .AssertSkippedAsync("checks are disabled on this node (monitor.agent.checks is off)");
         var restricted = new CheckPermissions(EgressPolicy.Parse(["10.0.0.0/8"], out _), new Dictionary<string, string>());
-        await ProbeHelpers.ProbeAsync(peer, restricted).AssertSkippedAsync("monitor.agent.checks of this machine does not allow 127.0.0.1");
+        await ProbeHelpers.ProbeAsync(peer, restricted).AssertSkippedAsync("127.0.0.1 is not allowed by monitor.agent.checks on this node");
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 public sealed class TlsTests : IDisposable
 {
     private const string UnknownCaReason =
-        "the certificate is not trusted here: its authority \"test CA\" is unknown, or the server leaves out a part of the chain";
+        "certificate is not trusted: unknown issuer \"test CA\" or incomplete certificate chain";
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory();
     private readonly ECDsa _caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -42,7 +42,7 @@ public sealed class TlsTests : IDisposable
             DateTimeOffset.FromUnixTimeMilliseconds(result.CertificateUntilMs),
             TimeSpan.FromMinutes(5));
         await ProbeAsync(server, t => t.Days = 31)
-            .AssertFailedAsync($"the certificate ends in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd}; expected at least 31");
+            .AssertFailedAsync($"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (min-days-valid is 31)");
     }
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class TlsTests : IDisposable
         var result = await ProbeHelpers.ProbeAsync(httpTask, caFiles: TrustedCaPath);
 
         Assert.Equal((outcome, CheckWarningKind.Certificate), (result.Outcome, result.Warning.Kind));
-        Assert.StartsWith("the certificate ends in 10 days", result.Warning.Text, StringComparison.Ordinal);
+        Assert.StartsWith("certificate expires in 10 days", result.Warning.Text, StringComparison.Ordinal);
         Assert.Equal(outcome == CheckOutcome.Good ? result.Warning.Text : "status 500 Broken", result.Reason);
     }
 
@@ -119,12 +119,12 @@ public sealed class TlsTests : IDisposable
     {
         await using (var server = CreateServer(CreateCertificate(-2.5)))
         {
-            await ProbeAsync(server).AssertFailedAsync($"the certificate ended 2 days ago, on {DateTime.UtcNow.AddDays(-2.5):yyyy-MM-dd}");
+            await ProbeAsync(server).AssertFailedAsync($"certificate expired 2 days ago, on {DateTime.UtcNow.AddDays(-2.5):yyyy-MM-dd}");
         }
 
         await using (var server = CreateServer(CreateCertificate(30, "other.test")))
         {
-            await ProbeAsync(server).AssertFailedAsync("the certificate is for \"other.test\", not for web.test");
+            await ProbeAsync(server).AssertFailedAsync("certificate is valid for \"other.test\", not web.test");
             await ProbeAsync(server, t => t.Name = "other.test").AssertPassedAsync();
         }
 
@@ -141,7 +141,7 @@ public sealed class TlsTests : IDisposable
     {
         await using var server = CreateServer(CreateCertificate(30, includeSan: false));
         await ProbeAsync(server)
-            .AssertFailedAsync("the certificate has no subjectAltName, so browsers refuse it: have one made that has web.test there");
+            .AssertFailedAsync("certificate has no subjectAltName, which browsers require; reissue it with web.test as a subjectAltName");
 
         // Skipping verification allows older devices whose certificates have no subjectAltName.
         await ProbeAsync(server, t => t.AnyChain = true).AssertPassedAsync();
@@ -154,8 +154,8 @@ public sealed class TlsTests : IDisposable
         await ProbeAsync(server, t => t.Days = 99).AssertPassedAsync();
         await ProbeAsync(server, t => t.Days = 120)
             .AssertFailedAsync(
-                $"the certificate of its authority \"test CA\" ends in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd}; "
-                    + "expected at least 120");
+                $"CA certificate \"test CA\" expires in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd} "
+                    + "(min-days-valid is 120)");
     }
 
     [Fact]
@@ -184,12 +184,12 @@ public sealed class TlsTests : IDisposable
         });
         var result = await ProbeHelpers.ProbeHttpAsync($"https://web.test:{plain.Port}/");
         Assert.Equal(CheckOutcome.Bad, result.Outcome);
-        Assert.Contains("speaks without TLS", result.Reason, StringComparison.Ordinal);
+        Assert.Contains("server sent the plaintext response", result.Reason, StringComparison.Ordinal);
         await ProbeHelpers.ProbeHttpAsync(plain.Url).AssertFailedAsync("status 400 Bad Request");
 
         await using var server = CreateServer(CreateCertificate(30));
         await ProbeHelpers.ProbeHttpAsync($"http://web.test:{server.Port}/")
-            .AssertFailedAsync($"port {server.Port} wants TLS: start the address with https://");
+            .AssertFailedAsync($"port {server.Port} requires TLS; use an https:// URL");
     }
 
     [Fact]
@@ -219,7 +219,7 @@ public sealed class TlsTests : IDisposable
     {
         await using var server = CreateServer(CreateCertificate(30, $"\u001b[31m{new string('x', 5000)}", includeSan: false));
         var result = await ProbeAsync(server);
-        Assert.StartsWith("the certificate is for \"\\u001b[31mxxx", result.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("certificate is valid for \"\\u001b[31mxxx", result.Reason, StringComparison.Ordinal);
         Assert.InRange(result.Reason.Length, 50, 300);
     }
 

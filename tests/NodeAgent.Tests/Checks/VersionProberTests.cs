@@ -3,17 +3,17 @@ namespace ClusterMonitor.NodeAgent.Tests.Checks;
 public sealed class VersionProberTests
 {
     [Theory]
-    [InlineData("2.4.1", "", "", CheckOutcome.Good, "2.4.1 is the newest")]
-    [InlineData("2.4", "", "", CheckOutcome.Bad, "2.4.1 is out; 2.4 runs here")]
-    [InlineData("v2.10", "", "", CheckOutcome.Good, "2.10 is the newest")]
-    [InlineData("2.4.1", "stable", "", CheckOutcome.Bad, "3.0 is out; 2.4.1 runs here")]
-    [InlineData("2.4.1", "", "tag", CheckOutcome.Bad, "15 is out; 2.4.1 runs here")]
-    [InlineData("2.4.1", "", "none", CheckOutcome.Bad, "the body has no none")]
-    [InlineData("new", "", "", CheckOutcome.NotDone, "the version that runs is \"new\"; it must have a number")]
-    [InlineData("2.4.1", "", "next", CheckOutcome.Good, "2.4.1 is the newest except for 3.1.0-rc.2")]
-    [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Bad, "3.1.0-rc.2 is out; 3.1.0-rc1 runs here")]
-    [InlineData("3.0-beta", "stable", "", CheckOutcome.Bad, "3.0 is out; 3.0-beta runs here")]
-    [InlineData("3.0", "tag", "", CheckOutcome.Good, "3.0 is the newest")]
+    [InlineData("2.4.1", "", "", CheckOutcome.Good, "2.4.1 is the latest version")]
+    [InlineData("2.4", "", "", CheckOutcome.Bad, "version 2.4.1 is available; running 2.4")]
+    [InlineData("v2.10", "", "", CheckOutcome.Good, "2.10 is the latest version")]
+    [InlineData("2.4.1", "stable", "", CheckOutcome.Bad, "version 3.0 is available; running 2.4.1")]
+    [InlineData("2.4.1", "", "tag", CheckOutcome.Bad, "version 15 is available; running 2.4.1")]
+    [InlineData("2.4.1", "", "none", CheckOutcome.Bad, "JSON path none not found in the response body")]
+    [InlineData("new", "", "", CheckOutcome.NotDone, "invalid current version \"new\": must contain a version number")]
+    [InlineData("2.4.1", "", "next", CheckOutcome.Good, "2.4.1 is the latest stable version; prerelease 3.1.0-rc.2 is available")]
+    [InlineData("3.1.0-rc1", "", "next", CheckOutcome.Bad, "version 3.1.0-rc.2 is available; running 3.1.0-rc1")]
+    [InlineData("3.0-beta", "stable", "", CheckOutcome.Bad, "version 3.0 is available; running 3.0-beta")]
+    [InlineData("3.0", "tag", "", CheckOutcome.Good, "3.0 is the latest version")]
     public async Task Compares_the_published_version_with_the_current_version(
         string currentVersion, string text, string path, CheckOutcome outcome, string reason)
     {
@@ -30,7 +30,7 @@ public sealed class VersionProberTests
         await using var server = LoopbackServer.RespondWith(_ => "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n2.5");
         var task = ProbeHelpers.CreateTask(CheckKind.Version, server.Url, t => (t.Version, t.AllowWarnings) = ("2.4", true));
 
-        var result = await ProbeHelpers.ProbeAsync(task).AssertPassedAsync("2.5 is out; 2.4 runs here");
+        var result = await ProbeHelpers.ProbeAsync(task).AssertPassedAsync("version 2.5 is available; running 2.4");
 
         Assert.Equal(CheckWarningKind.Version, result.Warning.Kind);
     }

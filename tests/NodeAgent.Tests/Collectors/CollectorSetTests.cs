@@ -36,7 +36,7 @@ public sealed class CollectorSetTests
 
         Assert.Equal([7, 7], set.Collect().Values);
         Assert.Empty(set.Failures);
-        Assert.Contains(_log, l => l.Contains("late is back", StringComparison.Ordinal));
+        Assert.Contains(_log, l => l.Contains("late recovered", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -179,7 +179,8 @@ public sealed class ContainerStatusTests : IDisposable
         _docker.ShouldFailRequests = true;
         _host.CollectFor(90);
         Assert.Equal(MetricValue.Missing, _host.Values[UnhealthySeries]);
-        Assert.Contains("docker.sock does not answer", Assert.Single(_host.Collector.Errors));
+        Assert.Contains(
+            $"failed to query the container engine at {_host.Files.Root}/run/docker.sock", Assert.Single(_host.Collector.Errors));
 
         _docker.ShouldFailRequests = false;
         _host.CollectFor(160);

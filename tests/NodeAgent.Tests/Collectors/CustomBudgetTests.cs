@@ -17,7 +17,8 @@ public sealed class CustomBudgetTests : IDisposable
         Assert.Equal(5000, set.Schema.Count);
         Assert.Equal(3, set.Schema.Descriptors.Count(d => d.Name == "small"));
         Assert.Equal(
-            ["a.prom (1005 series dropped: custom metrics share 5000 series and 1 MiB of names and labels; large has the most)"],
+            ["a.prom (1005 series dropped: custom metrics are limited to 5000 series and 1 MiB of names and labels; highest cardinality: "
+                + "large)"],
             set.Failures);
     }
 
@@ -102,7 +103,7 @@ public sealed class CustomBudgetTests : IDisposable
         WaitForValue(set, "backup_ok", 1);
         WaitForValue(set, "orders_open", 17);
         Assert.Matches(
-            @$"^socket, uid {UserId} \(1\d\d\d series dropped: .*; request_seconds has the most\)$", Assert.Single(set.Failures));
+            @$"^socket, uid {UserId} \(1\d\d\d series dropped: .*; highest cardinality: request_seconds\)$", Assert.Single(set.Failures));
     }
 
     [Fact]
@@ -145,7 +146,7 @@ public sealed class CustomBudgetTests : IDisposable
         using var set = await _harness.LoadAsync(["/many", "/metrics"]);
         Assert.Equal(1, CollectValue(set, "real"));
         Assert.EndsWith(
-            "many (3 files after 199.prom are skipped: the limit is 200)", Assert.Single(set.Failures), StringComparison.Ordinal);
+            "many (skipped 3 file(s) after 199.prom: the limit is 200 files)", Assert.Single(set.Failures), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -157,7 +158,7 @@ public sealed class CustomBudgetTests : IDisposable
         }
 
         using var set = await _harness.LoadAsync();
-        Assert.Equal((21, "own-metrics (5 more errors)"), (set.Failures.Count, set.Failures[^1]));
+        Assert.Equal((21, "own-metrics (errors omitted: 5)"), (set.Failures.Count, set.Failures[^1]));
     }
 
     public void Dispose() => _harness.Dispose();

@@ -20,7 +20,7 @@ public sealed class CustomColumnsTests
 
         Assert.InRange(schemaChanges, 100, (24 * 6) + 6);
         Assert.InRange(_columns.Descriptors.Length, 2, 62);
-        Assert.Equal(["test (new series wait up to 10 minutes, as names or labels change too often)"], errors);
+        Assert.Equal(["test (metric names or labels change too often; new series are delayed by up to 10 minutes)"], errors);
         Assert.Contains(_columns.Descriptors, d => d.Name == "steady");
     }
 

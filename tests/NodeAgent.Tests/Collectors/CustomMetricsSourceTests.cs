@@ -33,16 +33,16 @@ public sealed class CustomMetricsSourceTests : IDisposable
 
     [Theory]
     [InlineData("jobs", "line 1: jobs has no value")]
-    [InlineData("\n\njobs 3,5", "line 3: \"3,5\" is no number; write a point for the comma")]
-    [InlineData("my-jobs 3", "line 1: \"my-jobs 3\" doesn't start with")]
-    [InlineData("jobs{queue=mail} 3", "line 1: its labels are not like {name=\"value\"} from \"queue=mail} 3\" on")]
-    [InlineData("jobs{queue=\"mail\" 3", "line 1: its labels are not like")]
-    [InlineData("jobs 3\njobs 4", "line 2: the same name and labels are above")]
-    [InlineData("a\nb\nc 1\n<html>", "3 bad lines, the first is line 1: a has no value")]
-    [InlineData("jobs 3\n# TYPE jobs counter\njobs 4", "line 3: the same name and labels are above")]
-    [InlineData("{a=\"b\"} 3", "line 1: \"{a=\"b\"} 3\" doesn't start with")]
-    [InlineData("jobs{\"other\"} 3", "line 1: its labels are not like")]
-    [InlineData("j\0o\0b\0s\0 \03\0", "line 1: it contains null bytes; UTF-16 needs a byte-order mark")]
+    [InlineData("\n\njobs 3,5", "line 3: invalid number \"3,5\"; use a period as the decimal separator")]
+    [InlineData("my-jobs 3", "line 1: invalid metric name in \"my-jobs 3\"")]
+    [InlineData("jobs{queue=mail} 3", "line 1: invalid label syntax at \"queue=mail} 3\"; expected {name=\"value\"}")]
+    [InlineData("jobs{queue=\"mail\" 3", "line 1: invalid label syntax")]
+    [InlineData("jobs 3\njobs 4", "line 2: duplicate series with the same name and labels")]
+    [InlineData("a\nb\nc 1\n<html>", "3 invalid lines; first error on line 1: missing value for a")]
+    [InlineData("jobs 3\n# TYPE jobs counter\njobs 4", "line 3: duplicate series with the same name and labels")]
+    [InlineData("{a=\"b\"} 3", "line 1: invalid metric name in \"{a=\"b\"} 3\"")]
+    [InlineData("jobs{\"other\"} 3", "line 1: invalid label syntax")]
+    [InlineData("j\0o\0b\0s\0 \03\0", "line 1: unexpected null bytes; UTF-16 input requires a byte order mark")]
     public void Reports_the_line_number_and_count_of_invalid_lines(string text, string expectedError) =>
         Assert.StartsWith(expectedError, Parse(text).Error, StringComparison.Ordinal);
 
@@ -82,16 +82,16 @@ public sealed class CustomMetricsSourceTests : IDisposable
         Assert.Equal([17, 0, 1_500_000], set.Collect().Values);
         Assert.Equal(
             [
-                "backup.prom (jobs with the same labels is also in queue.sh)",
+                "backup.prom (duplicate series: jobs with the same labels is also reported by queue.sh)",
                 "fails.sh (exit code 3: no such table)",
-                "large.sh (it has more than 1 MiB)",
-                $"others.sh (not run: {worldWritableScript} is writable by other users; run chmod go-w {worldWritableScript})",
-                "queue.sh (line 2: bad has no value)",
-                "script.sh (it can't be started: its first line must be like #!/bin/sh)",
+                "large.sh (input exceeds the maximum size of 1 MiB)",
+                $"others.sh (skipped: {worldWritableScript} is writable by other users; run chmod go-w {worldWritableScript})",
+                "queue.sh (line 2: missing value for bad)",
+                "script.sh (failed to start: missing shebang line, such as #!/bin/sh)",
             ],
             set.Failures.Order(StringComparer.Ordinal));
         Assert.Equal(6, _harness.Log.Count);
-        Assert.Contains("collector own-metrics reports an error: queue.sh (line 2: bad has no value)", _harness.Log);
+        Assert.Contains("Collector own-metrics reported an error: queue.sh (line 2: missing value for bad)", _harness.Log);
     }
 
     [Fact]
@@ -106,9 +106,9 @@ public sealed class CustomMetricsSourceTests : IDisposable
         using var set = _harness.CreateSet();
         CollectUntil(set, () => new FileInfo(pidFile).Length > 0 && set.Schema.Count == 1);
         CollectUntil(set, () => set.Failures.Count > 0);
-        Assert.Equal(["hangs.5s.sh (ended, as it ran for longer than 5 s)"], set.Failures);
+        Assert.Equal(["hangs.5s.sh (timed out after 5s)"], set.Failures);
         var processes = File.ReadAllText(pidFile).Split(' ', StringSplitOptions.TrimEntries);
-        Assert.True(SpinWait.SpinUntil(() => processes.All(HasExited), TimeSpan.FromSeconds(20)), "it still runs");
+        Assert.True(SpinWait.SpinUntil(() => processes.All(HasExited), TimeSpan.FromSeconds(20)), "A child process is still running.");
         File.Delete(pidFile);
 
         static bool HasExited(string pid) => !File.Exists($"/proc/{pid}/stat") || File.ReadAllText($"/proc/{pid}/stat").Contains(") Z ");
@@ -153,7 +153,7 @@ public sealed class CustomMetricsSourceTests : IDisposable
         Assert.Equal([$"socket, uid {UserId} (line 2: nonsense has no value)"], set.Failures);
         using var second = _harness.CreateSet(path);
         second.Collect();
-        Assert.Equal([$"socket ({path}: another agent of this machine has it)"], second.Failures);
+        Assert.Equal([$"socket ({path}: the socket is in use by another agent on this host)"], second.Failures);
     }
 
     public void Dispose() => _harness.Dispose();

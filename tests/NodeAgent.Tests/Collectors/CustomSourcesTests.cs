@@ -62,8 +62,8 @@ public sealed class CustomSourcesTests : IDisposable
         Assert.Collection(
             set.Failures,
             error =>
-                Assert.StartsWith($"group.sh (not run: {_harness.MetricsDirectory}/group.sh is writable", error, StringComparison.Ordinal),
-            error => Assert.StartsWith($"linked.sh (not run: {_harness.Tree.Root}/shared is writable", error, StringComparison.Ordinal));
+                Assert.StartsWith($"group.sh (skipped: {_harness.MetricsDirectory}/group.sh is writable", error, StringComparison.Ordinal),
+            error => Assert.StartsWith($"linked.sh (skipped: {_harness.Tree.Root}/shared is writable", error, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -75,15 +75,15 @@ public sealed class CustomSourcesTests : IDisposable
         File.CreateSymbolicLink(Path.Combine(_harness.MetricsDirectory, "zero.prom"), "/dev/zero");
         using var set = await _harness.LoadAsync(["http://me:secret@localhost/metrics", "localhost:9100", "/file", "/missing", "/metrics"]);
         Assert.Equal(1, CollectValue(set, "good"));
-        const string UrlError = "is a URL, not a folder; to read an exporter, add a metrics program that runs curl -fsS URL";
+        const string UrlError = "must be a directory, not a URL; to scrape an exporter, add a metrics program that runs curl -fsS URL";
         Assert.Equal(
             [
                 $"monitor.agent.metrics (entry 1 {UrlError})",
                 $"monitor.agent.metrics (entry 2 {UrlError})",
-                $"{_harness.Tree.Root}/file (it is not a folder)",
-                "old.prom (it is a symbolic link whose target is missing or not accessible)",
-                $"old.sh (not run: {_harness.MetricsDirectory}/removed.sh does not exist or is not accessible)",
-                "zero.prom (it has more than 1 MiB)",
+                $"{_harness.Tree.Root}/file (not a directory)",
+                "old.prom (the symbolic link target is missing or inaccessible)",
+                $"old.sh (skipped: {_harness.MetricsDirectory}/removed.sh does not exist or is not accessible)",
+                "zero.prom (input exceeds the maximum size of 1 MiB)",
             ],
             set.Failures);
     }
@@ -99,7 +99,7 @@ public sealed class CustomSourcesTests : IDisposable
         WaitForValue(set, "good", 1);
         clock.Advance(TimeSpan.FromSeconds(30));
         CollectUntil(
-            set, () => set.Failures is [var error] && error.Contains("nfs (reading the folder takes more", StringComparison.Ordinal));
+            set, () => set.Failures is [var error] && error.Contains("nfs (directory scan timed out", StringComparison.Ordinal));
         programs.Recovered.SetResult();
         WaitForValue(set, "late", 1);
         Assert.Empty(set.Failures);
@@ -116,7 +116,7 @@ public sealed class CustomSourcesTests : IDisposable
         File.WriteAllText(target, "linked 0\n");
         WaitForValue(set, "linked", 0);
         File.WriteAllBytes(target, new byte[17 << 20]);
-        CollectUntil(set, () => set.Failures is ["app.prom (it has more than 1 MiB)"]);
+        CollectUntil(set, () => set.Failures is ["app.prom (input exceeds the maximum size of 1 MiB)"]);
     }
 
     [Fact]
@@ -132,9 +132,9 @@ public sealed class CustomSourcesTests : IDisposable
         Assert.Equal((3, 4), (CollectValue(set, "wide"), CollectValue(set, "latin")));
         Assert.Equal(
             [
-                "dos.sh (it can't be started: it has Windows line endings (CRLF); convert it with dos2unix)",
-                "plain.sh (it can't be started: the agent's user is not allowed to execute it; run chmod a+rx on it)",
-                "latin.prom (line 2: it is not valid UTF-8; change the encoding)",
+                "dos.sh (failed to start: the script has Windows line endings (CRLF); convert it with dos2unix)",
+                "plain.sh (failed to start: permission denied for the agent user; run chmod a+rx on the file)",
+                "latin.prom (line 2: invalid UTF-8; convert the input to UTF-8)",
             ],
             set.Failures);
     }

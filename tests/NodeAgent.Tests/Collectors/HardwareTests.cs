@@ -254,7 +254,7 @@ public sealed class HardwareTests
 
     [Theory]
     [InlineData("ERR ACCESS-DENIED\n", "ACCESS-DENIED")]
-    [InlineData("BEGIN LIST UPS\n", "hung up")]
+    [InlineData("BEGIN LIST UPS\n", "closed the connection")]
     public void ReadList_throws_a_descriptive_error_for_an_invalid_response(string response, string expected)
     {
         var error = Assert.Throws<IOException>(() => UpsCollector.ReadList(new StringReader(response), "UPS "));

@@ -42,7 +42,7 @@ public sealed class JobTests : IDisposable
         for (var minute = 0L; minute < 7 * 24 * 60; minute++)
         {
             var now = (100 * HourMs) + (minute * 60_000);
-            Assert.True(job.GetOverdueMs(now) is null or 0, $"late in minute {minute}");
+            Assert.True(job.GetOverdueMs(now) is null or 0, $"The job is overdue at minute {minute}.");
             job = minute % 5 == 0 && minute / 60 % 24 is >= 6 and < 23 ? job.With(new JobRun(now, now + 1, 0)) : job;
         }
 
@@ -95,14 +95,16 @@ public sealed class JobTests : IDisposable
     [InlineData("a\tb")]
     [InlineData("a\nb")]
     public void Rejects_an_invalid_job_name(string name) =>
-        Assert.Equal("the name of a job has 1 to 100 letters", new JobRegistry(null, _clock, _log.Add).Report(name, true, 0, 0, ""));
+        Assert.Equal(
+            "job name must be 1 to 100 characters long and must not contain control characters",
+            new JobRegistry(null, _clock, _log.Add).Report(name, true, 0, 0, ""));
 
     [Fact]
     public void Rejects_new_jobs_beyond_the_limit()
     {
         var registry = new JobRegistry(null, _clock, _log.Add);
         Assert.All(Enumerable.Range(0, 200), n => Assert.Null(registry.Report($"job-{n}", true, 0, 0, "")));
-        Assert.Equal("this machine has 200 jobs already", registry.Report("one more", true, 0, 0, ""));
+        Assert.Equal("this node has reached the limit of 200 jobs", registry.Report("one more", true, 0, 0, ""));
         Assert.Null(registry.Report("job-7", false, 0, 0, ""));
     }
 
@@ -129,7 +131,8 @@ public sealed class JobTests : IDisposable
         Assert.True(reports.TrySendReport("backup", 4, 90_000, "no space"));
         Assert.True(SpinWait.SpinUntil(() => registry.All.Count > 0, TimeSpan.FromSeconds(10)));
         Assert.Equal(new JobRun((100 * HourMs) - 90_000, 100 * HourMs, 4, "no space"), Assert.Single(registry.All).LastRun);
-        Assert.StartsWith("local job reports (a report is not a JSON object", Assert.Single(registry.Errors), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "local job reports (invalid report; expected a JSON object", Assert.Single(registry.Errors), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -142,7 +145,7 @@ public sealed class JobTests : IDisposable
 
         var collector = new JobCollector(registry, _clock);
         collector.Read(default);
-        Assert.Equal(["local job reports (\"nightly\" was dropped: this machine has 200 jobs already)"], collector.Errors);
+        Assert.Equal(["local job reports (rejected \"nightly\": this node has reached the limit of 200 jobs)"], collector.Errors);
 
         registry.Remove("job-0");
         Assert.Null(registry.Report("nightly", false, 1, 1, ""));

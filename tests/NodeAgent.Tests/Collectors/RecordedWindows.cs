@@ -63,7 +63,7 @@ internal sealed class RecordedWindows : IWindows
     public WindowsInfoBuffer QueryDiskPerformance(int number, ref byte[] buffer) =>
         !Disks.TryGetValue(number, out var disk) ? default
             : disk.Length > 0 ? new WindowsInfoBuffer(disk, 0)
-            : throw new IOException("its counters are off");
+            : throw new IOException("disk performance counters are disabled");
 
     public IReadOnlyList<Volume> GetVolumes() => [.. MountedVolumes];
 

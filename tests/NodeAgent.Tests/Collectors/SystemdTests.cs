@@ -165,7 +165,7 @@ public sealed class SystemdTests : IDisposable
         }
 
         CollectFor();
-        Assert.Equal(["timers (2 are over the limit of 500)"], _units.Errors);
+        Assert.Equal(["timers (limit of 500 exceeded by 2)"], _units.Errors);
         Assert.Null(_jobRegistry.Report("cron", false, 1, 1, ""));
     }
 
@@ -280,7 +280,7 @@ public sealed class SystemdTests : IDisposable
 
         _systemd.IsAvailable = true;
         _systemd.Fault = new IOException("broken pipe");
-        Assert.Equal("systemd does not answer: broken pipe", Assert.Throws<IOException>(() => CollectFor()).Message);
+        Assert.Equal("failed to query systemd: broken pipe", Assert.Throws<IOException>(() => CollectFor()).Message);
 
         // CollectorSet disposes a failed collector and retries it later.
         _units.Dispose();

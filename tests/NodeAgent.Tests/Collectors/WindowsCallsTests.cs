@@ -95,8 +95,8 @@ public sealed class WindowsCallsTests
         var service = RuntimeHelpers.GetUninitializedObject(type);
         GC.SuppressFinalize(service);
         using var stop = new CancellationTokenSource();
-        type.GetField("_stop", PrivateInstance)!.SetValue(service, stop);
-        type.GetField("_running", PrivateInstance)!.SetValue(service, Task.FromResult(0));
+        type.GetField("_stopSource", PrivateInstance)!.SetValue(service, stop);
+        type.GetField("_runTask", PrivateInstance)!.SetValue(service, Task.FromResult(0));
         type.GetMethod("OnShutdown", PrivateInstance)!.Invoke(service, null);
         Assert.True(stop.IsCancellationRequested);
     }

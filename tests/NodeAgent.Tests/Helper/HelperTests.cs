@@ -65,13 +65,13 @@ public sealed class HelperTests : IDisposable
     {
         var error = await Assert.ThrowsAnyAsync<IOException>(() => RequestContainersAsync());
         Assert.Equal(
-            "the helper refused: the owner of this machine doesn't allow it: add containers to monitor.agent.helper", error.Message);
+            "the helper refused: the task is not allowed on this node; add containers to monitor.agent.helper", error.Message);
     }
 
     [Theory]
-    [InlineData("", "refused: a request is one line of at most 4096 bytes\n")]
-    [InlineData("reboot\n", "refused: this version of the helper has no task \"reboot\"\n")]
-    [InlineData("\n", "refused: this version of the helper has no task \"\"\n")]
+    [InlineData("", "refused: the request must be a single line of at most 4096 bytes\n")]
+    [InlineData("reboot\n", "refused: task \"reboot\" is not supported by this helper version\n")]
+    [InlineData("\n", "refused: task \"\" is not supported by this helper version\n")]
     public async Task Rejects_an_invalid_request(string request, string expectedResponse)
     {
         var (agent, helper) = await CreateSocketPairAsync();
@@ -91,7 +91,7 @@ public sealed class HelperTests : IDisposable
     {
         using var engine = new FakeContainerEngine($"{_root}/run/docker.sock", PodmanListPath, "<html>");
         var error = await Assert.ThrowsAnyAsync<IOException>(() => RequestContainersAsync("containers"));
-        Assert.StartsWith($"the helper failed: the engine at {_root}/run/docker.sock does not answer: ", error.Message);
+        Assert.StartsWith($"the helper failed: failed to query the container engine at {_root}/run/docker.sock: ", error.Message);
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class HelperTests : IDisposable
     public void Throws_for_an_unknown_task_name_in_the_config()
     {
         var error = Assert.Throws<UserError>(() => HelperCatalog.GetAllowedTasks(LoadSettings("container")));
-        Assert.Contains("on, off, or a list of containers", error.Message);
+        Assert.Contains("on, off, or a list of task names (containers", error.Message);
     }
 
     private static MonitorSettings LoadSettings(string value) =>

@@ -186,7 +186,7 @@ public sealed class MachineTasksTests : IDisposable
     {
         InstallTool("dnf", "exit 1");
         var error = await Assert.ThrowsAsync<IOException>(() => RunTaskAsync(UpdatesTask.RunAsync));
-        Assert.Equal("dnf -C -q check-update exits with 1", error.Message);
+        Assert.Equal("dnf -C -q check-update exited with code 1", error.Message);
     }
 
     public void Dispose() => _tree.Dispose();

@@ -32,10 +32,10 @@ public sealed class NodeActionRunnerTests : IDisposable
         _runs = new NodeActionRunner(new HelperClient(_root, time), time);
         var expiredTicket = (await ListActionsAsync()).Ticket;
         time.Advance(ActionTickets.Lifetime + TimeSpan.FromSeconds(1));
-        Assert.Contains("too late", (await BeginActionAsync(expiredTicket, "restart", "web")).Refused);
+        Assert.Contains("request expired", (await BeginActionAsync(expiredTicket, "restart", "web")).Refused);
         var validTicket = (await ListActionsAsync()).Ticket;
         Assert.NotNull((await BeginActionAsync(validTicket, "restart", "web")).Output);
-        Assert.Contains("too late", (await BeginActionAsync(validTicket, "restart", "web")).Refused);
+        Assert.Contains("request expired", (await BeginActionAsync(validTicket, "restart", "web")).Refused);
     }
 
     [Fact]
@@ -60,7 +60,8 @@ public sealed class NodeActionRunnerTests : IDisposable
         AllowActions("restart = [web], end = on");
         InstallTool("systemctl", "exit 1");
         var allowed = await ListActionsAsync();
-        Assert.Equal(("end", "systemctl show does not answer for each unit"), (Assert.Single(allowed.Actions).Verb, allowed.Problem));
+        Assert.Equal(
+            ("end", "systemctl show did not return a state for every unit"), (Assert.Single(allowed.Actions).Verb, allowed.Problem));
     }
 
     [Theory]
@@ -74,7 +75,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     {
         AllowActions("restart = [\"*\"]");
         InstallTool("systemctl", $"echo \"$*\" >>{_root}/calls");
-        Assert.Contains("doesn't allow", (await RunActionAsync("restart", target)).End.Text);
+        Assert.Contains("is not allowed", (await RunActionAsync("restart", target)).End.Text);
         Assert.DoesNotContain("restart", await File.ReadAllTextAsync($"{_root}/calls"));
     }
 
@@ -103,8 +104,9 @@ public sealed class NodeActionRunnerTests : IDisposable
                 Assert.Equal("running", (await RunActionAsync("start", $"container:{name}")).End.Text);
             }
 
-            Assert.Contains("doesn't allow the restart", (await RunActionAsync("restart", "container:shop-true")).End.Text);
-            Assert.Equal("this machine has no container shop-x", (await RunActionAsync("stop", "container:shop-x")).End.Text);
+            Assert.Contains(
+                "action \"restart container:shop-true\" is not allowed", (await RunActionAsync("restart", "container:shop-true")).End.Text);
+            Assert.Equal("container shop-x not found on this node", (await RunActionAsync("stop", "container:shop-x")).End.Text);
         }
         finally
         {
@@ -142,7 +144,7 @@ public sealed class NodeActionRunnerTests : IDisposable
         await BeginActionAsync((await ListActionsAsync()).Ticket, "restart", "web");
         var second = await BeginActionAsync((await ListActionsAsync()).Ticket, "stop", "web.service");
         await File.WriteAllTextAsync($"{_root}/go", "");
-        Assert.Equal("ann has begun another action on it: restart web", second.Refused);
+        Assert.Equal("another action by ann is in progress on this target: restart web", second.Refused);
         _lastActionId--;
         Assert.Equal(0, (await ReadToEndAsync()).End.ExitCode);
     }
@@ -157,7 +159,7 @@ public sealed class NodeActionRunnerTests : IDisposable
         }
 
         AllowActions("");
-        Assert.Contains("doesn't allow the log of web", (await ReadToEndAsync()).End.Text);
+        Assert.Contains("action \"log web\" is not allowed", (await ReadToEndAsync()).End.Text);
     }
 
     [Fact]
@@ -178,7 +180,7 @@ public sealed class NodeActionRunnerTests : IDisposable
             lines.AddRange((await ReadToEndAsync()).Lines);
         }
 
-        var dropped = lines.Where(l => l.EndsWith("no longer buffered by the agent)")).Sum(l => int.Parse(l[1..l.IndexOf(' ')]));
+        var dropped = lines.Where(l => l.EndsWith("dropped from the agent's buffer)")).Sum(l => int.Parse(l[1..l.IndexOf(' ')]));
         var delivered = lines.Count(l => l[0] == 'x');
         Assert.Equal(9_000, dropped + delivered);
         Assert.InRange(delivered * 2_000, 4 << 20, 8 << 20);
@@ -189,7 +191,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     {
         AllowLogs($"yes {new string('x', 300)} 2>/dev/null | head -n 10000");
         Assert.Equal(10_000, (await RunActionAsync("log", "web")).Lines.Count);
-        Assert.EndsWith("no longer buffered by the agent)", (await ReadNextAsync(_lastActionId, 0)).Lines[0]);
+        Assert.EndsWith("dropped from the agent's buffer)", (await ReadNextAsync(_lastActionId, 0)).Lines[0]);
     }
 
     [Theory]
