@@ -54,7 +54,7 @@ internal sealed class HttpProber : IProber
             var endpoint = isSameOrigin ? target : url;
             using var request = CreateRequest(method, url, isSameOrigin ? expected : DefaultExpectations, cookies);
             request.Options.Set(ConnectionInfoKey, (context, url, new HostPort(endpoint.IdnHost, endpoint.Port)));
-            var startTimestamp = context.BeginStep("answer");
+            var startTimestamp = context.BeginStep(ProbeContext.HttpRequestStep);
             var connectionSetupUs = GetConnectionSetupUs(context);
             using var response = await SendAsync(request, context).ConfigureAwait(false);
             context.Result.Phases.FirstByteUs += Math.Max(
@@ -169,7 +169,8 @@ internal sealed class HttpProber : IProber
             return await _invoker.SendAsync(request, context.TimeoutToken).ConfigureAwait(false);
         }
         catch (HttpRequestException e)
-            when (context.CurrentStep == "answer" && e.GetBaseException() is InvalidHttpResponseException or SocketException)
+            when (context.CurrentStep == ProbeContext.HttpRequestStep
+                && e.GetBaseException() is InvalidHttpResponseException or SocketException)
         {
             await ThrowIfTlsRequiredAsync(request, context).ConfigureAwait(false);
             throw;
@@ -226,7 +227,7 @@ internal sealed class HttpProber : IProber
             stream = await _dialer.TlsClient.AuthenticateAsync(stream, url.IdnHost, context).ConfigureAwait(false);
         }
 
-        context.BeginStep("answer");
+        context.BeginStep(ProbeContext.HttpRequestStep);
         return new HttpResponseStream(stream);
     }
 }

@@ -3,6 +3,9 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Holds the task and the partial result of a running probe.</summary>
 internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, CancellationToken timeoutToken)
 {
+    /// <summary>The step that lasts from sending an HTTP request until the response headers arrive.</summary>
+    public const string HttpRequestStep = "HTTP request";
+
     private readonly long _startTimestamp = timeProvider.GetTimestamp();
 
     public CheckTask Task { get; } = task;

@@ -88,7 +88,7 @@ internal sealed class ProbeDialer(
         }
         finally
         {
-            context.BeginStep("answer");
+            context.BeginStep(ProbeContext.HttpRequestStep);
         }
     }
 

@@ -62,7 +62,7 @@ internal sealed class JobCommand(ProgramContext context)
                 : IsNameMissing(arguments, firstArgument, remainingArguments, root.Context)
                     ? job.RunAsync("", [firstArgument, .. remainingArguments], configPath)
                 : remainingArguments.Length > 0 ? job.RunAsync(firstArgument, remainingArguments, configPath)
-                : throw new UserError($"{UsageMessage}; see NodeAgent --help") { ExitCode = ExitCodes.Usage };
+                : throw new UsageError(UsageMessage);
         });
     }
 

@@ -28,7 +28,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
         }
         catch (OperationCanceledException e)
         {
-            throw new IOException($"helper request timed out: {e.Message}", e);
+            throw new IOException($"helper request timed out after {RequestTimeout.TotalSeconds}s", e);
         }
 
         return lines;

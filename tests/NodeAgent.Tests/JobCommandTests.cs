@@ -86,7 +86,9 @@ public sealed class JobCommandTests : IDisposable
 
     [Fact]
     public async Task Missing_command_is_a_usage_error() =>
-        Assert.Matches("^NodeAgent: specify either a command.*\n2\n$", await RunAsync("./agent job test --; echo $?"));
+        Assert.Equal(
+            "NodeAgent: specify either a command (job NAME -- COMMAND) or --forget (see NodeAgent --help)\n2\n",
+            await RunAsync("./agent job test --; echo $?"));
 
     [Fact]
     public async Task Background_process_outlives_the_job_and_can_still_write() => Assert.Equal(

@@ -120,9 +120,9 @@ public sealed class HttpCompatibilityTests
     }
 
     [Theory]
-    [InlineData("220 mail.test ESMTP\r\n", "answer failed: malformed HTTP response \"220 mail.test ESMTP\"")]
-    [InlineData("", "answer failed: connection closed before a response was received")]
-    [InlineData($"{OkHeaders}Content-Length: 6\r\n\r\nhello!", "answer failed: conflicting Content-Length headers: 5 and 6")]
+    [InlineData("220 mail.test ESMTP\r\n", "HTTP request failed: malformed HTTP response \"220 mail.test ESMTP\"")]
+    [InlineData("", "HTTP request failed: connection closed before a response was received")]
+    [InlineData($"{OkHeaders}Content-Length: 6\r\n\r\nhello!", "HTTP request failed: conflicting Content-Length headers: 5 and 6")]
     [InlineData("HTTP/1.1 302 Found\r\nLocation: http://[bad\r\n\r\n", "invalid redirect location \"http://[bad\"")]
     public async Task Rejects_responses_that_browsers_reject(string response, string reason)
     {

@@ -101,7 +101,7 @@ public sealed class HttpProberTests
         });
         var result = await ProbeHelpers.ProbeHttpAsync(server.Url);
         Assert.Equal(CheckOutcome.Bad, result.Outcome);
-        Assert.StartsWith("answer failed: ", result.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP request failed: ", result.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

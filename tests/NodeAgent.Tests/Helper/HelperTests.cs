@@ -95,6 +95,18 @@ public sealed class HelperTests : IDisposable
     }
 
     [Fact]
+    public async Task Timeout_error_includes_the_timeout()
+    {
+        Directory.CreateDirectory($"{_root}/run");
+        using var unresponsiveHelper = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        unresponsiveHelper.Bind(new UnixDomainSocketEndPoint($"{_root}/run/clustermonitor-helper"));
+        unresponsiveHelper.Listen();
+        var client = new HelperClient(_root, new ImmediateTimeProvider());
+        var error = await Assert.ThrowsAsync<IOException>(() => client.RequestAsync("containers"));
+        Assert.Equal("helper request timed out after 70s", error.Message);
+    }
+
+    [Fact]
     public async Task Cancels_the_task_when_the_agent_disconnects()
     {
         using var engine = new FakeContainerEngine($"{_root}/run/docker.sock", null, "");
@@ -156,5 +168,11 @@ public sealed class HelperTests : IDisposable
         }
 
         return [.. EngineReport.Parse(await requestTask).Containers];
+    }
+
+    private sealed class ImmediateTimeProvider : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, TimeSpan.Zero, period);
     }
 }
