@@ -29,22 +29,25 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
 
     private string FilePath => Path.Combine(folder, FileName);
 
-    public void Save(ulong incarnation, OutboxState state)
+    /// <summary>Writes the outbox to disk. Returns false if the outbox is empty or the write fails, which is logged.</summary>
+    public bool TrySave(ulong incarnation, OutboxState state)
     {
         if (state.Blocks.Count == 0)
         {
-            return;
+            return false;
         }
 
         try
         {
             FileModes.WriteAtomically(FilePath, Encode(incarnation, state), FileModes.OwnerFile);
+            return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             logWarning(
                 $"Failed to save the outbox; {state.Blocks.Sum(b => b.Samples)} undelivered sample(s) lost: "
                     + $"{DataFolder.CreateIOError(FilePath, "write", e).Message}");
+            return false;
         }
     }
 

@@ -132,8 +132,7 @@ internal static class AgentCommand
 
             // Save undelivered blocks so that they are sent after the next start.
             var unsent = state.Outbox.CreateSnapshot();
-            outboxFile.Save(state.Profile.Incarnation, unsent);
-            if (unsent.Blocks.Count > 0)
+            if (outboxFile.TrySave(state.Profile.Incarnation, unsent))
             {
                 log.Info(
                     AgentHost.LogSource,

@@ -31,7 +31,7 @@ public sealed class OutboxFileTests : IDisposable
         outbox.GetOrCreateCursor("s").BeginSession(0, 2);
         Assert.True(outbox.GetOrCreateCursor("s").TryGetNext(out _));
         outbox.GetOrCreateCursor("s").Acknowledge(1);
-        CreateOutboxFile().Save(77, outbox.CreateSnapshot());
+        Assert.True(CreateOutboxFile().TrySave(77, outbox.CreateSnapshot()));
 
         var saved = CreateOutboxFile().Restore();
         Assert.Equal(77UL, saved!.Incarnation);
@@ -61,7 +61,7 @@ public sealed class OutboxFileTests : IDisposable
     [Fact]
     public void File_is_deleted_after_it_is_loaded()
     {
-        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
+        CreateOutboxFile().TrySave(77, CreateFilledOutbox().CreateSnapshot());
         Assert.NotNull(CreateOutboxFile().Restore());
         Assert.False(System.IO.File.Exists(FilePath));
         Assert.Null(CreateOutboxFile().Restore());
@@ -71,7 +71,7 @@ public sealed class OutboxFileTests : IDisposable
     [Fact]
     public void Already_loaded_file_that_reappears_after_a_power_failure_is_ignored()
     {
-        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
+        CreateOutboxFile().TrySave(77, CreateFilledOutbox().CreateSnapshot());
         var bytes = System.IO.File.ReadAllBytes(FilePath);
         "--taken-"u8.CopyTo(bytes);
         System.IO.File.WriteAllBytes(FilePath, bytes);
@@ -82,8 +82,17 @@ public sealed class OutboxFileTests : IDisposable
     [Fact]
     public void Empty_outbox_does_not_create_a_file()
     {
-        CreateOutboxFile().Save(77, new Outbox(new OutboxLimits()).CreateSnapshot());
+        Assert.False(CreateOutboxFile().TrySave(77, new Outbox(new OutboxLimits()).CreateSnapshot()));
         Assert.False(System.IO.File.Exists(FilePath));
+    }
+
+    [Fact]
+    public void Failed_write_returns_false_and_logs_the_lost_samples()
+    {
+        Directory.CreateDirectory(FilePath);
+        Assert.False(CreateOutboxFile().TrySave(77, CreateFilledOutbox().CreateSnapshot()));
+        Assert.StartsWith(
+            "Failed to save the outbox; 25 undelivered sample(s) lost: ", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -93,7 +102,7 @@ public sealed class OutboxFileTests : IDisposable
     [InlineData(-40)]
     public void Corrupted_file_is_moved_aside_with_a_warning(int offset)
     {
-        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
+        CreateOutboxFile().TrySave(77, CreateFilledOutbox().CreateSnapshot());
         var bytes = System.IO.File.ReadAllBytes(FilePath);
         bytes[offset < 0 ? bytes.Length + offset : offset] ^= 0x20;
         System.IO.File.WriteAllBytes(FilePath, bytes);
@@ -106,7 +115,7 @@ public sealed class OutboxFileTests : IDisposable
     [Fact]
     public void Truncated_file_and_file_from_another_node_are_not_loaded()
     {
-        CreateOutboxFile().Save(77, CreateFilledOutbox().CreateSnapshot());
+        CreateOutboxFile().TrySave(77, CreateFilledOutbox().CreateSnapshot());
         var original = System.IO.File.ReadAllBytes(FilePath);
         System.IO.File.WriteAllBytes(FilePath, original[..20]);
         Assert.Null(CreateOutboxFile().Restore());
