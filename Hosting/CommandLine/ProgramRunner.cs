@@ -97,7 +97,7 @@ public sealed class ProgramRunner
             WriteExceptionDetails(parseResult, e);
             return (e as UserError)?.ExitCode ?? ExitCodes.Failure;
         }
-#pragma warning disable CA1031 // Top-level handler: report any exception as one line and an exit code.
+#pragma warning disable CA1031 // The top-level handler converts any exception to an error message and an exit code.
         catch (Exception e)
 #pragma warning restore CA1031
         {

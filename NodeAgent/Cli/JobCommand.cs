@@ -178,7 +178,7 @@ internal sealed class JobCommand(ProgramContext context)
         }
     }
 
-#pragma warning disable CA1031 // No failure of the monitor may keep the command from running or change its exit code.
+#pragma warning disable CA1031 // Monitoring errors must not prevent the command from running or change its exit code.
     /// <summary>
     /// Locates the local agent, or returns null if reporting is disabled. Each failed attempt is retried with fewer settings.
     /// </summary>

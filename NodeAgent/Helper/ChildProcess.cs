@@ -107,7 +107,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
 
             Id = Spawn(startInfo);
         }
-#pragma warning disable CA1031 // Start rethrows it on the caller's thread.
+#pragma warning disable CA1031 // Start rethrows the exception on the calling thread.
         catch (Exception e)
 #pragma warning restore CA1031
         {

@@ -13,7 +13,7 @@ internal sealed class LinuxMachine(string root, TimeProvider time, JobRegistry? 
 {
     private readonly string _proc = $"{root}/proc";
     private readonly string _sys = $"{root}/sys";
-    private readonly ContainerNameResolver _containerNames = ContainerNameResolver.Resolve(root, time);
+    private readonly ContainerNameResolver _containerNames = ContainerNameResolver.Create(root, time);
     private readonly SystemdWatcher _systemd = new(new SystemdBus(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
 
     public ILocalPrograms Programs { get; } = new LinuxProgramRunner(root);

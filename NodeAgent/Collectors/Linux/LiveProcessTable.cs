@@ -46,7 +46,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
         foreach (var directory in Directory.EnumerateDirectories(procPath))
         {
             if (int.TryParse(Path.GetFileName(directory.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
-                && Refresh(pid, directory, countersByPid, seconds, nowMs - uptimeMs) is { } line)
+                && ReadProcess(pid, directory, countersByPid, seconds, nowMs - uptimeMs) is { } line)
             {
                 rows.Add(line);
             }
@@ -61,7 +61,8 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
 
     object ILiveTable.CreateSnapshot(TimeProvider time) => Refresh(time);
 
-    private ProcessLine? Refresh(int pid, string directory, Dictionary<int, ProcessCounters> countersByPid, double seconds, long bootTimeMs)
+    private ProcessLine? ReadProcess(
+        int pid, string directory, Dictionary<int, ProcessCounters> countersByPid, double seconds, long bootTimeMs)
     {
         var text = ReadFile($"{directory}/stat");
         if (!ProcessStat.TryParse(text, out var stat))

@@ -15,7 +15,7 @@ internal sealed class ContainerHost : IDisposable
     {
         Files.WithFile("sys/fs/cgroup/cgroup.controllers", "cpu\n").WithFile("proc/stat", "cpu 1\nbtime 1000\n");
         _helper = new FakeHelperHost(Files.Root, "containers");
-        _names = ContainerNameResolver.Resolve(Files.Root, Clock);
+        _names = ContainerNameResolver.Create(Files.Root, Clock);
         Collector = new CgroupCollector(Files.Root, _names);
     }
 
