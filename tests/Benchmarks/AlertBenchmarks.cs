@@ -16,8 +16,8 @@ internal static class AlertBenchmarks
 
     public static IReadOnlyList<(string Name, int Operations, Func<int, Task> Run)> All { get; } =
     [
-        ("Alerts: a sample against 40 rules", 60 * NodeCount, n => Evaluate(n, level: 0.5)),
-        ("Alerts: a sample against 40 rules, all true", 60 * NodeCount, n => Evaluate(n, level: 0.99)),
+        ("Alerts: 40 rules per sample", 60 * NodeCount, n => Evaluate(n, level: 0.5)),
+        ("Alerts: 40 rules per sample, all match", 60 * NodeCount, n => Evaluate(n, level: 0.99)),
     ];
 
     private static Task Evaluate(int sampleCount, double level)

@@ -27,11 +27,11 @@ internal sealed class CollectorBenchmark(string root)
                 totalMicroseconds += microsecondsPerTick;
                 var seriesCount = collector.Descriptors.Length;
                 Console.WriteLine(
-                    FormattableString.Invariant($"{collector.Name,-16} {seriesCount,5} columns {microsecondsPerTick,8:0.0} us"));
+                    FormattableString.Invariant($"{collector.Name,-16} {seriesCount,5} series {microsecondsPerTick,8:0.0} us"));
             }
         }
 
-        Console.WriteLine(FormattableString.Invariant($"{"all",-30} {totalMicroseconds,8:0.0} us"));
+        Console.WriteLine(FormattableString.Invariant($"{"total",-29} {totalMicroseconds,8:0.0} us"));
     }
 
     private static void Read(ICollector collector, int firstTick, int count)

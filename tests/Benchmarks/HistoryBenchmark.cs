@@ -39,8 +39,8 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
     public async Task Run()
     {
         Log(
-            $"{nodes} nodes, {seconds} s, {source.ValuesPerSecond} numbers a second: {TotalSamples / 1e6:0.0} M samples of a recording of "
-                + $"{source.Times.Length} s");
+            $"{nodes} nodes, {seconds} s, {source.ValuesPerSecond} values/s: {TotalSamples / 1e6:0.0} M samples from a "
+                + $"{source.Times.Length} s recording");
         var seed = InProcessSeed.Start(_database, new ManualWallClock(_startMs), text => Log(text));
         await seed.Join(Enumerable.Range(0, nodes).Select(GetNodeId), source.Schema);
         var emptySize = GetDatabaseSize();
@@ -60,25 +60,25 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
                     : _uncompactedSamples;
                 if (second + BatchSeconds >= seconds)
                 {
-                    await MeasureQuery(seed, "the last hour at 1 s, of which nothing is archived yet", HourMs, 1000, useLatestRange: true);
+                    await MeasureQuery(seed, "last hour at 1 s, before compaction", HourMs, 1000, useLatestRange: true);
                 }
 
                 await Compact(seed);
             }
         }
 
-        Log($"taken in: {FormatCost(_ingestCpu)}: live view, rates, durable commit, ack");
-        Log($"compacted: {FormatCost(_compactionCpu)}: hours, rollups, journal cleared");
-        Log($"both: {FormatCost(_ingestCpu + _compactionCpu)}");
+        Log($"ingestion (live view, rates, durable commit, ack): {FormatCost(_ingestCpu)}");
+        Log($"compaction (hourly archives, rollups, journal cleanup): {FormatCost(_compactionCpu)}");
+        Log($"total: {FormatCost(_ingestCpu + _compactionCpu)}");
         Log(
-            "both, of the last hour alone, when all code is compiled: "
+            "total for the last hour (after JIT warm-up): "
                 + FormatCost(_ingestCpu + _compactionCpu - _cpuBeforeLastHour, (double)nodes * _lastHourSeconds * source.ValuesPerSecond));
-        Log($"fresh: {_uncompactedBytes / _uncompactedSamples:0.000} B a sample, all of the database and its log");
+        Log($"size before compaction: {_uncompactedBytes / _uncompactedSamples:0.000} B/sample, including the WAL");
         Log(
-            $"at rest, as the seed leaves it: {GetDatabaseSize() / TotalSamples:0.000} B a sample, "
-                + $"all of the database and its log ({GetTierBytesPerSample(0):0.000} and "
-                + $"{GetTierBytesPerSample(1):0.000} samples, {GetTierBytesPerSample(2):0.000} minutes, "
-                + $"{GetTierBytesPerSample(3):0.000} hours, {GetFreeBytesPerSample():0.000} free)");
+            $"size after compaction: {GetDatabaseSize() / TotalSamples:0.000} B/sample, "
+                + $"including the WAL ({GetTierBytesPerSample(0):0.000} raw summary, "
+                + $"{GetTierBytesPerSample(1):0.000} raw detail, {GetTierBytesPerSample(2):0.000} minute rollups, "
+                + $"{GetTierBytesPerSample(3):0.000} hourly rollups, {GetFreeBytesPerSample():0.000} free)");
         await MeasureQueries(seed);
         await seed.Stop();
     }
@@ -174,12 +174,12 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
     {
         var random = new Random(7);
         seed.Clock.NowMs = EndMs;
-        await MeasureQuery(seed, "an hour at 1 s", HourMs, 1000, useLatestRange: false);
-        await MeasureQuery(seed, "all of it at 1 min", seconds * 1000L, 60_000, useLatestRange: true);
-        await MeasureQuery(seed, "all of it at 1 h", seconds * 1000L, HourMs, useLatestRange: true);
+        await MeasureQuery(seed, "one hour at 1 s", HourMs, 1000, useLatestRange: false);
+        await MeasureQuery(seed, "full range at 1 min", seconds * 1000L, 60_000, useLatestRange: true);
+        await MeasureQuery(seed, "full range at 1 h", seconds * 1000L, HourMs, useLatestRange: true);
         string[] all = [.. Enumerable.Range(0, nodes).Select(GetNodeId)];
         await Measure(
-            $"{nodes} nodes at an instant",
+            $"{nodes} nodes, point-in-time query",
             Iterations / 10,
             async () => await seed.History.ReadAtAsync(all, _startMs + 30_000 + random.NextInt64((seconds * 1000L) - 30_000)));
     }
@@ -187,7 +187,7 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
     private Task MeasureQuery(InProcessSeed seed, string description, long rangeMs, long stepMs, bool useLatestRange)
     {
         var random = new Random(7);
-        return Measure($"one metric of one node, {description}", Iterations, async () =>
+        return Measure($"single-metric query, {description}", Iterations, async () =>
         {
             var metric = source.Schema.Descriptors[random.Next(source.Schema.Count)].Name;
             var from = EndMs - rangeMs - (useLatestRange ? 0 : random.NextInt64(Math.Max(1, EndMs - rangeMs - _startMs)));
@@ -199,7 +199,8 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
                 StepMs = stepMs,
                 Selectors = { new MetricSelector { Metric = metric } },
             };
-            return await seed.Nodes.Ask<object>(query, Timeout) as HistoryAnswer ?? throw new InvalidOperationException("no answer");
+            return await seed.Nodes.Ask<object>(query, Timeout) as HistoryAnswer
+                ?? throw new InvalidOperationException("The history query failed.");
         });
     }
 
@@ -222,8 +223,8 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
         latenciesMs.Sort();
         Log(
             $"{description}: median {latenciesMs[latenciesMs.Count / 2]:0.0} ms, p95 {latenciesMs[latenciesMs.Count * 95 / 100]:0.0} ms, "
-                + $"most {latenciesMs[^1]:0.0} ms; "
-                + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds / iterations:0.0} ms of processor each");
+                + $"max {latenciesMs[^1]:0.0} ms; "
+                + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds / iterations:0.0} ms CPU/query");
     }
 
     private string FormatCost(TimeSpan cpu) => FormatCost(cpu, TotalSamples);
@@ -231,8 +232,8 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
     private static string FormatCost(TimeSpan cpu, double samples) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{cpu.TotalSeconds:0.0} s of processor, {cpu.TotalMicroseconds / samples:0.000} us a sample, "
-                + $"{samples / cpu.TotalSeconds / 1e6:0.00} M samples per second of processor");
+            $"{cpu.TotalSeconds:0.0} s CPU, {cpu.TotalMicroseconds / samples:0.000} us/sample, "
+                + $"{samples / cpu.TotalSeconds / 1e6:0.00} M samples per CPU second");
 
     private double GetDatabaseSize() => Directory.GetFiles(folder).Sum(f => new FileInfo(f).Length);
 

@@ -48,12 +48,13 @@ internal sealed class HistoryGenerator(string database)
             writer.Write(change with { CompactedTo = 0 });
         }
 
-        Console.WriteLine(FormattableString.Invariant($"{days} days of a node after {stopwatch.Elapsed.TotalSeconds:0} s"));
+        Console.WriteLine(
+            FormattableString.Invariant($"Generated {days} day(s) of history for one node in {stopwatch.Elapsed.TotalSeconds:0} s"));
         session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveTimes.HourMs), lastHourOnly ? [] : session.Blocks);
         Backdate(days);
         Console.WriteLine(FormattableString.Invariant(
-            $"the past of all nodes after {stopwatch.Elapsed.TotalSeconds:0} s, {new FileInfo(database).Length / 1e9:0.0} GB"));
+            $"Generated history for all nodes in {stopwatch.Elapsed.TotalSeconds:0} s, {new FileInfo(database).Length / 1e9:0.0} GB"));
     }
 
     private void CopyToAllNodes(long fromMs, IReadOnlyList<BlockStored> hotBlocks)

@@ -55,9 +55,9 @@ internal sealed class HistoryQueryBenchmark(string database)
             $"{nodes.Average(n => n.JournalRuns.Sum(h => h.Range.To - h.Range.From + 1)):0} blocks in the journal, "
                 + $"{points / Iterations} points, "
                 + $"{bytes / Iterations / 1024} KB sent: {Stopwatch.GetElapsedTime(startTimestamp).TotalMicroseconds / Iterations:0} us, "
-                + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMicroseconds / Iterations:0} us of processor, "
+                + $"{(Environment.CpuUsage.TotalTime - cpu).TotalMicroseconds / Iterations:0} us CPU, "
                 + $"{(GC.GetTotalAllocatedBytes(true) - allocatedBytes) / Iterations / 1024} KB allocated, "
-                + $"{(GC.CollectionCount(0) - collections) * 1000.0 / Iterations:0} collections in 1,000"));
+                + $"{(GC.CollectionCount(0) - collections) * 1000.0 / Iterations:0} GCs per 1,000 queries"));
     }
 
     private static List<HistoryContext> LoadContexts(SqlHistory journal)

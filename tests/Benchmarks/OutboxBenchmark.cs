@@ -46,10 +46,10 @@ internal sealed class OutboxBenchmark(int metrics)
             var (counters, oldestMs) = (outbox.Counters, outbox.CreateSnapshot().Blocks[0].FirstMs);
             var retainedHours = ((hour + 1) * SecondsPerHour * 1000L - oldestMs) / 3.6e6;
             Console.WriteLine(FormattableString.Invariant(
-                $"after {hour + 1} h: {retainedHours:0.0} h kept in {counters.Bytes / 1048576.0:0.0} MiB, ")
+                $"after {hour + 1} h: {retainedHours:0.0} h retained in {counters.Bytes / 1048576.0:0.0} MiB, ")
                 + FormattableString.Invariant(
-                    $"{counters.DroppedSamples} samples lost; {totalElapsed.TotalMilliseconds / SecondsPerHour:0.0} ms a sample, ")
-                + FormattableString.Invariant($"most {maxElapsed.TotalMilliseconds:0} ms"));
+                    $"{counters.DroppedSamples} samples dropped; {totalElapsed.TotalMilliseconds / SecondsPerHour:0.0} ms/sample, ")
+                + FormattableString.Invariant($"max {maxElapsed.TotalMilliseconds:0} ms"));
         }
     }
 }

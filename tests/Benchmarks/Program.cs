@@ -75,5 +75,5 @@ foreach (var (name, operations, run) in AlertBenchmarks.All.Where(b => b.Name.Co
         bestCost = Math.Min(bestCost, cpu.TotalNanoseconds / operations);
     }
 
-    Console.WriteLine(FormattableString.Invariant($"{name,-40} {bestRate / 1e6,8:F2} M/s {bestCost,8:F0} ns of processor each"));
+    Console.WriteLine(FormattableString.Invariant($"{name,-40} {bestRate / 1e6,8:F2} M/s {bestCost,8:F0} ns CPU/op"));
 }

@@ -21,12 +21,12 @@ internal static class FuzzRunner
             {
                 fuzzer.Run(LoadCorpus(directory), count);
                 Console.WriteLine(
-                    $"{target.Name}: {fuzzer.ExecutionCount} inputs, {fuzzer.Outcomes.Count} different outcomes, all read or refused");
+                    $"{target.Name}: {fuzzer.ExecutionCount} inputs, {fuzzer.Outcomes.Count} distinct outcomes, no failures");
             }
             catch (FuzzFailureException e)
             {
                 failureCount++;
-                Console.WriteLine($"after {fuzzer.ExecutionCount} inputs: {e.Message}");
+                Console.WriteLine($"Failed after {fuzzer.ExecutionCount} inputs: {e.Message}");
                 SaveToCorpus(directory, [e.Input]);
             }
 

@@ -36,7 +36,7 @@ public sealed class FuzzTests
 
     private sealed class FakeFuzzTarget(Action<byte[]> read) : IFuzzTarget
     {
-        public string Name => "made up";
+        public string Name => "fake";
 
         public IEnumerable<byte[]> GetValidInputs() => [[1, 2, 3]];
 

@@ -43,7 +43,8 @@ internal sealed partial class Fuzzer(IFuzzTarget target, int seed)
         var allocatedBytes = GC.GetAllocatedBytesForCurrentThread() - before;
         if (allocatedBytes > target.GetMaxAllocatedBytes(bytes.Length))
         {
-            throw new FuzzFailureException(target, bytes, $"{allocatedBytes} bytes of memory for an input of {bytes.Length}", null);
+            throw new FuzzFailureException(
+                target, bytes, $"allocated {allocatedBytes} bytes of memory for a {bytes.Length}-byte input", null);
         }
 
         if (_outcomes.Count < MaxCorpusSize && _outcomes.TryAdd(outcome, bytes))

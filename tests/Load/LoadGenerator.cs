@@ -145,7 +145,7 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
                     break;
                 case UplinkReport.Refused:
                     Interlocked.Increment(ref _refused);
-                    log.Warning("load", $"{name} is refused");
+                    log.Warning("load", $"The seed rejected agent {name}");
                     break;
             }
         }

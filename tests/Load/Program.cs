@@ -7,27 +7,27 @@ using ClusterMonitor.Load;
 
 // Usage: Load --seed HOST:PORT --data DIR --nodes N [--metrics 120] [--seconds S]
 var context = ProgramContext.FromCurrentProcess("Load", TimeProvider.System, new Random());
-var runner = new ProgramRunner(context, "Many agents in one process, for measurements: real protocol, lifelike data");
+var runner = new ProgramRunner(context, "Generate load by running many agents with synthetic metrics in one process");
 runner.Root.AddListOption("--seed", "monitor.agent.seeds", "HOST:PORT", "Seed to report to", OptionValidators.ValidateAddress);
 var command = runner.Root.Command;
-var nodes = command.Add("--nodes", "N", "How many agents", 10);
-var metrics = command.Add("--metrics", "N", "Columns of each, as near as whole cores allow", 120);
-var seconds = command.Add("--seconds", "S", "How long; 0 = until a signal", 0);
-var randomSeed = command.Add("--dice", "N", "Other numbers give other nodes", 1);
-var prefix = command.Add("--prefix", "TEXT", "Names begin with this", "load");
+var nodes = command.Add("--nodes", "N", "Number of agents", 10);
+var metrics = command.Add("--metrics", "N", "Approximate number of series per agent", 120);
+var seconds = command.Add("--seconds", "S", "Duration in seconds, or 0 to run until interrupted", 0);
+var randomSeed = command.Add("--dice", "N", "Random seed for generating nodes", 1);
+var prefix = command.Add("--prefix", "TEXT", "Prefix for node names", "load");
 var probe = new Option<bool>("--probe")
 {
-    Description = "The first agent is called 'probe' and its load average tells the second: 100 + Unix second mod 900",
+    Description = "Name the first agent 'probe' and encode the sample time in its load average as 100 + (Unix seconds mod 900)",
 };
 command.Add(probe);
-var flood = command.Add("--flood", "N", "The first agent sends its live sample N times a second; 0 = as the others", 0);
+var flood = command.Add("--flood", "N", "Live samples per second sent by the first agent, or 0 for the normal rate", 0);
 var samples = new Option<string?>("--samples")
 {
     HelpName = "FILE",
-    Description = "Writes down each sample taken and each ack; load averages are those of the probe plus a hundredth per node",
+    Description = "Log every sample and ack to a file; load averages are encoded as for --probe, offset by 0.01 per node",
 };
 command.Add(samples);
-var backlog = command.Add("--backlog", "S", "Seconds of samples that each has not sent yet at its start", 0);
+var backlog = command.Add("--backlog", "S", "Initial backlog of unsent samples per agent, in seconds", 0);
 QueryBenchmarkCommand.Add(runner);
 WatchBenchmarkCommand.Add(runner);
 runner.Root.SetHandler(async run =>
@@ -35,7 +35,7 @@ runner.Root.SetHandler(async run =>
     var seeds = run.Settings.GetEndpoints("monitor.agent.seeds", 4053);
     if (seeds.Count == 0)
     {
-        throw new UsageError("no seed to report to: give --seed HOST:PORT");
+        throw new UsageError("no seed configured; specify --seed HOST:PORT");
     }
 
     var duration = run.Arguments.GetValue(seconds);

@@ -22,15 +22,15 @@ internal static class QueryBenchmarkCommand
 
     public static void Add(ProgramRunner runner)
     {
-        var subcommand = runner.Root.AddCommand("ask", "How long answers about the past take");
+        var subcommand = runner.Root.AddCommand("ask", "Measure history query latency");
         var seed = new Option<string>("--seed") { HelpName = "HOST:PORT", Required = true };
         subcommand.Command.Add(seed);
         var kindFilter = subcommand.Command.Add(
-            "--only", "KIND", "One kind of questions: last_hour_1s, day_1min, month_1h or fleet_at", "");
-        var count = subcommand.Command.Add("--count", "N", "Questions of each kind", 100);
-        var maxAge = subcommand.Command.Add("--within", "S", "Instants are within the last S seconds", 60);
-        var minAge = subcommand.Command.Add("--ago", "S", "Instants are at least S seconds old", 1);
-        var prefix = subcommand.Command.Add("--prefix", "TEXT", "Nodes whose history is asked for begin with this", "");
+            "--only", "KIND", "Run only one query type: last_hour_1s, day_1min, month_1h or fleet_at", "");
+        var count = subcommand.Command.Add("--count", "N", "Number of queries per type", 100);
+        var maxAge = subcommand.Command.Add("--within", "S", "Maximum age of fleet_at timestamps, in seconds", 60);
+        var minAge = subcommand.Command.Add("--ago", "S", "Minimum age of fleet_at timestamps, in seconds", 1);
+        var prefix = subcommand.Command.Add("--prefix", "TEXT", "Query only nodes whose names start with this prefix", "");
         subcommand.SetHandler(async run =>
         {
             var address = run.Arguments.GetRequiredValue(seed);

@@ -18,10 +18,10 @@ internal static class WatchBenchmarkCommand
 
     public static void Add(ProgramRunner runner)
     {
-        var subcommand = runner.Root.AddCommand("watch", "How old samples are when a dashboard has them");
+        var subcommand = runner.Root.AddCommand("watch", "Measure the age of samples when they reach a dashboard");
         var seed = new Option<string>("--seed") { HelpName = "HOST:PORT", Required = true };
         subcommand.Command.Add(seed);
-        var seconds = subcommand.Command.Add("--seconds", "S", "How long", 15);
+        var seconds = subcommand.Command.Add("--seconds", "S", "Duration in seconds", 15);
         subcommand.SetHandler(async run =>
         {
             var certificate = new DataFolder(run.Settings.GetString("monitor.data")).DashboardCertificate;

@@ -33,7 +33,7 @@ for (var randomSeed = firstSeed; randomSeed < firstSeed + count; randomSeed++)
     {
         var time = run.Fleet.Time;
         Console.WriteLine(
-            $"seed {randomSeed}: {(violations.Count == 0 ? "all is well" : "FAILED")}; {time.Elapsed.TotalSeconds:0} simulated s, "
+            $"seed {randomSeed}: {(violations.Count == 0 ? "passed" : "FAILED")}; {time.Elapsed.TotalSeconds:0} s simulated, "
                 + $"{time.EventCount} "
                 + $"events in {Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds:0} ms, "
                 + $"fingerprint {run.Fleet.Trace.ComputeFingerprint():x8}");

@@ -34,7 +34,7 @@ internal sealed class SimulationRun(SimulationOptions options)
             Fleet.Network.Partition(Fleet.AgentHosts[0], Fleet.SeedHost);
         }
 
-        Fleet.Trace.Log("", "quiet");
+        Fleet.Trace.Log("", "fault injection stopped");
         Fleet.Run(SettleTime);
         var record = CreateRecord();
         return [.. CheckerCatalog.All.SelectMany(c => c.Check(record).Select(violation => $"{c.GetType().Name}: {violation}"))];

@@ -10,12 +10,12 @@ internal sealed class CheckAvailabilityChecker : IChecker
     {
         foreach (var change in run.CheckTransitions.Where(c => c.To is not (AvailabilityUp or AvailabilityJoining or AvailabilityUnknown)))
         {
-            yield return $"the service answered all the time: {change}";
+            yield return $"unexpected state change for a healthy check: {change}";
         }
 
         if (run.Agents.Any(a => a.IsRunning) && run.CheckTransitions is not [.., { To: AvailabilityUp }])
         {
-            yield return $"nobody noticed that the service is up: {run.CheckTransitions.LastOrDefault()}";
+            yield return $"the check is not up at the end of the run; last transition: {run.CheckTransitions.LastOrDefault()}";
         }
     }
 }

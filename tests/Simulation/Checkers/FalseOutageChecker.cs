@@ -9,5 +9,5 @@ internal sealed class FalseOutageChecker : IChecker
     public IEnumerable<string> Check(RunRecord run) => run.Entries.OfType<StateObserved>()
         .Where(s => s.State is not (AvailabilityUp or AvailabilityJoining)
             && run.IsHealthy(s.Node, s.At, s.At))
-        .Select(s => $"nothing had happened to {s.Node}: {s}");
+        .Select(s => $"outage reported for {s.Node} without an injected fault: {s}");
 }

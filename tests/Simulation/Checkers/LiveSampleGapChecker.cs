@@ -18,7 +18,7 @@ internal sealed class LiveSampleGapChecker : IChecker
                 && run.IsHealthy(entry.Node, previous.At, entry.At))
             {
                 var seconds = (entry.At - previous.At).TotalSeconds;
-                yield return $"nothing had happened to {entry.Node}, and no sample was shown for {seconds:0.0} s: {previous}; {entry}";
+                yield return $"{seconds:0.0} s sample gap on {entry.Node} without an injected fault: {previous}; {entry}";
             }
 
             lastByNode[entry.Node] = entry;

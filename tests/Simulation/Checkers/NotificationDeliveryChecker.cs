@@ -28,7 +28,7 @@ internal sealed class NotificationDeliveryChecker : IChecker
         from pair in alertGroup.Zip(alertGroup.Skip(1))
         where (pair.First.IsAcknowledged || pair.First.Key != pair.Second.Key)
             && run.IsHealthy(Fleet.SeedHost, pair.First.At, pair.Second.At)
-        select $"{pair.First} comes again: {pair.Second}";
+        select $"duplicate notification: {pair.First}; {pair.Second}";
 
     /// <summary>
     /// All nodes are healthy at the end of a run, so every firing notification must be resolved, unless the seed was killed before it could
@@ -41,13 +41,13 @@ internal sealed class NotificationDeliveryChecker : IChecker
                 t => t.Host == FaultWindow.Disk && t.From <= notification.At && t.To >= notification.At - s_diskFaultWindow)
                 && run.FaultWindows.Any(t => t.Host == Fleet.SeedHost && t.To >= notification.At))
         where !notifications.Exists(p => p.IsResolved && p.AlertId == notification.AlertId)
-        select $"nobody heard that it is over: {notification}";
+        select $"missing resolved notification for: {notification}";
 
     private static IEnumerable<string> FindResolvedWithoutFiring(List<NotificationDelivered> notifications) =>
         notifications
             .Where(resolved =>
                 resolved.IsResolved && !notifications.Exists(p => !p.IsResolved && p.AlertId == resolved.AlertId && p.At < resolved.At))
-            .Select(resolved => $"nobody heard that it had begun: {resolved}");
+            .Select(resolved => $"resolved notification without a firing notification: {resolved}");
 
     private static IEnumerable<string> FindUnreportedOutages(RunRecord run, List<NotificationDelivered> notifications)
     {
@@ -64,7 +64,7 @@ internal sealed class NotificationDeliveryChecker : IChecker
                 && notifications.FindLast(
                     p => p.At <= outageStart.At + s_deliveryDeadline && p.Node == observation.Node) is not { IsResolved: false })
             {
-                yield return $"nobody heard of it in time: {outageStart}";
+                yield return $"no notification within the deadline for outage: {outageStart}";
             }
         }
     }

@@ -39,7 +39,7 @@ internal sealed class ReportingNodeIsUpChecker : IChecker
                     && sample.At - (currentState?.At ?? TimeSpan.Zero) > MaxSampleInterval)
                 {
                     streakStartByNode[sample.Node] = sample.At;
-                    yield return $"{sample.Node} has sampled steadily, and stands as: {currentState}; {sample}";
+                    yield return $"{sample.Node} is reporting continuously but is not up: {currentState}; {sample}";
                 }
             }
         }
@@ -47,7 +47,7 @@ internal sealed class ReportingNodeIsUpChecker : IChecker
         foreach (var agent in run.Agents.Where(a => a.IsRunning
             && (!lastSampleByNode.TryGetValue(a.Host, out var newest) || run.EndTime - newest.At > MaxSampleInterval + MaxSampleInterval)))
         {
-            yield return $"{agent} lives, and its newest sample on the dashboard is: {lastSampleByNode.GetValueOrDefault(agent.Host)}";
+            yield return $"{agent} is running but its latest dashboard sample is stale: {lastSampleByNode.GetValueOrDefault(agent.Host)}";
         }
     }
 }

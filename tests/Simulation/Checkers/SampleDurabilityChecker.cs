@@ -11,7 +11,7 @@ internal sealed class SampleDurabilityChecker : IChecker
         var agents = run.Agents.ToDictionary(a => a.Incarnation);
         foreach (var unknownBlock in run.Blocks.Where(b => agents.GetValueOrDefault(b.Incarnation)?.Host != b.Host))
         {
-            yield return $"the journal of {unknownBlock.Host} has a block of {unknownBlock.Incarnation:x}, which is none of its agents";
+            yield return $"the journal of {unknownBlock.Host} contains a block from unknown incarnation {unknownBlock.Incarnation:x}";
         }
 
         foreach (var agent in run.Agents)
@@ -20,29 +20,29 @@ internal sealed class SampleDurabilityChecker : IChecker
             var sequences = blocks[false].Select(b => b.Sequence).ToList();
             if (!IsConsecutiveFromOne(sequences))
             {
-                yield return $"blocks of {agent} that were kept: {string.Join(" ", sequences)}";
+                yield return $"persisted blocks of {agent} are not consecutive: {string.Join(" ", sequences)}";
             }
 
             if (sequences.Count < agent.AckedSequence)
             {
-                yield return $"{agent}: only {sequences.Count} blocks were kept";
+                yield return $"{agent}: acknowledged blocks are missing (persisted: {sequences.Count})";
             }
 
             var numbers = blocks[false].SelectMany(b => b.SampleNumbers).ToList();
             if (!IsConsecutiveFromOne(numbers))
             {
-                yield return $"samples of {agent} in the journal: {string.Join(" ", numbers)}";
+                yield return $"persisted samples of {agent} are not consecutive: {string.Join(" ", numbers)}";
             }
 
             var seedSealedNumbers = blocks[true].SelectMany(b => b.SampleNumbers).ToList();
             if (seedSealedNumbers.Exists(n => n < 1 || n > agent.SampleCount))
             {
-                yield return $"the seed sealed samples that {agent} never took: {string.Join(" ", seedSealedNumbers)}";
+                yield return $"the seed sealed samples that {agent} never collected: {string.Join(" ", seedSealedNumbers)}";
             }
 
             if (agent.IsRunning && agent.AckedSequence < agent.SealedSequence - 1)
             {
-                yield return $"{agent} does not get rid of its backlog";
+                yield return $"{agent} did not drain its backlog";
             }
         }
     }

@@ -15,7 +15,7 @@ internal sealed class TransitionContinuityChecker : IChecker
             if (change.From != (previous?.To ?? AvailabilityUnspecified) || change.From == change.To
                 || change.TimeMs < (previous?.TimeMs ?? 0))
             {
-                yield return $"after {previous?.ToString() ?? "nothing"} the ledger has {change}";
+                yield return $"inconsistent transition {change} (previous: {previous?.ToString() ?? "none"})";
             }
 
             lastByNode[change.NodeId] = change;

@@ -7,17 +7,20 @@ internal static class DiskFaults
     {
         var commitMs = fleet.Rng.NextDouble() * 2000;
         Inject(
-            fleet, $"a commit takes {commitMs:0} ms", "its disk is quick again", isActive => fleet.Disk.CommitMs = isActive ? commitMs : 1);
+            fleet,
+            $"commit latency increased to {commitMs:0} ms",
+            "commit latency restored",
+            isActive => fleet.Disk.CommitMs = isActive ? commitMs : 1);
     }
 
-    public static void FillDisk(Fleet fleet) => Inject(fleet, DiskFailureMode.Full, "its disk is full");
+    public static void FillDisk(Fleet fleet) => Inject(fleet, DiskFailureMode.Full, "disk full");
 
-    public static void LockDatabase(Fleet fleet) => Inject(fleet, DiskFailureMode.Locked, "its database is locked by another program");
+    public static void LockDatabase(Fleet fleet) => Inject(fleet, DiskFailureMode.Locked, "database locked by another process");
 
-    public static void FailIO(Fleet fleet) => Inject(fleet, DiskFailureMode.Broken, "its disk fails");
+    public static void FailIO(Fleet fleet) => Inject(fleet, DiskFailureMode.Broken, "disk I/O failure");
 
     private static void Inject(Fleet fleet, DiskFailureMode failureMode, string startMessage) =>
-        Inject(fleet, startMessage, "its disk is well again", isActive =>
+        Inject(fleet, startMessage, "disk recovered", isActive =>
             fleet.Disk.FailureMode = isActive ? failureMode : DiskFailureMode.None);
 
     private static void Inject(Fleet fleet, string startMessage, string endMessage, Action<bool> setActive)

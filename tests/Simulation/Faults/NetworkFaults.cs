@@ -6,7 +6,7 @@ internal static class NetworkFaults
     public static void ResetConnection(Fleet fleet)
     {
         var agent = fleet.PickAgent();
-        fleet.Trace.Log(agent, "its link is reset");
+        fleet.Trace.Log(agent, "link reset");
         fleet.RecordFault(agent, TimeSpan.Zero);
         fleet.GetAgent(agent).System.Link.Close("connection reset by peer");
     }
@@ -15,7 +15,7 @@ internal static class NetworkFaults
     {
         var (from, to) = PickDirection(fleet, out var agent);
         var extraLatencyMs = fleet.Rng.NextDouble() * 1500;
-        fleet.Trace.Log(agent, $"{from} -> {to} takes {extraLatencyMs:0} ms more");
+        fleet.Trace.Log(agent, $"{from} -> {to} latency increased by {extraLatencyMs:0} ms");
         fleet.Network.SetExtraLatency(from, to, extraLatencyMs);
         var duration = fleet.PickDuration(20);
         fleet.RecordFault(agent, duration);
@@ -36,12 +36,12 @@ internal static class NetworkFaults
 
     private static void Partition(Fleet fleet, string agent, TimeSpan duration, params (string From, string To)[] directions)
     {
-        fleet.Trace.Log(agent, $"{string.Join(", ", directions.Select(w => $"{w.From} -> {w.To}"))} is cut");
+        fleet.Trace.Log(agent, $"{string.Join(", ", directions.Select(w => $"{w.From} -> {w.To}"))} partitioned");
         Array.ForEach(directions, w => fleet.Network.Partition(w.From, w.To));
         fleet.RecordFault(agent, duration);
         fleet.ScheduleFaultEnd(duration, () =>
         {
-            fleet.Trace.Log(agent, "the way is open again");
+            fleet.Trace.Log(agent, "partition healed");
             Array.ForEach(directions, w => fleet.Network.Heal(w.From, w.To));
         });
     }

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Simulation.Faults;
 
 internal static class ProcessFaults
 {
-    public static void Kill(Fleet fleet) => Kill(fleet, fleet.PickHost(), fleet.PickDuration(40), "is killed");
+    public static void Kill(Fleet fleet) => Kill(fleet, fleet.PickHost(), fleet.PickDuration(40), "killed");
 
     /// <summary>Suspends a process, as SIGSTOP or a VM migration would. Pending work runs when the process resumes.</summary>
     public static void Pause(Fleet fleet)
@@ -14,7 +14,7 @@ internal static class ProcessFaults
             return;
         }
 
-        fleet.Trace.Log(host, "stands still");
+        fleet.Trace.Log(host, "paused");
         process.Pause();
         var duration = fleet.PickDuration(30);
         fleet.RecordFault(host, duration);
@@ -22,7 +22,7 @@ internal static class ProcessFaults
         {
             if (!process.IsDead)
             {
-                fleet.Trace.Log(host, "goes on");
+                fleet.Trace.Log(host, "resumed");
                 process.Resume();
             }
         });
@@ -33,7 +33,7 @@ internal static class ProcessFaults
     {
         var host = fleet.PickHost();
         var jump = TimeSpan.FromHours((fleet.Rng.NextDouble() * 48) - 24);
-        fleet.Trace.Log(host, $"its clock jumps by {jump.TotalHours:0.0} h");
+        fleet.Trace.Log(host, $"clock stepped by {jump.TotalHours:0.0} h");
         fleet.GetWallClock(host).Offset += jump;
     }
 
@@ -47,7 +47,7 @@ internal static class ProcessFaults
         fleet.ScheduleFaultEnd(delay, () =>
         {
             fleet.Disk.CommitMs = 1;
-            Kill(fleet, Fleet.SeedHost, duration, "is killed in the middle of a commit");
+            Kill(fleet, Fleet.SeedHost, duration, "killed during a commit");
         });
     }
 

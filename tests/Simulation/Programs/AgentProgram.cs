@@ -135,9 +135,9 @@ internal sealed class AgentSystem : ILinkEndpoint
         }
 
         _isTerminated = true;
-        _fleet.Trace.Log(Host, $"joins anew: {reason}");
+        _fleet.Trace.Log(Host, $"rejoining: {reason}");
         _fleet.System.Actors.Stop(_uplink);
-        _link?.Close("link closed by peer: it begins anew");
+        _link?.Close("peer is restarting");
         _program.ScheduleRestart(_reconnectPolicy.IsClusterTerminated);
     });
 
@@ -154,7 +154,8 @@ internal sealed class AgentSystem : ILinkEndpoint
     {
         public override ActorPath Path { get; } = new RootActorPath(fleet.Seed.Address) / "user" / "nodes";
 
-        public override IActorRefProvider Provider => throw new NotSupportedException("it belongs to no actor system");
+        public override IActorRefProvider Provider =>
+            throw new NotSupportedException("This actor reference does not belong to an actor system.");
 
         protected override void TellInternal(object message, IActorRef sender) =>
             system.Link.Send(system, fleet.Seed.Nodes, message, sender);

@@ -59,7 +59,7 @@ internal sealed class DashboardObserver : UntypedActor, IWithTimers
         if (frame.Seed.Warning != _lastWarning)
         {
             _lastWarning = frame.Seed.Warning;
-            _fleet.Trace.Log(Fleet.SeedHost, $"warns: \"{_lastWarning}\"");
+            _fleet.Trace.Log(Fleet.SeedHost, $"warning: \"{_lastWarning}\"");
         }
     }
 }

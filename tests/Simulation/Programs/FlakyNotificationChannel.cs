@@ -14,7 +14,7 @@ internal sealed class FlakyNotificationChannel(Fleet fleet, Random random) : ICh
 {
     private bool _lastAttemptFailed;
 
-    public string Destination => "whoever is on call";
+    public string Destination => "on-call";
 
     public Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken token)
     {

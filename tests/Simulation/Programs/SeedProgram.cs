@@ -159,6 +159,6 @@ internal sealed class SeedProgram : ILinkEndpoint
     /// <summary>History reads run on other threads in production, so the simulation does not support them.</summary>
     private sealed class UnsupportedNodeJournal : INodeJournal
     {
-        public IHistorySession Open() => throw new NotSupportedException("no history in a simulation");
+        public IHistorySession Open() => throw new NotSupportedException("The simulation does not support history queries.");
     }
 }

@@ -122,7 +122,7 @@ internal sealed class SimulatedDisk(SimulatedTime time, Random random)
         return FailureMode switch
         {
             DiskFailureMode.Full when operation.Write is not null => new IOException("the disk is full"),
-            DiskFailureMode.Locked when operation.Write is not null => new IOException("the database is locked by another program"),
+            DiskFailureMode.Locked when operation.Write is not null => new IOException("the database is locked by another process"),
             DiskFailureMode.Broken => new IOException("disk I/O error"),
             _ => null,
         };

@@ -56,7 +56,7 @@ internal sealed class SimulatedSystem
     /// The instance whose actor system is being created on this thread. Akka.NET offers no other way to pass the instance to the scheduler.
     /// </summary>
     public static SimulatedSystem Starting =>
-        t_starting ?? throw new InvalidOperationException($"only a {nameof(SimulatedSystem)} can start this");
+        t_starting ?? throw new InvalidOperationException($"This component must be started by a {nameof(SimulatedSystem)}.");
 
     public SimulatedTime Time { get; }
     public SimulatedDisk Disk { get; }

@@ -49,7 +49,7 @@ internal sealed class SimulatedTime : TimeProvider
                 action();
                 if (count > maxEvents)
                 {
-                    throw new InvalidOperationException($"still busy after {maxEvents} events");
+                    throw new InvalidOperationException($"The simulation exceeded the limit of {maxEvents} events.");
                 }
             }
         }

@@ -79,7 +79,7 @@ internal sealed class Fleet
         else if (!_currentAgents.TryGetValue(host, out var previous) || previous.Process.IsDead)
         {
             var generation = Agents.Count(a => a.Host == host) + 1;
-            Trace.Log(host, $"starts for the {generation}. time");
+            Trace.Log(host, $"started (generation {generation})");
             Agents.Add(_currentAgents[host] = new AgentProgram(this, host, generation));
         }
     }
@@ -115,7 +115,7 @@ internal sealed class Fleet
 
     private SeedProgram CreateSeed()
     {
-        Trace.Log(SeedHost, $"starts for the {++_seedGeneration}. time");
+        Trace.Log(SeedHost, $"started (generation {++_seedGeneration})");
         return new SeedProgram(this, _seedGeneration);
     }
 }

@@ -151,7 +151,7 @@ internal sealed class Link
             var isPathOpen = _fleet.Network.IsOpen(direction.From.Host, direction.To.Host);
             if (isPathOpen && direction.From.Process.IsDead)
             {
-                Close("link closed by peer: process ended?");
+                Close("connection closed by peer");
             }
             else if (isPathOpen && direction.From.Process.IsRunning)
             {
@@ -218,7 +218,8 @@ internal sealed class SimulatedRemoteActorRef(Link link, ILinkEndpoint localEndp
 {
     public override ActorPath Path { get; } = (new RootActorPath(remoteEndpoint.Address) / actor.Path.Elements).WithUid(actor.Path.Uid);
 
-    public override IActorRefProvider Provider => throw new NotSupportedException("it belongs to no actor system");
+    public override IActorRefProvider Provider =>
+        throw new NotSupportedException("This actor reference does not belong to an actor system.");
 
     public override void SendSystemMessage(ISystemMessage message)
     {

@@ -84,7 +84,7 @@ internal sealed class SimulatedCluster(Fleet fleet, SeedProgram seed)
         foreach (var system in _removed.Where(s => s.Link.IsReachable).ToList())
         {
             _removed.Remove(system);
-            system.Terminate("it is no longer a member of the cluster");
+            system.Terminate("removed from the cluster");
         }
 
         return !seed.Process.IsDead;

@@ -12,13 +12,13 @@ internal sealed record LogTraceEntry(TimeSpan At, string Host, string Text) : Tr
 
 /// <summary>Records a node state that the dashboard observed.</summary>
 internal sealed record StateObserved(TimeSpan At, string Node, AvailabilityState State, string Reason)
-    : TraceEntry(At, Node, $"is shown {State.ToString()["Availability".Length..].ToLowerInvariant()}: {Reason}");
+    : TraceEntry(At, Node, $"observed as {State.ToString()["Availability".Length..].ToLowerInvariant()}: {Reason}");
 
 /// <summary>Records a new sample that the dashboard observed.</summary>
 /// <param name="SeedGeneration">The generation of the seed process that reported the sample.</param>
 /// <param name="TimeMs">The sample time according to the node's clock, in Unix milliseconds.</param>
 internal sealed record SampleObserved(
-    TimeSpan At, string Node, int SeedGeneration, long TimeMs) : TraceEntry(At, Node, $"is shown with a sample of {TimeMs}");
+    TimeSpan At, string Node, int SeedGeneration, long TimeMs) : TraceEntry(At, Node, $"sample observed with timestamp {TimeMs}");
 
 /// <summary>Records a notification that reached the receiver.</summary>
 /// <param name="Node">The node that the alert refers to.</param>
@@ -29,8 +29,8 @@ internal sealed record NotificationDelivered(TimeSpan At, string Node, string Ke
     : TraceEntry(
         At,
         Node,
-        $"is what message {Key} is about: alert {AlertId} "
-            + $"{(IsResolved ? "is over" : "has begun")}{(IsAcknowledged ? "" : "; the seed does not hear that it arrived")}");
+        $"notification {Key} delivered: alert {AlertId} "
+            + $"{(IsResolved ? "resolved" : "firing")}{(IsAcknowledged ? "" : " (acknowledgment lost)")}");
 
 /// <summary>The ordered events of a run, used by the checkers and for debugging.</summary>
 internal sealed class SimulationTrace(SimulatedTime time)
