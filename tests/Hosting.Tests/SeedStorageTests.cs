@@ -31,7 +31,7 @@ public sealed class SeedStorageTests
     public void Returns_null_for_an_invalid_or_unsupported_URI(string store) => Assert.Null(StoreAddress.ToConnectionString(store, out _));
 
     [Theory]
-    [InlineData("sslmode=on", "whose sslmode is one of disable, allow, prefer, require, verify-ca, verify-full")]
+    [InlineData("sslmode=on", "in which sslmode is one of disable, allow, prefer, require, verify-ca, verify-full")]
     [InlineData("port=x", "in which port is an integer between 1 and 65535")]
     [InlineData("connect_timeout=5000", "in which connect_timeout is an integer between 0 and 1024")]
     [InlineData("target_session_attrs=standby", "is one of any, read-write, primary")]

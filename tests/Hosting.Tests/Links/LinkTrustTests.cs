@@ -73,7 +73,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
         var error = await GetConnectErrorAsync(seed, _foreignCa.CreateFiles("web-x", PeerRoles.Agent, trustedCa: _clusterCa));
         Assert.Equal($"cannot connect to {seed}: rejected by the seed: certificate not signed by this cluster's CA", error);
         Assert.Equal(
-            "connection from web-x (agent at 127.0.0.1) refused: certificate not signed by this cluster's CA",
+            "connection from web-x (agent at 127.0.0.1) rejected: certificate not signed by this cluster's CA",
             await _rejected.Task.WaitAsync(s_timeout));
         Assert.False(_accepted.Task.IsCompleted);
     }

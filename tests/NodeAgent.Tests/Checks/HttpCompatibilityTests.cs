@@ -101,7 +101,7 @@ public sealed class HttpCompatibilityTests
         task.TimeoutMs = shouldPass ? 60_000 : 300;
         await (shouldPass
             ? ProbeHelpers.ProbeAsync(task).AssertPassedAsync()
-            : ProbeHelpers.ProbeAsync(task).AssertFailedAsync("body timed out after 0.3s"));
+            : ProbeHelpers.ProbeAsync(task).AssertFailedAsync("reading the response body timed out after 0.3s"));
     }
 
     [Theory]

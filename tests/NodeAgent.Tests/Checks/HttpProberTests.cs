@@ -133,7 +133,7 @@ public sealed class HttpProberTests
         });
         var task = ProbeHelpers.CreateHttpTask(server.Url, e => e.Text = "hello");
         task.TimeoutMs = 300;
-        var result = await ProbeHelpers.ProbeAsync(task).AssertFailedAsync("body timed out after 0.3s");
+        var result = await ProbeHelpers.ProbeAsync(task).AssertFailedAsync("reading the response body timed out after 0.3s");
         Assert.InRange(result.Phases.AllUs, 1, 5_000_000);
     }
 

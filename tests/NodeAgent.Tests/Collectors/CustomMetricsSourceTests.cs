@@ -32,7 +32,7 @@ public sealed class CustomMetricsSourceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("jobs", "line 1: jobs has no value")]
+    [InlineData("jobs", "line 1: missing value for jobs")]
     [InlineData("\n\njobs 3,5", "line 3: invalid number \"3,5\"; use a period as the decimal separator")]
     [InlineData("my-jobs 3", "line 1: invalid metric name in \"my-jobs 3\"")]
     [InlineData("jobs{queue=mail} 3", "line 1: invalid label syntax at \"queue=mail} 3\"; expected {name=\"value\"}")]
@@ -150,7 +150,7 @@ public sealed class CustomMetricsSourceTests : IDisposable
         }
 
         Assert.Equal([17, 3], set.Collect().Values);
-        Assert.Equal([$"socket, uid {UserId} (line 2: nonsense has no value)"], set.Failures);
+        Assert.Equal([$"socket, uid {UserId} (line 2: missing value for nonsense)"], set.Failures);
         using var second = _harness.CreateSet(path);
         second.Collect();
         Assert.Equal([$"socket ({path}: the socket is in use by another agent on this host)"], second.Failures);
