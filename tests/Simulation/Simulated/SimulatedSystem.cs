@@ -17,17 +17,17 @@ internal sealed class SimulatedSystem
           loggers = []
           log-dead-letters = off
           log-serializer-override-on-start = off
-          scheduler.implementation = "ClusterMonitor.Simulation.Simulated.SimulatedScheduler, Fleets"
+          scheduler.implementation = "ClusterMonitor.Simulation.Simulated.SimulatedScheduler, Simulation"
           coordinated-shutdown.run-by-clr-shutdown-hook = off
-          actor.default-dispatcher.type = "ClusterMonitor.Simulation.Simulated.TurnDispatcherConfigurator, Fleets"
-          actor.internal-dispatcher.type = "ClusterMonitor.Simulation.Simulated.TurnDispatcherConfigurator, Fleets"
+          actor.default-dispatcher.type = "ClusterMonitor.Simulation.Simulated.TurnDispatcherConfigurator, Simulation"
+          actor.internal-dispatcher.type = "ClusterMonitor.Simulation.Simulated.TurnDispatcherConfigurator, Simulation"
           persistence {
-            # Those that are killed while they recover never give theirs back.
+            # Actors that are killed during recovery never release their recovery permit.
             max-concurrent-recoveries = 100000
             journal.plugin = akka.persistence.journal.disk
-            journal.disk { class = "ClusterMonitor.Simulation.Simulated.DiskJournal, Fleets", plugin-dispatcher = akka.actor.default-dispatcher }
+            journal.disk { class = "ClusterMonitor.Simulation.Simulated.DiskJournal, Simulation", plugin-dispatcher = akka.actor.default-dispatcher }
             snapshot-store.plugin = akka.persistence.snapshot-store.disk
-            snapshot-store.disk { class = "ClusterMonitor.Simulation.Simulated.DiskSnapshots, Fleets", plugin-dispatcher = akka.actor.default-dispatcher }
+            snapshot-store.disk { class = "ClusterMonitor.Simulation.Simulated.DiskSnapshots, Simulation", plugin-dispatcher = akka.actor.default-dispatcher }
           }
         }
         """);
