@@ -95,12 +95,12 @@ internal sealed class DetailMetrics
 
         if (security > 0)
         {
-            parts.Add(Quantity.Say(security, "") + " security-related");
+            parts.Add(Quantity.Say(security, "") + " security");
         }
 
         if (Find("system.updates.age") is > 7 * 86_400 and var age)
         {
-            parts.Add($"package index is {Durations.Say((long)(age * 1000))} old");
+            parts.Add($"index {Durations.Say((long)(age * 1000))} old");
         }
 
         if (Find("system.reboot.required") > 0)

@@ -219,8 +219,8 @@ internal static class Header
         var age = Durations.Write(state.Clock.Now - state.LastFrameAt, buffer).ToString();
         var reasonSuffix = state.ConnectionError.Length > 0 ? ": " + state.ConnectionError : "";
         return state.History.Fleet is not null
-            ? $"no response from seed {state.SeedAddress} for {age}{reasonSuffix}"
-            : $"no response from seed {state.SeedAddress} for {age}, showing data from "
+            ? $"seed {state.SeedAddress} unreachable for {age}{reasonSuffix}"
+            : $"seed {state.SeedAddress} unreachable for {age}, data from "
                 + $"{state.Clock.FormatTimeOfDay(state.LiveFleet.TimeMs, buffer)}{reasonSuffix}";
     }
 }

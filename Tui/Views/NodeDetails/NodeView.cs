@@ -18,7 +18,7 @@ internal sealed class NodeView : IView
         { "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
         { "previous or next node", AdjacentNodeKeys.WithPosition(9) },
         { "scroll the tables", ViewKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
-        { "show the evidence for the current state", new ViewKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
+        { "show state details and recent state changes", new ViewKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
         { "back to the node list", new ViewKey(Key.Esc, "back", 4, GoBack) },
         {
             "",

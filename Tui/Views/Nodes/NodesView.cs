@@ -230,7 +230,7 @@ internal sealed class NodesView : IView
         {
             var reason = row.Standing.Reason.AsSpan(0, Math.Min(200, row.Standing.Reason.Length));
             var faint = theme.Faint == 0 ? theme.Muted : Rgb.Mix(theme.Muted, theme.Faint, 0.4);
-            screen.DrawText(x + 2, y, reason, line.GetStyle(faint), end - 2 - x);
+            screen.DrawField(x + 2, y, reason, end - 2 - x, line.GetStyle(faint));
         }
     }
 

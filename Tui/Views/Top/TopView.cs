@@ -80,7 +80,7 @@ internal sealed class TopView : IView
     {
         var top = state.Top;
         var title =
-            $"{(top.LowestFirst ? "lowest" : "highest")} {top.Metric.Title}, by {TopAggregations.GetName(top.Aggregation)}, "
+            $"{(top.LowestFirst ? "lowest" : "highest")} {top.Metric.Title} by {TopAggregations.GetName(top.Aggregation)}, "
                 + $"{(state.History.IsActive ? "" : "last ")}{top.Range.Name}";
         var inner = Panel.Draw(screen, area, theme, title, FormatNote(state));
         if (top.Response is not { } response || response.Entries.Count == 0 || top.Error.Length > 0)
