@@ -36,7 +36,7 @@ internal sealed record HardwarePart(string Name, string Readings, string State, 
             FormatReading("hw.battery.charge", "1"),
             FormatReading("hw.battery.time_left", "s", " remaining"),
             FormatReading("hw.ups.utilization", "1", " load"),
-            FormatReading("hw.physical_disk.endurance_utilization", "1", " life left"),
+            FormatReading("hw.physical_disk.endurance_utilization", "1", " life"),
         ];
         var states = values.Where(v => v.Metric.Name == "hw.status").ToList();
         var (_, label, severityLevel) = Array.Find(

@@ -21,12 +21,12 @@ public sealed class CodeStyleTests
     /// <summary>The test files that may sleep because they poll for a condition or simulate a slow peer.</summary>
     private static readonly Dictionary<string, string> SleepAllowList = new()
     {
-        ["tests/NodeAgent.Tests/AgentHostTests.cs"] = "polls until the agent has started",
+        ["tests/NodeAgent.Tests/Host/AgentHostTests.cs"] = "polls until the agent has started",
         ["tests/NodeAgent.Tests/Checks/HttpProberTests.cs"] = "simulates slow servers",
         ["tests/NodeAgent.Tests/Checks/AgentCheckRunnerTests.cs"] = "polls for a result",
         ["tests/Seed.Tests/Certificates/TlsTestSeed.cs"] = "polls the state of the seed",
         ["tests/Seed.Tests/Nodes/NodeRegistryHarness.cs"] = "polls the archive",
-        ["tests/Seed.Tests/Notifications/ScriptedServer.cs"] = "simulates a stalled server",
+        ["tests/TestKit/ScriptedServer.cs"] = "simulates a stalled server",
         ["tests/EndToEnd/ArchiveCrashTests.cs"] = "kills a seed at random times",
         ["tests/EndToEnd/IdleTests.cs"] = "counts wake-ups over a fixed period",
         ["tests/EndToEnd/FaultInjectingProxy.cs"] = "simulates a slow or stalled network",

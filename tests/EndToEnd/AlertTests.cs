@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.EndToEnd;
 

@@ -107,7 +107,7 @@ public sealed class MonitorSystemTests
             "Seed",
             TextWriter.Null,
             error,
-            new FixedTimeProvider(DateTimeOffset.UnixEpoch),
+            new ManualTimeProvider(DateTimeOffset.UnixEpoch),
             new Random(1),
             new Dictionary<string, string>(),
             Terminals.None);

@@ -42,5 +42,5 @@ internal static class TestJournal
             auto-initialize = on
           }
         }
-        """).WithFallback(TestKit.DefaultConfig));
+        """).WithFallback(AkkaTestKit.DefaultConfig));
 }

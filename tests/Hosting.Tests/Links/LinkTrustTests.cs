@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using ClusterMonitor.Hosting.Links.Managed;
-using ClusterMonitor.NodeAgent.Tests;
 
 namespace ClusterMonitor.Hosting.Tests.Links;
 

@@ -4,8 +4,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Messages;
-using ClusterMonitor.NodeAgent.Tests;
-using Hocon.Tests;
 
 namespace ClusterMonitor.Hosting.Tests.Links;
 

@@ -1,6 +1,4 @@
 using Akka.Actor.Dsl;
-using ClusterMonitor.NodeAgent.Tests;
-using Hocon.Tests;
 
 namespace ClusterMonitor.Hosting.Tests.Links;
 

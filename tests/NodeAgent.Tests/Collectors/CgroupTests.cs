@@ -10,7 +10,7 @@ public sealed class CgroupTests : IDisposable
 
     private readonly KernelTree _tree = new();
     private readonly List<ContainerInfo> _engineContainers = [];
-    private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
     private readonly ContainerNameResolver _names;
     private int _engineRequestCount;
     private long _tick;

@@ -21,7 +21,7 @@ internal sealed class ContainerHost : IDisposable
 
     public KernelTree Files { get; } = new();
 
-    public TestClock Clock { get; } = new(DateTimeOffset.FromUnixTimeSeconds(1_700_000_000));
+    public ManualTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeSeconds(1_700_000_000));
 
     public CgroupCollector Collector { get; }
 

@@ -91,7 +91,7 @@ public sealed class CustomSourcesTests : IDisposable
     [Fact]
     public void Hanging_directory_is_reported_and_does_not_block_other_directories()
     {
-        var clock = new TestClock(DateTimeOffset.UnixEpoch);
+        var clock = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
         _harness.Time = clock;
         _harness.Tree.WithFile("nfs/hangs.prom", "late 1\n").WithFile("metrics/good.prom", "good 1\n");
         var programs = new HangingLocalPrograms(new LinuxProgramRunner(_harness.Tree.Root));
@@ -156,7 +156,7 @@ public sealed class CustomSourcesTests : IDisposable
     [Fact]
     public async Task Program_is_scheduled_by_tick_count_even_when_the_clock_lags()
     {
-        var clock = new TestClock(DateTimeOffset.UnixEpoch);
+        var clock = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
         var runs = new List<long>();
         var tick = 0;
         using var program = new MetricProgram(
@@ -195,7 +195,7 @@ public sealed class CustomSourcesTests : IDisposable
     [Fact]
     public async Task Rate_of_a_program_counter_is_computed_between_runs()
     {
-        var clock = new TestClock(DateTimeOffset.UnixEpoch);
+        var clock = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
         _harness.Time = clock;
         var total = Path.Combine(_harness.Tree.WithFile("total", "1000").Root, "total");
         _harness.WriteProgram("requests.10s.sh", $"#!/bin/sh\necho requests_total $(cat {total})");

@@ -7,7 +7,7 @@ public sealed class JobTests : IDisposable
     private const long HourMs = 3_600_000;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("jobs-").FullName;
-    private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(100 * HourMs));
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(100 * HourMs));
     private readonly List<string> _log = [];
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);

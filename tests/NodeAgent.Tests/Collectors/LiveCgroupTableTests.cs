@@ -12,7 +12,7 @@ public sealed class LiveCgroupTableTests : IDisposable
     private readonly KernelTree _tree = new KernelTree()
         .WithFile("proc/uptime", "1000.00 1.00\n")
         .WithFile("sys/fs/cgroup/cgroup.controllers", "cpu\n");
-    private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
 
     public void Dispose() => _tree.Dispose();
 

@@ -7,7 +7,7 @@ public sealed class SlowCounterTests : IDisposable
 {
     private static readonly MetricDescriptor s_requests = MetricDescriptor.Of("requests_total", "", MetricKind.Counter, 0);
 
-    private readonly TestClock _clock = new(DateTimeOffset.UnixEpoch);
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
     private readonly FakeSlowCollector _source = new();
     private readonly CollectorSet _set;
 

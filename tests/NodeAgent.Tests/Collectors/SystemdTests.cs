@@ -9,7 +9,7 @@ public sealed class SystemdTests : IDisposable
     private const long HourMs = 60 * MinuteMs;
     private const long BootTimeMs = 100 * HourMs;
 
-    private readonly TestClock _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(BootTimeMs));
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(BootTimeMs));
     private readonly FakeSystemd _systemd = new();
     private readonly WatchedCommands _watched = new();
     private readonly JobRegistry _jobRegistry;

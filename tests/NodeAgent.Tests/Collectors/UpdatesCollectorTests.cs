@@ -28,7 +28,7 @@ public sealed class UpdatesCollectorTests
     [Fact]
     public void Reports_package_list_age_and_reboot_status_without_the_helper()
     {
-        var clock = new TestClock(DateTimeOffset.UnixEpoch.AddDays(20_000));
+        var clock = new ManualTimeProvider(DateTimeOffset.UnixEpoch.AddDays(20_000));
         using var tree = new KernelTree().WithFile("proc/sys/kernel/osrelease", "6.1.0-28-amd64\n")
             .WithFile("lib/modules/6.1.0-28-amd64/modules.dep", "")
             .WithFile("lib/modules/6.1.0-31-amd64/build", "") // Headers only

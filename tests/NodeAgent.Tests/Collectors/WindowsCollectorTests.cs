@@ -255,7 +255,7 @@ public sealed class WindowsCollectorTests
         _windows.RegistryValues[VersionKey + "CurrentBuildNumber"] = build;
         _windows.RegistryValues[VersionKey + "UBR"] = update;
         _windows.RegistryValues[VersionKey + "DisplayVersion"] = update.Length > 0 ? "23H2" : "";
-        var machine = CreateMachine(new TestClock(DateTimeOffset.FromUnixTimeSeconds(10_000))).GetMachineInfo();
+        var machine = CreateMachine(new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(10_000))).GetMachineInfo();
         Assert.Equal(new MachineInfo(os, version, 2, 25_276_121_088, 6_400_000), machine);
     }
 

@@ -28,7 +28,7 @@ public sealed class NodeActionRunnerTests : IDisposable
     [Fact]
     public async Task Rejects_an_expired_or_reused_ticket()
     {
-        var time = new TestClock(DateTimeOffset.UnixEpoch);
+        var time = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
         _runs = new NodeActionRunner(new HelperClient(_root, time), time);
         var expiredTicket = (await ListActionsAsync()).Ticket;
         time.Advance(ActionTickets.Lifetime + TimeSpan.FromSeconds(1));

@@ -6,7 +6,7 @@ using ClusterMonitor.Seed.Storage.Journal;
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
 /// <summary>Hosts the alerts actor for one run of a seed. A new instance on the same directory recovers from the same journal.</summary>
-internal sealed class AlertsTestKit : TestKit
+internal sealed class AlertsTestKit : AkkaTestKit
 {
     private const string Rules = AlertScenario.Receivers + """
         rules.disk { metric = system.filesystem.utilization, above = 90%, severity = critical, text = "{node}: {mountpoint} is {value} full" }

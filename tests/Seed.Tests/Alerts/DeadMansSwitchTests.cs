@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
-public sealed class DeadMansSwitchTests : TestKit
+public sealed class DeadMansSwitchTests : AkkaTestKit
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 

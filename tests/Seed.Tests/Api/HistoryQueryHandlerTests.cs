@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Tests.Api;
 
-public sealed class HistoryQueryHandlerTests : TestKit
+public sealed class HistoryQueryHandlerTests : AkkaTestKit
 {
     private const long BaseTimeMs = 1_000_000;
 

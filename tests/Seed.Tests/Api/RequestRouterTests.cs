@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Fleet;
 
 namespace ClusterMonitor.Seed.Tests.Api;
 
-public sealed class RequestRouterTests : TestKit
+public sealed class RequestRouterTests : AkkaTestKit
 {
     private static readonly SeedIdentity Identity = new("seed-1", "127.0.0.1:4053", "1.2.3", 5, 99);
 

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Api;
 
 namespace ClusterMonitor.Seed.Tests.Api;
 
-public sealed class WorkloadQueryHandlerTests : TestKit
+public sealed class WorkloadQueryHandlerTests : AkkaTestKit
 {
     [Fact]
     public void Truncated_fleet_list_reports_the_full_total_and_keeps_failed_workloads()

@@ -44,7 +44,7 @@ public sealed class WebUsersTests : DataFolderTestBase
     public void A_running_seed_detects_a_user_removed_through_another_store_instance()
     {
         Folder.Create(Folder.SeedDirectory);
-        var clock = new FixedTimeProvider(Now);
+        var clock = new ManualTimeProvider(Now);
         var (cliStore, seedStore) = (new WebUserStore(Folder, clock), new WebUserStore(Folder, clock));
         cliStore.Add(CreateInvitedUser("ann", "link"));
         Assert.NotNull(seedStore.Update(users => users.SignIn("link", "session", Now)));
@@ -57,7 +57,7 @@ public sealed class WebUsersTests : DataFolderTestBase
     public async Task Concurrent_updates_are_persisted_and_a_no_op_update_does_not_write()
     {
         Folder.Create(Folder.SeedDirectory);
-        var clock = new FixedTimeProvider(Now);
+        var clock = new ManualTimeProvider(Now);
         await Task.WhenAll(Enumerable.Range(0, 20).Select(n => Task.Run(() =>
             new WebUserStore(Folder, clock).Add(new WebUser($"guest-{n}", false, "", "", clock.GetUtcNow().AddDays(1))))));
         Assert.Equal(20, new WebUserStore(Folder, clock).Read().Guests.Length);
@@ -74,7 +74,7 @@ public sealed class WebUsersTests : DataFolderTestBase
         Folder.Create(Folder.SeedDirectory);
         var path = Path.Combine(Folder.SeedDirectory, "web.json");
         File.WriteAllText(path, "{ \"version\": 1, \"gue");
-        var error = Assert.Throws<UserError>(() => new WebUserStore(Folder, new FixedTimeProvider(Now)).Read());
+        var error = Assert.Throws<UserError>(() => new WebUserStore(Folder, new ManualTimeProvider(Now)).Read());
         Assert.Contains(path, error.Message, StringComparison.Ordinal);
         Assert.Contains("invite all users again", error.Message, StringComparison.Ordinal);
     }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Certificates;
 
 public sealed class CertificateAuthorityTests : IDisposable
 {
-    private static readonly FixedTimeProvider Clock = new(DateTimeOffset.Parse("2026-11-21T20:00:00Z"));
+    private static readonly ManualTimeProvider Clock = new(DateTimeOffset.Parse("2026-11-21T20:00:00Z"));
 
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly CertificateAuthority _authority;

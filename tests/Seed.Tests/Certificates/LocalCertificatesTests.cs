@@ -179,10 +179,10 @@ public sealed class LocalCertificatesTests : DataFolderTestBase
 
     private static X509Certificate2 Load(string path) => X509CertificateLoader.LoadPkcs12FromFile(path, "");
 
-    private void Prepare(DateTimeOffset now) => LocalCertificates.Prepare(Folder, "north", new FixedTimeProvider(now), _logs.Add);
+    private void Prepare(DateTimeOffset now) => LocalCertificates.Prepare(Folder, "north", new ManualTimeProvider(now), _logs.Add);
 
     private CertificateAuthority OpenAuthority(DateTimeOffset now) =>
-        CertificateAuthorityStore.LoadOrCreate(Folder, new FixedTimeProvider(now), _ => { });
+        CertificateAuthorityStore.LoadOrCreate(Folder, new ManualTimeProvider(now), _ => { });
 
     private IEnumerable<(CertificateFiles Files, string Name, string Role)> GetLeafCertificates() =>
     [

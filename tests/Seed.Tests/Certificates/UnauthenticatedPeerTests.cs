@@ -46,7 +46,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
     {
         using var proxy = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
-        var clock = new ManualTimeProvider(DateTimeOffset.UtcNow);
+        var clock = new ManualTimeProvider(DateTimeOffset.UtcNow, uptime: TimeSpan.FromHours(1));
         var address = new HostPort("127.0.0.1", ((IPEndPoint)proxy.LocalEndpoint).Port);
         var joinTask = Seed.JoinAsync(await Seed.CreateTokenAsync(), clock: clock, address: address);
         using (var first = await proxy.AcceptTcpClientAsync())

@@ -100,7 +100,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
     private void WriteChecksFile(string text) => File.WriteAllText(Path.Combine(Folder.Path, "checks.conf"), text);
 
     /// <summary>Hosts one run of the checks actor with three agents.</summary>
-    private sealed class ActorHarness : TestKit
+    private sealed class ActorHarness : AkkaTestKit
     {
         public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
         private long _probeTimeMs = 1_700_000_000_000;

@@ -4,11 +4,11 @@ using ClusterMonitor.Seed.Clustering.Sharding;
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
 /// <summary>Verifies when a seed redirects an agent to the seed that hosts its node actor.</summary>
-public sealed class AgentProxyTests : TestKit
+public sealed class AgentProxyTests : AkkaTestKit
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch, uptime: TimeSpan.FromHours(1));
     private readonly AgentMoveRateLimiter _moves;
     private readonly TestProbe _agent;
     private readonly TestProbe _region;

@@ -8,7 +8,7 @@ public sealed class ClusterLinkEvidenceTests : IDisposable
     private static readonly Address LocalSeedAddress = Address.Parse("akka://clustermonitor");
     private static readonly Address AgentAddress = Address.Parse("akka.ssl.tcp://clustermonitor@10.0.0.7:40001");
 
-    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch, uptime: TimeSpan.FromHours(1));
     private readonly ActorSystem _system = ActorSystem.Create("clustermonitor", "akka.loglevel = OFF\nakka.stdout-loglevel = OFF");
     private readonly ClusterLinkEvidence _evidence;
     private readonly IActorRef _localReporter;

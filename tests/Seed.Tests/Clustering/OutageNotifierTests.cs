@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Tests.Clustering;
 /// <summary>Each call uses a new notifier to simulate a seed that is restarted by its service manager.</summary>
 public sealed class OutageNotifierTests : DataFolderTestBase
 {
-    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch.AddYears(56));
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch.AddYears(56), uptime: TimeSpan.FromHours(1));
 
     [Fact]
     public async Task An_outage_is_reported_once_after_the_delay_and_resolved_once()

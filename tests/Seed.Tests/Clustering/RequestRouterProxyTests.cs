@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Clustering.Sharding;
 
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
-public sealed class RequestRouterProxyTests : TestKit
+public sealed class RequestRouterProxyTests : AkkaTestKit
 {
     [Theory]
     [InlineData("", "b")]

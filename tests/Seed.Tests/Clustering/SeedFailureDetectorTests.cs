@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Clustering.Sharding;
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
 /// <summary>A seed whose process has exited is marked unreachable immediately. Other failures are detected by missed heartbeats.</summary>
-public sealed class SeedFailureDetectorTests : TestKit
+public sealed class SeedFailureDetectorTests : AkkaTestKit
 {
     private static readonly Address s_north = Address.Parse("akka.ssl.tcp://clustermonitor@north:4053");
     private static readonly Address s_south = Address.Parse("akka.ssl.tcp://clustermonitor@south:4053");

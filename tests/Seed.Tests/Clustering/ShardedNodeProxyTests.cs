@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Clustering.Sharding;
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
 /// <summary>Verifies that registry commands reach a node actor while it is moving to another seed.</summary>
-public sealed class ShardedNodeProxyTests : TestKit
+public sealed class ShardedNodeProxyTests : AkkaTestKit
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 

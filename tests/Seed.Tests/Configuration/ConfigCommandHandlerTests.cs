@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
-public sealed class ConfigCommandHandlerTests : TestKit
+public sealed class ConfigCommandHandlerTests : AkkaTestKit
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Fleet;
 namespace ClusterMonitor.Seed.Tests.Fleet;
 
 /// <summary>Uses the Akka.NET test scheduler, so timers fire only when a test advances it.</summary>
-public sealed class FleetProjectionTests : TestKit
+public sealed class FleetProjectionTests : AkkaTestKit
 {
     private const ulong Incarnation = 99;
 

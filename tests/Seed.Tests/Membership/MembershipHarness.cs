@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Storage.Journal;
 namespace ClusterMonitor.Seed.Tests.Membership;
 
 /// <summary>Hosts one run of the membership actor in a dedicated actor system.</summary>
-internal sealed class MembershipHarness : TestKit
+internal sealed class MembershipHarness : AkkaTestKit
 {
     public static readonly Address AddressB = new("akka.ssl.tcp", "clustermonitor", "10.0.0.2", 4100);
 

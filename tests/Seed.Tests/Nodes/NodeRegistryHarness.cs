@@ -11,7 +11,7 @@ internal sealed class NodeRegistryHarness : IDisposable
 
     private readonly string _directory = Directory.CreateTempSubdirectory("nodes-test-").FullName;
     private readonly PostgresSchema? _postgres;
-    private TestKit? _kit;
+    private AkkaTestKit? _kit;
 
     /// <param name="postgres">
     /// The PostgreSQL schema for the journal, or null to use SQLite. The caller is responsible for disposing it.
@@ -32,9 +32,9 @@ internal sealed class NodeRegistryHarness : IDisposable
     };
 
     /// <summary>The seed's clock, which advances only when a test moves it.</summary>
-    public ManualTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0));
+    public ManualTimeProvider Clock { get; } = new(DateTimeOffset.FromUnixTimeMilliseconds(NodeTestData.T0), uptime: TimeSpan.FromHours(1));
 
-    public TestKit Kit => _kit!;
+    public AkkaTestKit Kit => _kit!;
     public IActorRef Registry { get; private set; } = ActorRefs.Nobody;
     public TestProbe Membership { get; private set; } = null!;
     public TestProbe Fleet { get; private set; } = null!;
@@ -42,7 +42,7 @@ internal sealed class NodeRegistryHarness : IDisposable
 
     public void Start()
     {
-        _kit = new TestKit(
+        _kit = new AkkaTestKit(
             _postgres is null ? TestJournal.CreateSetup(_directory) : TestJournal.CreateSetup("PostgreSQL.15", _postgres.ConnectionString));
         Membership = _kit.CreateTestProbe("membership");
         Fleet = _kit.CreateTestProbe("fleet");

@@ -97,8 +97,7 @@ public sealed class HttpChannelTests
         await using var server = FakeHttpServer.WithResponse("200 OK");
         var dependencies = NotificationTestData.CreateDependencies() with
         {
-            Clock = new FixedTimeProvider(
-            NotificationTestData.Timestamp.AddMinutes(minutes))
+            Clock = new ManualTimeProvider(NotificationTestData.Timestamp.AddMinutes(minutes)),
         };
 
         var delivery = await NotificationTestData.TrySendAsync($"type = webhook, format = slack, url = \"{server.Url}\"", dependencies);

@@ -2,11 +2,11 @@ using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Tests.Notifications;
 
-public sealed class NotificationSenderTests : TestKit
+public sealed class NotificationSenderTests : AkkaTestKit
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ManualTimeProvider _clock = new(NotificationTestData.Timestamp);
+    private readonly ManualTimeProvider _clock = new(NotificationTestData.Timestamp, uptime: TimeSpan.FromHours(1));
     private readonly NotificationQueue _queue = new(RetryPolicy.Default);
     private readonly ConcurrentQueue<string> _log = new();
     private readonly TestProbe _alerts;

@@ -57,6 +57,6 @@ internal static class NotificationTestData
     public static ChannelDependencies CreateDependencies(params (string Name, string Value)[] variables)
     {
         var environment = variables.ToDictionary(v => v.Name, v => v.Value);
-        return new ChannelDependencies(new FixedTimeProvider(Timestamp), environment.GetValueOrDefault);
+        return new ChannelDependencies(new ManualTimeProvider(Timestamp), environment.GetValueOrDefault);
     }
 }

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Outputs.Exporters.Otlp;
 
 namespace ClusterMonitor.Seed.Tests.Outputs;
 
-public sealed class OtlpOutputTests : TestKit, IDisposable
+public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
 {
     private static readonly MetricSchema s_schema = new(
     [

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Outputs;
 namespace ClusterMonitor.Seed.Tests.Outputs;
 
 /// <summary>Tests delivery to an output that fails repeatedly while new events are recorded.</summary>
-public sealed class OutputRunnerTests : TestKit, IDisposable
+public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
 {
     private static readonly string[] s_nodes = ["n-1", "n-2", "n-3"];
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("output-").FullName);

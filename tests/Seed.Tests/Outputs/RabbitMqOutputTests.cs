@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Outputs.Exporters;
 
 namespace ClusterMonitor.Seed.Tests.Outputs;
 
-public sealed class RabbitMqOutputTests : TestKit, IDisposable
+public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
 {
     private static readonly ChannelDependencies s_channelDependencies = new(TimeProvider.System, _ => null);
 

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Reports;
 
 namespace ClusterMonitor.Seed.Tests.Reports;
 
-public sealed class ReportGeneratorTests : TestKit
+public sealed class ReportGeneratorTests : AkkaTestKit
 {
     private static readonly DateTimeOffset Noon = new(2026, 12, 2, 12, 0, 0, TimeSpan.Zero);
 

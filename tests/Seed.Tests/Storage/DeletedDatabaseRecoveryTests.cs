@@ -4,7 +4,7 @@ using Microsoft.Data.Sqlite;
 namespace ClusterMonitor.Seed.Tests.Storage;
 
 /// <summary>Tests recovery when the database is deleted while the seed is writing to it.</summary>
-public sealed class DeletedDatabaseRecoveryTests : TestKit
+public sealed class DeletedDatabaseRecoveryTests : AkkaTestKit
 {
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("lost-database-").FullName);
     private readonly SqliteConnection _connection;

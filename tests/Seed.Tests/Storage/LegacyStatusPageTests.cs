@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Tests.Storage;
 /// written 40 s before <see cref="RecordedAt"/> and the expected page, which covers 90 days with outages, a maintenance window and a period
 /// without a seed.
 /// </summary>
-public sealed class LegacyStatusPageTests() : WebTestKit(new RecordedTimeProvider())
+public sealed class LegacyStatusPageTests() : WebTestKit(new ManualTimeProvider(RecordedAt))
 {
     private static readonly DateTimeOffset RecordedAt = new(2026, 11, 10, 11, 30, 30, TimeSpan.Zero);
 
@@ -35,13 +35,6 @@ public sealed class LegacyStatusPageTests() : WebTestKit(new RecordedTimeProvide
     }
 
     private static string GetFixturePath(string name) => Path.Combine(AppContext.BaseDirectory, "Fixtures", "public", name);
-
-    private sealed class RecordedTimeProvider : TimeProvider
-    {
-        public override TimeZoneInfo LocalTimeZone { get; } = TimeZoneInfo.Utc;
-
-        public override DateTimeOffset GetUtcNow() => RecordedAt;
-    }
 
     /// <summary>Simulates a seed with one month of availability history.</summary>
     private sealed class FakeRouter : ReceiveActor

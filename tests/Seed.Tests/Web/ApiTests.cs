@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Tests.Web;
 /// <summary>
 /// Requests every route in the OpenAPI document over HTTP, against a fake seed that returns both fully populated and minimal items.
 /// </summary>
-public sealed class ApiTests() : WebTestKit(new FixedTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(FakeApiRouter.NowMs)))
+public sealed class ApiTests() : WebTestKit(new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(FakeApiRouter.NowMs)))
 {
     public override async Task InitializeAsync()
     {

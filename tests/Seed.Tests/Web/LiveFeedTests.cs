@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Web.Live;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
-public sealed class LiveFeedTests : TestKit
+public sealed class LiveFeedTests : AkkaTestKit
 {
     private readonly TestProbe _router;
     private readonly LiveFeed _feed;

@@ -7,7 +7,7 @@ using ClusterMonitor.Seed.Web.StatusPage;
 namespace ClusterMonitor.Seed.Tests.Web;
 
 /// <summary>Base class that provides a web server on an ephemeral port, a temporary data directory and an HTTP client.</summary>
-public abstract class WebTestKit : TestKit, IAsyncLifetime
+public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
 {
     private readonly TimeProvider _time;
     private StatusPageService? _statusPage;

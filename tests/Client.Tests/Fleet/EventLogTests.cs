@@ -1,0 +1,21 @@
+namespace ClusterMonitor.Client.Tests.Fleet;
+
+public sealed class EventLogTests
+{
+    [Fact]
+    public void The_result_of_an_action_replaces_its_start_entry_in_the_event_log()
+    {
+        var log = new EventLog();
+        var started = new MachineAction { Id = 7, Word = new() { Who = "ann", TimeMs = 5 }, Node = "a", Verb = "run", Target = "backup" };
+        var later = new MachineAction(started) { Id = 8, Word = new() { Who = "bob", TimeMs = 9 }, EndedMs = 10, Outcome = "done" };
+        Assert.Equal(2, log.Append(CreateResponse(started, later)).Count);
+        Assert.Equal(5, log.CreateActionsQuery(0, 100).FromMs);
+        Assert.Single(
+            log.Append(CreateResponse(new MachineAction(started) { EndedMs = 20, ExitCode = 2, Outcome = "exit code 2" }, later)));
+        Assert.Equal(["bob ran backup on a: done", "ann failed to run backup on a: exit code 2"], log.Lines.Select(l => l.Reason));
+        Assert.Equal(9, log.CreateActionsQuery(0, 100).FromMs);
+
+        static AlertsAnswer CreateResponse(params MachineAction[] actions) =>
+            new() { Deeds = { actions.Select(a => new AlertDeed { Action = a }) } };
+    }
+}

@@ -1,0 +1,42 @@
+using ClusterMonitor.NodeAgent.Sampling;
+
+namespace ClusterMonitor.NodeAgent.Tests.Sampling;
+
+/// <summary>
+/// Measures allocations per sample, which are independent of the hardware and determine how often an agent collects garbage. The end-to-end
+/// tests cover idle wakeups.
+/// </summary>
+public sealed class SampleAllocationTests
+{
+    private const int Seconds = 600;
+
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(1_000_000_000));
+
+    [Fact]
+    public void Collecting_and_queuing_a_sample_allocates_at_most_6000_bytes()
+    {
+        var fixtureRoot = Path.GetDirectoryName(Collectors.ProcFixture.GetProcPath("vm-6.18"))!;
+        using var collectors = new CollectorSet(CollectorCatalog.CreateAll(new LinuxMachine(fixtureRoot, _clock)), _clock, _ => { });
+        var state = Samples.CreateAgentState(collectors);
+        var sampler = new Sampler(state, _clock);
+        long sentBytes = 0;
+
+        // Warm up first so that opening files and growing buffers are not measured.
+        CollectSamples(Seconds);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        CollectSamples(Seconds);
+        var bytesPerSample = (GC.GetAllocatedBytesForCurrentThread() - before) / Seconds;
+        Assert.Equal((2 * Seconds, 79), (state.SampleCount, state.Latest!.Schema.Count));
+        Assert.InRange(bytesPerSample, 1, 6_000);
+
+        void CollectSamples(int samples)
+        {
+            for (var second = 0; second < samples; second++)
+            {
+                _clock.Advance(TimeSpan.FromSeconds(1));
+                sampler.Tick();
+                sentBytes += state.CreateLiveSample(state.Latest!, 0).CalculateSize();
+            }
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using ClusterMonitor.Tui.Fleet;
+using ClusterMonitor.Tui.Forms;
+using ClusterMonitor.Tui.Tests.Terminal;
+
+namespace ClusterMonitor.Tui.Tests.Forms;
+
+/// <summary>Tests forms in the Terminal.Gui main loop with simulated keyboard input.</summary>
+public sealed class FormTests : WindowTestBase
+{
+    public FormTests()
+        : base(100, 30)
+    {
+    }
+
+    [Fact]
+    public void A_rule_is_replayed_over_the_last_24_hours_before_it_is_saved()
+    {
+        Type("w");
+        Assert.Contains("Metric", ScreenText);
+        Assert.Contains("New alert rule", ScreenText);
+        var replay = GetActiveRequest<ReplayQuery>();
+        Assert.Equal(86_400_000, replay.ToMs - replay.FromMs);
+
+        // Move past the metric and comparison fields, then clear the threshold field.
+        Type("\r\r\u0015");
+        Type("75%");
+        replay = GetActiveRequest<ReplayQuery>();
+        Assert.Contains("above = \"75%\"", replay.Rule, StringComparison.Ordinal);
+        Respond(
+            replay,
+            new ReplayAnswer
+            {
+                Nodes = 26,
+                Total = 2,
+                Firings = { new ReplayedFiring { Node = "db-1" }, new ReplayedFiring { Node = "db-1" } },
+            });
+        Assert.Contains("Would have fired 2 times", ScreenText);
+
+        // Tab past the remaining fields to the first button.
+        Type("\t\t\t\t\t\r");
+        var save = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<KeepRule>().Single();
+        Assert.Equal(("cpu-above-75", replay.Rule), (save.Name, save.Rule));
+        Respond(save, new OperatorDone { Text = "rule cpu-above-75 saved" });
+        Assert.Contains("cpu-above-75 saved", ScreenText);
+        Type("\r");
+        Assert.Contains("New receiver", ScreenText); // focus moved to the next button
+        _window.NewKeyDownEvent(Key.Esc);
+        Assert.DoesNotContain("Metric", ScreenText);
+    }
+
+    [Fact]
+    public void Form_input_does_not_reach_the_view_and_Ctrl_C_still_quits()
+    {
+        Type(":receiver\r");
+        Assert.Contains("New receiver", ScreenText);
+        Type("\tq7?");
+        Assert.Contains("q7?", ScreenText);
+        Assert.Equal("nodes", _state.View.Name);
+        Assert.Empty(_invokedCallbacks);
+        Type("\u0003");
+        Assert.Equal(["quit"], _invokedCallbacks);
+    }
+
+    [Fact]
+    public void The_quit_form_requires_explicit_confirmation()
+    {
+        foreach (var (keys, shouldQuit) in new[] { ("\r", false), ("n", false), ("\ty", true) })
+        {
+            _state.Form = new QuitForm("3 agents are connected.");
+            _window.Post(_ => { });
+            Assert.Contains("3 agents are connected.", ScreenText);
+            Type(keys);
+            Assert.Equal((shouldQuit, shouldQuit), (_invokedCallbacks.Count > 0, _state.Form is not null));
+        }
+    }
+
+    [Fact]
+    public void Form_text_contains_only_ASCII()
+    {
+        foreach (var form in new Form[]
+        {
+            new RuleForm(MetricChoice.FromColumn(SummaryColumn.Cpu), 0.5, "1"),
+            new ReceiverForm(_state),
+            new TokenForm(),
+            new QuitForm("Stop the seed?"),
+        })
+        {
+            var texts = form.Fields
+                .SelectMany(f => f.Options.Append(f.Label).Append(f.Text).Append(f.Hint))
+                .Concat(form.Actions.Select(a => a.Name))
+                .Append(form.Title)
+                .Append(form.Message.Text);
+            Assert.All(texts, text => Assert.True(System.Text.Ascii.IsValid(text), text));
+        }
+    }
+
+    [Theory]
+    [InlineData(40, 10)]
+    [InlineData(80, 24)]
+    [InlineData(200, 60)]
+    public void The_focused_field_is_visible_at_every_screen_size(int width, int height)
+    {
+        _app.Driver!.SetScreenSize(width, height);
+        Type("w");
+        for (var i = 0; i < 6; i++)
+        {
+            Assert.Contains(((RuleForm)_state.Form!).Fields[i].Label, ScreenText, StringComparison.Ordinal);
+            Type("\t");
+        }
+
+        Assert.Contains("Save", ScreenText);
+    }
+}

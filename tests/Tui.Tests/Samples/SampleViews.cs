@@ -1,0 +1,204 @@
+using ClusterMonitor.Tui.Views;
+
+namespace ClusterMonitor.Tui.Tests.Samples;
+
+internal static class SampleViews
+{
+    /// <summary>Sends text as key presses. A line feed is sent as the Enter key.</summary>
+    public static void Type(AppState state, string text)
+    {
+        foreach (var rune in text.EnumerateRunes())
+        {
+            Input.OnKey(state, rune.Value == '\n' ? Key.Enter : Key.FromRune(rune));
+        }
+    }
+
+    public static void LoadComparison(AppState state)
+    {
+        foreach (var (i, request) in state.View.GetRequests(state).Index().ToList())
+        {
+            var series = SampleFleet.CreateSeries(i < 6 ? 8 + i : 2 + (i % 4), state.Node.Range);
+            series.Unit = i < 6 ? "1" : "By/s";
+            request.OnResponse(new HistoryAnswer { Series = { series } });
+        }
+    }
+
+    public static void LoadProcesses(AppState state)
+    {
+        var list = new ProcessList { TimeMs = SampleFleet.Now.ToUnixTimeMilliseconds(), Total = 12 };
+        for (var i = 0; i < 12; i++)
+        {
+            list.Processes.Add(new ProcessLine
+            {
+                Pid = i == 0 ? 1 : 700 + (i * 37),
+                Parent = i == 0 ? 0 : i % 4 == 1 ? 1 : 700 + ((i - 1) * 37),
+                User = i % 3 == 0 ? "root" : "postgres",
+                Name = i == 0 ? "systemd" : i % 3 == 0 ? "python3 backup.py" : "postgres",
+                CpuPermyriad = i == 0 ? 0 : 11_000 / i,
+                ResidentBytes = 900_000_000 / (i + 1),
+                Threads = 1 + i,
+                ReadBytesPerS = i == 3 ? -1 : i * 90_000,
+                WriteBytesPerS = i % 5 == 0 ? 0 : 4_000_000 / i,
+                StartedMs = SampleFleet.Now.ToUnixTimeMilliseconds() - (i * 3_700_000L),
+                State = "S",
+            });
+        }
+
+        state.View.GetRequests(state).Single(q => q.Request is ProcessesQuery).OnResponse(list);
+    }
+
+    public static void LoadContainers(AppState state)
+    {
+        var now = SampleFleet.Now.ToUnixTimeMilliseconds();
+        var list = new WorkloadList { TimeMs = now, Total = 6, Silent = 1 };
+        foreach (var (i, name) in new[] { "web", "shop-db-1", "shop/cart", "worker", "backup", "old" }.Index())
+        {
+            list.Workloads.Add(new WorkloadLine
+            {
+                Node = state.Fleet.Rows.ElementAt(i % 3).Name,
+                Engine = "docker",
+                Name = name,
+                Id = $"{i}f0e1d2c3b4a",
+                Image = $"registry.example/{name}:1.{i}",
+                State = i == 5 ? "exited (137)" : i == 3 ? "restarting" : "running",
+                Health = i == 1 ? "unhealthy" : i == 0 ? "healthy" : "",
+                StartedMs = i == 5 ? 0 : now - (i * 7_000_000L) - 5_000,
+                CpuPermyriad = i == 5 ? 0 : 16_000 / (i + 1),
+                MemoryBytes = i == 5 ? -1 : 700_000_000 / (i + 1),
+                MemoryLimitBytes = i < 2 ? 750_000_000 : -1,
+                ReadBytesPerS = i == 5 ? -1 : i * 90_000,
+                WriteBytesPerS = i == 5 ? -1 : 4_000_000 / (i + 1),
+            });
+        }
+
+        state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(list);
+    }
+
+    public static void LoadJobs(AppState state)
+    {
+        var now = SampleFleet.Now.ToUnixTimeMilliseconds();
+        state.View.GetRequests(state).Single(q => q.Request is WorkloadsQuery).OnResponse(new WorkloadList
+        {
+            TimeMs = now,
+            Total = 3,
+            Workloads =
+            {
+                CreateJob("backup", "failed (3)", 6, "rsync: no space left on device"),
+                CreateJob("logrotate", "good", 14, ""),
+                CreateJob("reports", "late", 80, ""),
+            },
+        });
+
+        WorkloadLine CreateJob(string name, string status, int hours, string output) => new()
+        {
+            Node = state.Fleet.Rows.First().Name,
+            Name = name,
+            State = status,
+            InTrouble = status != "good",
+            StartedMs = now - (hours * 3_600_000L),
+            DurationMs = hours * 60_000,
+            NextMs = now + (hours * 900_000L),
+            Output = output,
+        };
+    }
+
+    /// <summary>Loads three checks, of which one is down and one fails from a single location.</summary>
+    public static void LoadChecks(AppState state)
+    {
+        var frame = new ChecksFrame { SeedIncarnation = 77, Version = 1, Full = true, TimeMs = SampleFleet.Now.ToUnixTimeMilliseconds() };
+        frame.Services.Add(CreateCheck("mail", CheckKind.Tcp, "mail.example:25", "OK from 3 locations", PlaceSays.Good));
+        frame.Services.Add(CreateCheck(
+            "shop",
+            CheckKind.Http,
+            "https://shop.example/",
+            "unreachable from tokyo: connect timed out after 5s; OK from 2 others",
+            PlaceSays.Bad));
+        var down = CreateCheck("database", CheckKind.Tcp, "db.example:5432", "connection refused (from oslo, paris, tokyo)", PlaceSays.Bad);
+        (down.Standing.State, down.Machine) = (AvailabilityDown, "gpu-a001.hall1");
+        foreach (var location in down.Places)
+        {
+            (location.Says, location.Last.Reason) = (PlaceSays.Bad, "connection refused");
+        }
+
+        frame.Services.Add(down);
+        state.View.GetRequests(state).Single(q => q.Request is ChecksPull).OnResponse(frame);
+
+        // Load the outage and the per-location latency history of the check that is down.
+        var outage = new OutageSpan { FromMs = frame.TimeMs - 45_000, ToMs = frame.TimeMs, Reason = down.Standing.Reason };
+        var history = new ChecksFrame { Services = { new ServiceInfo { Name = down.Name, Outages = { outage } } } };
+        foreach (var (i, request) in state.View.GetRequests(state).Skip(1).Index().ToList())
+        {
+            var series = SampleFleet.CreateSeries(8 + i, state.Node.Range);
+            for (var index = 0; index < series.Avg.Count; index++)
+            {
+                series.Avg[index] *= i / 4.0;
+            }
+
+            request.OnResponse(request.Request is ChecksPull ? history : new HistoryAnswer { Series = { series } });
+        }
+    }
+
+    /// <summary>Loads mesh results that include an unreachable peer and an agent with checks disabled.</summary>
+    public static void LoadMesh(AppState state)
+    {
+        var now = SampleFleet.Now.ToUnixTimeMilliseconds();
+        var frame = new MeshFrame { TimeMs = now };
+        frame.Pairs.Add(new MeshPair
+        {
+            From = "oslo",
+            To = "tokyo",
+            BeforeUs = 251_000,
+            SinceMs = now - 95_000,
+            Reason = "no reply to 3 pings",
+        });
+        frame.Pairs.Add(new MeshPair
+        {
+            From = "paris",
+            To = "tokyo",
+            RoundTripUs = 238_400,
+            BeforeUs = 102_000,
+            SinceMs = now - 7_260_000,
+        });
+        frame.Pairs.Add(new MeshPair { From = "tokyo", To = "seed-1", IsSeed = true, RoundTripUs = 221_700, SinceMs = now - 86_400_000 });
+        frame.Pairs.Add(new MeshPair { From = "oslo", To = "paris", RoundTripUs = 31_200, SinceMs = now - 86_400_000 });
+        frame.Pairs.Add(
+            new MeshPair { From = "tokyo", To = "paris", Reason = "checks are disabled on this node (monitor.agent.checks is off)" });
+        state.View.GetRequests(state).Single().OnResponse(frame);
+    }
+
+    private static ServiceInfo CreateCheck(string name, CheckKind kind, string target, string reason, PlaceSays tokyoResult)
+    {
+        var now = SampleFleet.Now.ToUnixTimeMilliseconds();
+        var check = new ServiceInfo { Name = name, Kind = kind, Target = target, IntervalMs = 10_000 };
+        check.Standing = new NodeStanding
+        {
+            State = AvailabilityUp,
+            SinceMs = now - 7_260_000,
+            Reason = reason,
+            Availability24H = 0.9987,
+        };
+        foreach (var (i, location) in new[] { "oslo", "paris", "tokyo" }.Index())
+        {
+            check.Places.Add(new PlaceSeen
+            {
+                Node = location,
+                Says = i == 2 ? tokyoResult : PlaceSays.Good,
+                SinceMs = now - 600_000,
+                Last = new CheckResult
+                {
+                    Reason = i == 2 && tokyoResult == PlaceSays.Bad ? "connect timed out after 5s" : "",
+                    Phases = new CheckPhases
+                    {
+                        DnsUs = 1_200 + i,
+                        ConnectUs = 11_800 * (i + 1),
+                        TlsUs = kind == CheckKind.Http ? 24_100 : 0,
+                        FirstByteUs = kind == CheckKind.Http ? 40_600 : 0,
+                        AllUs = 78_300 * (i + 1),
+                    },
+                },
+            });
+        }
+
+        return check;
+    }
+}

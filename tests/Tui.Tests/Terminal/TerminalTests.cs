@@ -1,0 +1,101 @@
+using System.Collections.Concurrent;
+using System.Text;
+using ClusterMonitor.Tui.Terminal;
+using Terminal.Gui.Drivers;
+
+namespace ClusterMonitor.Tui.Tests.Terminal;
+
+public sealed class TerminalTests : IDisposable
+{
+    /// <summary>Ctrl+D, which makes a terminal in canonical mode flush pending input to the reader.</summary>
+    private const byte EndOfTransmission = 4;
+
+    private readonly PseudoTerminal _pty = new(80, 24);
+    private readonly TerminalPort _port;
+
+    public TerminalTests() => _port = new TerminalPort(_pty.Slave);
+
+    public void Dispose()
+    {
+        _port.Dispose();
+        _pty.Dispose();
+    }
+
+    [Fact]
+    public void Saved_attributes_use_the_stty_format()
+    {
+        Assert.Equal(_pty.GetSttyAttributes(), _port.Attributes);
+        Assert.Equal(36, _port.Attributes.Split(':').Length);
+    }
+
+    [Fact]
+    public void Written_bytes_reach_the_terminal()
+    {
+        Assert.True(_port.IsWritable);
+        Assert.True(_port.Write("hello"u8));
+        Assert.Equal("hello", Encoding.Latin1.GetString(_pty.Receive(5000)));
+    }
+
+    [Fact]
+    public void Wait_returns_on_input_and_on_hangup()
+    {
+        var input = new byte[8];
+        Assert.Equal(PortEvent.None, _port.Wait(1));
+        Assert.Equal(0, _port.Read(input));
+        _pty.Type("q\n"u8);
+        Assert.Equal(PortEvent.Input, _port.Wait(5000));
+        Assert.Equal("q\n", Encoding.Latin1.GetString(input, 0, _port.Read(input)));
+        Assert.Equal(PortEvent.None, _port.Wait(1));
+
+        _pty.HangUp();
+        Assert.Equal(PortEvent.HangUp, _port.Wait(5000));
+        Assert.False(_port.IsWritable);
+        Assert.False(_port.Write("x"u8));
+    }
+
+    [Fact]
+    public void Decodes_a_UTF8_character_split_across_reads()
+    {
+        using var keys = new TerminalKeyInput();
+        var input = new ConcurrentQueue<char>();
+        ((IInput<char>)keys).Initialize(input);
+        foreach (var part in (byte[][])[[0x61, 0xE6, 0x95, EndOfTransmission], [0xB0, EndOfTransmission]])
+        {
+            _pty.Type(part);
+            Assert.Equal(PortEvent.Input, _port.Wait(5000));
+            keys.ReadFrom(_port);
+        }
+
+        Assert.Equal("a数", string.Concat(input));
+    }
+
+    [Fact]
+    public async Task Wait_can_be_interrupted_from_another_thread()
+    {
+        var wait = Task.Run(() => _port.Wait(-1));
+        _port.Wake();
+        Assert.Equal(PortEvent.Woken, await wait.WaitAsync(TimeSpan.FromSeconds(10)));
+    }
+
+    [Fact]
+    public async Task Abandon_ends_a_blocked_write_and_TryWrite_does_not_block()
+    {
+        var write = Task.Run(() => _port.Write(new byte[1_000_000]));
+        while (_port.IsWritable)
+        {
+            await Task.Yield();
+        }
+
+        _port.Abandon();
+        Assert.False(await write.WaitAsync(TimeSpan.FromSeconds(10)));
+        await Task.Run(() => _port.WriteWithTimeout("bye"u8)).WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.False(_port.IsWritable);
+    }
+
+    [Fact]
+    public void Throws_for_a_file_descriptor_that_is_not_a_terminal()
+    {
+        using var file = File.OpenHandle(Path.GetTempFileName(), options: FileOptions.DeleteOnClose);
+        Assert.Throws<IOException>(() => new TerminalPort((int)file.DangerousGetHandle()));
+    }
+}

@@ -1,0 +1,22 @@
+using ClusterMonitor.Tui.Views.Checks;
+
+namespace ClusterMonitor.Tui.Tests.Views.Checks;
+
+public sealed class CheckRowListTests
+{
+    [Fact]
+    public void A_check_can_be_selected_before_the_list_is_loaded()
+    {
+        var list = new CheckRowList();
+        Assert.True(list.Select("shop"));
+        var frame = new ChecksFrame { SeedIncarnation = 1, Version = 1, Full = true };
+        foreach (var name in new[] { "mail", "shop" })
+        {
+            frame.Services.Add(new ServiceInfo { Name = name, Standing = new NodeStanding { State = AvailabilityUp } });
+        }
+
+        list.ApplyFrame(frame);
+        Assert.Equal("shop", list.Selected!.Name);
+        Assert.False(list.Select("shoe"));
+    }
+}
