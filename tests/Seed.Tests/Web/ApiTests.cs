@@ -57,6 +57,11 @@ public sealed class ApiTests() : WebTestKit(new ManualTimeProvider(DateTimeOffse
     [Fact]
     public async Task Responses_contain_every_field_and_value_in_the_golden_file()
     {
+        // The status page refreshes in the background. The golden file requests it before it creates any incident.
+        await AwaitAssertAsync(
+            async () => Assert.Contains("\"state\":\"down\"", await Http.GetStringAsync(GetUrl("/status.json")), StringComparison.Ordinal),
+            TimeSpan.FromSeconds(20));
+
         var file = GetGoldenFilePath();
         var (lines, errors) = (await File.ReadAllLinesAsync(file), new List<string>());
         for (var i = 0; i < lines.Length; i += 2)

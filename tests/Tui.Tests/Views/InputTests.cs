@@ -42,7 +42,7 @@ public sealed class InputTests : ViewTestBase
 
         Assert.Empty(
             from view in ViewCatalog.Create()
-            let text = GetSections("Every screen", "The past", "Forms", view is MeshView ? "checks" : view.Name)
+            let text = GetSections("Global keys", "Time travel", "Forms", view is MeshView ? "checks" : view.Name)
             from name in view.Keys.Hints.Concat(view.Keys.HelpEntries.SelectMany(line => line.Keys)).SelectMany(k => k.Name.Split(' '))
                 .Distinct()
             where !text.Contains($"`{name}`", StringComparison.Ordinal)
