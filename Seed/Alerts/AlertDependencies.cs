@@ -15,16 +15,17 @@ internal sealed record AlertDependencies(
     Func<double> GetDiskUsage,
     TimeProvider Clock)
 {
-    public ICanTell Peers { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that replicates alerts to other seeds, or null if they share a database.</summary>
+    public required ICanTell? Peers { get; init; }
 
-    public JournalHealth Journal { get; init; } = new();
+    public required JournalHealth Journal { get; init; }
 
     /// <summary>The actor that generates scheduled reports.</summary>
-    public ICanTell Reports { get; init; } = ActorRefs.Nobody;
+    public required ICanTell Reports { get; init; }
 
     /// <summary>The actor that runs actions on nodes.</summary>
-    public ICanTell Actions { get; init; } = ActorRefs.Nobody;
+    public required ICanTell Actions { get; init; }
 
     /// <summary>Republishes the status of all checks on request.</summary>
-    public ICanTell Checks { get; init; } = ActorRefs.Nobody;
+    public required ICanTell Checks { get; init; }
 }

@@ -313,7 +313,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
-        _dependencies.Peers.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
+        _dependencies.Peers?.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
         var sequence = _postCommit.Add(Dispatch, Now.MonoMs);
         Commit(events, () => _postCommit.OnCommitted(sequence));
 
@@ -326,7 +326,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     /// <summary>Sends a snapshot of the alert state to the given seed, or to all seeds if the name is null.</summary>
     private void SendSnapshot(string? seedName) =>
-        _dependencies.Peers.Tell(new ToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
+        _dependencies.Peers?.Tell(new ToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
 
     /// <summary>
     /// Removes a delivered or permanently failed notification from the replicated state and updates the receiver's health.

@@ -14,17 +14,17 @@ internal sealed record RequestRouterDependencies(
     TimeProvider Clock)
 {
     /// <summary>The history of all nodes, used for streaming and multi-node queries. Null in tests that do not need history.</summary>
-    public INodeHistory? History { get; init; }
+    public required INodeHistory? History { get; init; }
 
-    public IActorRef Alerts { get; init; } = ActorRefs.Nobody;
+    public required IActorRef Alerts { get; init; }
 
-    /// <summary>The actor that applies configuration changes from operators. Not set in simulations.</summary>
-    public ICanTell Setup { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that applies configuration changes from operators.</summary>
+    public required ICanTell Setup { get; init; }
 
-    public ICanTell Reports { get; init; } = ActorRefs.Nobody;
+    public required ICanTell Reports { get; init; }
 
     /// <summary>The checks actor. Null in tests that do not need checks.</summary>
-    public ICanTell? Checks { get; init; }
+    public required ICanTell? Checks { get; init; }
 }
 
 /// <summary>Receives all requests defined in dashboard.proto, resolves the target node, and forwards each request to its handler.</summary>
@@ -85,9 +85,8 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Route<MaintenanceQuery>(dependencies.Alerts);
         Route<TestReceiver>(dependencies.Setup);
         Route<MakeToken>(dependencies.Setup);
-        if (history is not null)
+        if (history is not null && dependencies.Checks is { } checks)
         {
-            var checks = dependencies.Checks ?? ActorRefs.Nobody;
             var seed = dependencies.Seed;
             var clock = dependencies.Clock;
             var historyQueries = Context.ActorOf(

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Certificates.Enrollment;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Certificates;
 
@@ -44,7 +45,7 @@ internal sealed partial class SeedTrust : ICanTell
         }
         catch (UserError e)
         {
-            _log($"failed to save certificates received from another seed: {e.Message}");
+            _logger.LogInformation("failed to save certificates received from another seed: {Error}", e.Message);
         }
     }
 

@@ -3,6 +3,7 @@ using System.Net.NetworkInformation;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Seed.Certificates.Enrollment;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Certificates;
 
@@ -21,7 +22,7 @@ internal sealed partial class SeedTrust : IDisposable
     private readonly string _seedName;
     private readonly TimeProvider _time;
     private readonly EnrollmentStore _store;
-    private readonly Action<string> _log;
+    private readonly ILogger<SeedTrust> _logger;
     private readonly CertificateAuthority? _authority;
     private readonly IssuingSeedClient _issuingSeed;
     private readonly HostAddresses _localAddresses;
@@ -41,7 +42,7 @@ internal sealed partial class SeedTrust : IDisposable
         string seedName,
         TimeProvider time,
         ICanTell membership,
-        Action<string> log,
+        ILogger<SeedTrust> logger,
         TimeSpan? renewalInterval = null,
         string databaseAddress = "")
     {
@@ -49,18 +50,18 @@ internal sealed partial class SeedTrust : IDisposable
         _folder = folder;
         _seedName = seedName;
         _time = time;
-        _log = log;
+        _logger = logger;
         _store = new EnrollmentStore(folder, time);
         _stamp = _store.Stamp;
         _registry = _store.Read();
         _localAddresses = new HostAddresses(time);
         _rejectionReporter = new RejectionReporter(time, refused => membership.Tell(refused, ActorRefs.NoSender));
         _issuingSeed = new IssuingSeedClient(system, folder);
-        _authority = IsJoinedSeed(folder) ? null : CertificateAuthorityStore.LoadOrCreate(folder, time, log);
+        _authority = IsJoinedSeed(folder) ? null : CertificateAuthorityStore.LoadOrCreate(folder, time, LogInformation);
         ICertificateIssuer issuer = _authority is null
             ? new EnrollmentRedirector(X509CertificateLoader.LoadCertificateFromFile(
                 folder.SeedCertificate.CaCertificate), _issuingSeed, time, OnEnrollmentRejected)
-            : new EnrollmentHandler(_authority, _store, time, log, OnEnrollmentRejected);
+            : new EnrollmentHandler(_authority, _store, time, LogInformation, OnEnrollmentRejected);
         PeerLinks.Get(system).StartAccepting(new LinkAuthorizer(GetRejectionReason, AuthorizeMessage, issuer));
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
         _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);
@@ -73,7 +74,7 @@ internal sealed partial class SeedTrust : IDisposable
     /// </summary>
     /// <returns>True if any certificate was replaced.</returns>
     public static async Task<bool> PrepareAsync(
-        DataFolder folder, string seedName, TimeProvider time, Action<string> log, (string Name, string NodeId)? agent = null)
+        DataFolder folder, string seedName, TimeProvider time, ILogger logger, (string Name, string NodeId)? agent = null)
     {
         if (IsJoinedSeed(folder))
         {
@@ -83,7 +84,7 @@ internal sealed partial class SeedTrust : IDisposable
 
         var store = new EnrollmentStore(folder, time);
         var registry = store.Read();
-        LocalCertificates.Prepare(folder, seedName, time, log, registry.IsRevoked, agent);
+        LocalCertificates.Prepare(folder, seedName, time, text => logger.LogInformation("{Text}", text), registry.IsRevoked, agent);
         var newEntries = LocalCertificates.GetAll(folder).Select(ReadEntry).Where(c => !registry.Certificates.ContainsKey(c.Serial))
             .ToList();
         if (newEntries.Count > 0)
@@ -171,24 +172,26 @@ internal sealed partial class SeedTrust : IDisposable
         {
             var wasRenewed = _authority is null
                 ? await LocalCertificates.PrepareAsync(
-                    _folder, _seedName, _time, _log, _issuingSeed.RequestCertificateAsync, _embeddedAgent)
+                    _folder, _seedName, _time, LogInformation, _issuingSeed.RequestCertificateAsync, _embeddedAgent)
                     .ConfigureAwait(false)
-                : await PrepareAsync(_folder, _seedName, _time, _log, _embeddedAgent).ConfigureAwait(false);
+                : await PrepareAsync(_folder, _seedName, _time, _logger, _embeddedAgent).ConfigureAwait(false);
             if (wasRenewed)
             {
                 PeerLinks.Get(_system).ReloadCertificate();
-                _log("renewed and reloaded the local certificates");
+                _logger.LogInformation("renewed and reloaded the local certificates");
             }
         }
         catch (UserError e)
         {
-            _log($"failed to renew the local certificates; retrying later: {e.Message}");
+            _logger.LogInformation("failed to renew the local certificates; retrying later: {Error}", e.Message);
         }
     }
 
+    private void LogInformation(string text) => _logger.LogInformation("{Text}", text);
+
     private void OnEnrollmentRejected(string name, string peerDescription, string reason)
     {
-        _log($"rejected {(name.Length > 0 ? name + ", " : "")}{peerDescription}: {reason}");
+        _logger.LogInformation("rejected {Peer}: {Reason}", name.Length > 0 ? $"{name}, {peerDescription}" : peerDescription, reason);
         _rejectionReporter.Add(name, peerDescription, reason);
     }
 
@@ -211,7 +214,8 @@ internal sealed partial class SeedTrust : IDisposable
                 .ToList();
             if (revoked.Count > 0)
             {
-                _log($"revoked certificates: {string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct())}");
+                _logger.LogInformation(
+                    "revoked certificates: {Names}", string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct()));
                 PeerLinks.Get(_system).ReauthorizeLinks();
             }
 
@@ -222,7 +226,8 @@ internal sealed partial class SeedTrust : IDisposable
             // Keep the last loaded registry so that existing revocations remain in effect.
             if (_lastError != e.Message)
             {
-                _log($"failed to reload tokens and revocations; keeping the previous state: {_lastError = e.Message}");
+                _lastError = e.Message;
+                _logger.LogInformation("failed to reload tokens and revocations; keeping the previous state: {Error}", e.Message);
             }
         }
     }

@@ -109,7 +109,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
                     break;
                 case TimerEvent.ReloadConfig:
                     ReloadConfig();
-                    _dependencies.Peers.Tell(new ChecksHashReported(_engine.Hash), Self);
+                    _dependencies.Peers?.Tell(new ChecksHashReported(_engine.Hash), Self);
                     break;
                 default:
                     RecordLiveness();

@@ -37,6 +37,6 @@ internal sealed record ChecksDependencies(
     ChecksFile File,
     TimeProvider Clock)
 {
-    /// <summary>The actor that shares the check configuration hash with other seeds.</summary>
-    public ICanTell Peers { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that shares the check configuration hash with other seeds, or null if they share a database.</summary>
+    public required ICanTell? Peers { get; init; }
 }

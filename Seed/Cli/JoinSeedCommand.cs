@@ -116,7 +116,11 @@ internal static class JoinSeedCommand
             .ConfigureAwait(false);
         await LocalCertificates
             .PrepareAsync(
-                folder, name, context.Time, _ => { }, request => IssuingSeedClient.RequestCertificateAsync(link.System, firstSeed, request))
+                folder,
+                name,
+                context.Time,
+                context.WriteError,
+                request => IssuingSeedClient.RequestCertificateAsync(link.System, firstSeed, request))
             .ConfigureAwait(false);
         var databaseAddress = await GetSharedDatabaseAddressAsync(link.System, firstSeed).ConfigureAwait(false);
 

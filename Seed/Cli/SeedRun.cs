@@ -1,15 +1,7 @@
-using ClusterMonitor.Hosting.Seeds;
-using ClusterMonitor.NodeAgent.Profile;
-using ClusterMonitor.Seed.Alerts;
-using ClusterMonitor.Seed.Auth;
-using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Clustering.Sharding;
-using ClusterMonitor.Seed.Notifications;
-using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
-using ClusterMonitor.Seed.Web;
-using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -19,8 +11,6 @@ namespace ClusterMonitor.Seed.Cli;
 internal static class SeedRun
 {
     private const string LogSource = "seed";
-
-    private static readonly TimeSpan WebServerRetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs the seed until it is stopped and returns the exit code.</summary>
     public static async Task<int> RunAsync(ProgramRun run)
@@ -46,16 +36,7 @@ internal static class SeedRun
         using var log = showDashboard
             ? ProgramLog.ToFile(context, settings, folder.SeedLogFile)
             : ProgramLog.ToStandardError(context, settings);
-        var hostName = AgentIdentity.ResolveContainerName(folder, Environment.MachineName);
-        var options = new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), context.Time, context.Random)
-        {
-            GetEnvironmentVariable = context.Environment.GetValueOrDefault,
-            GetDiskUsage = SeedDisk.CreateUsageProvider(folder),
-            Seeds = new SeedList(SeedList.Read(folder.SeedListFile)),
-            Outputs = Output.LoadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault)),
-        };
-        var webSettings = WebSettings.From(settings);
-        var statusPageSettings = StatusPageSettings.From(settings);
+        var options = SeedOptions.Load(context, settings, folder);
         var stopRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Terminal hangups are handled by the dashboard process.
@@ -70,22 +51,10 @@ internal static class SeedRun
         using var dashboard = showDashboard ? new DashboardProcess(settings) : null;
         using var systemd = new SystemdNotifier(context.Environment, context.Time);
         systemd.NotifyStarting();
-        using var agent = options.IsEmbeddedAgentEnabled ? EmbeddedAgent.Create(options, log) : null;
-        var startTask = SeedHost.StartAsync(options, log);
-        await (agent?.SampleWhileWaitingAsync(startTask) ?? startTask).ConfigureAwait(false);
-        var host = await startTask.ConfigureAwait(false);
+        var events = new SeedHostEvents(seedLock.WriteAddress, address => systemd.NotifyReady($"listening on {address}"));
+        await using var host = await SeedHost.StartAsync(options, log, events).ConfigureAwait(false);
         using var shutdownRegistration = ProgramShutdown.Get(host.System)
             .ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
-        seedLock.WriteAddress(host.Address);
-        log.Info(LogSource, $"Listening on {host.Address}, data in {folder.Path}");
-        agent?.Start(host.System);
-        using var peerReportingSource = new CancellationTokenSource();
-        var peerReportingTask = host.IsShared ? null : agent?.ReportToPeerSeedsAsync(host.Trust, log, peerReportingSource.Token);
-        systemd.NotifyReady($"listening on {host.Address}");
-        await using var statusPage = webSettings is not null && statusPageSettings is not null
-            ? new StatusPageService(statusPageSettings, host.RequestRouter, folder, context.Time, text => log.Warning(LogSource, text))
-            : null;
-        await using var web = webSettings is null ? null : StartWebServer(webSettings, run, host, folder, log, statusPage);
         var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(dashboard, host, log, stopRequested);
 
         var message = await stopRequested.Task.ConfigureAwait(false);
@@ -102,8 +71,6 @@ internal static class SeedRun
         log.Info(LogSource, $"Shutting down: {message}");
         dashboard?.Stop();
         await dashboardTask.ConfigureAwait(false);
-        await peerReportingSource.CancelAsync().ConfigureAwait(false);
-        await (peerReportingTask ?? Task.CompletedTask).ConfigureAwait(false);
         if (await host.StopAsync().ConfigureAwait(false) is { } backupPath)
         {
             log.Error(
@@ -129,19 +96,6 @@ internal static class SeedRun
             // An unrequested shutdown returns a failure code so that Restart=on-failure restarts the seed.
             _ => signalReceived.Task.IsCompleted ? ExitCodes.Success : ExitCodes.Failure,
         };
-    }
-
-    private static WebServerStarter StartWebServer(
-        WebSettings settings, ProgramRun run, SeedHost host, DataFolder folder, ProgramLog log, StatusPageService? statusPage)
-    {
-        var time = run.Context.Time;
-        return new WebServerStarter(
-            () => WebServer.StartAsync(settings, host.RequestRouter, new WebUserStore(folder, time), time, statusPage),
-            time,
-            WebServerRetryDelay,
-            web => log.Info(
-                LogSource, $"Web UI at {web.Address}; run `Seed web invite NAME {folder.CommandLineOption}` to get a sign-in link"),
-            message => log.Warning(LogSource, $"{message}; retrying every {WebServerRetryDelay.TotalSeconds}s"));
     }
 
     /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>

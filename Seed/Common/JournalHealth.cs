@@ -9,10 +9,18 @@ internal sealed record JournalLoaded(string PersistenceId);
 /// </summary>
 internal sealed class JournalHealth
 {
+    private readonly TaskCompletionSource<string?> _firstReport = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isFailing;
 
     public bool IsFailing => _isFailing;
 
+    /// <summary>Completes when the journal has been opened for the first time. The result is the error, or null on success.</summary>
+    public Task<string?> FirstReport => _firstReport.Task;
+
     /// <param name="error">The write error, or null if the last write succeeded.</param>
-    public void Report(string? error) => _isFailing = error is not null;
+    public void Report(string? error)
+    {
+        _isFailing = error is not null;
+        _firstReport.TrySetResult(error);
+    }
 }

@@ -12,7 +12,7 @@ internal sealed record ConfigCommandDependencies(
     TimeProvider Time,
     Random Random)
 {
-    public ICanTell Peers { get; init; } = ActorRefs.Nobody;
+    public required ICanTell Peers { get; init; }
 }
 
 /// <summary>Applies configuration changes from dashboards to the same files that are edited manually and by CLI commands.</summary>

@@ -10,8 +10,8 @@ internal sealed partial class MembershipActor
         Receive<PeerAppeared>(peer =>
         {
             _peers.Add(peer.Name);
-            _dependencies.Peers.Tell(new ToPeers(_tracker.GetLocalObservations(includeAll: true, Now), peer.Name), Self);
-            _dependencies.Peers.Tell(new ToPeers(_tracker.GetOperatorCommands(), peer.Name), Self);
+            _dependencies.Peers?.Tell(new ToPeers(_tracker.GetLocalObservations(includeAll: true, Now), peer.Name), Self);
+            _dependencies.Peers?.Tell(new ToPeers(_tracker.GetOperatorCommands(), peer.Name), Self);
         });
         Receive<PeerLost>(peer =>
         {
@@ -41,7 +41,7 @@ internal sealed partial class MembershipActor
     {
         if (_peers.Count > 0 && _tracker.GetLocalObservations(includeAll: false, Now) is { Nodes.Count: > 0 } observations)
         {
-            _dependencies.Peers.Tell(new ToPeers(observations), Self);
+            _dependencies.Peers?.Tell(new ToPeers(observations), Self);
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed partial class MembershipActor
             var message = new OperatorsSaid();
             message.Maintenance.Add(effects.Events.OfType<MaintenanceSet>());
             message.Forgotten.Add(effects.Events.OfType<NodeForgotten>());
-            _dependencies.Peers.Tell(new ToPeers(message), Self);
+            _dependencies.Peers?.Tell(new ToPeers(message), Self);
         }
     }
 }

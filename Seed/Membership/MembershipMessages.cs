@@ -34,6 +34,6 @@ internal sealed record MembershipDependencies(
     Props? Listener,
     TimeProvider Clock)
 {
-    /// <summary>The actor that relays messages to peer seeds.</summary>
-    public ICanTell Peers { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that relays messages to peer seeds, or null if they share a database.</summary>
+    public required ICanTell? Peers { get; init; }
 }

@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Nodes;
 internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
     private readonly string _nodeId;
-    private readonly NodesDependencies _dependencies;
+    private readonly NodeAggregateDependencies _dependencies;
     private readonly HistoryReader _history;
     private readonly NodeStore _store;
     private readonly PendingAgentRequests _pendingRequests = new();
@@ -20,7 +20,8 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     /// <param name="schemas">The pool that deduplicates schemas across nodes.</param>
-    public NodeAggregate(string nodeId, NodesSettings settings, NodesDependencies dependencies, HistoryReader history, SchemaPool schemas)
+    public NodeAggregate(
+        string nodeId, NodesSettings settings, NodeAggregateDependencies dependencies, HistoryReader history, SchemaPool schemas)
     {
         _nodeId = nodeId;
         _dependencies = dependencies;

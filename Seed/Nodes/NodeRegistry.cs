@@ -11,6 +11,7 @@ internal sealed class NodeRegistry : ReceiveActor
 {
     private readonly NodesSettings _settings;
     private readonly NodesDependencies _dependencies;
+    private readonly NodeAggregateDependencies _aggregateDependencies;
     private readonly HistoryReader _history;
     private readonly SchemaPool _schemas = new();
     private readonly Dictionary<string, NodeEntry> _nodes = new(StringComparer.Ordinal);
@@ -28,6 +29,11 @@ internal sealed class NodeRegistry : ReceiveActor
     {
         _settings = settings;
         _dependencies = dependencies;
+        _aggregateDependencies = new NodeAggregateDependencies(
+            dependencies.Fleet,
+            [dependencies.Fleet, dependencies.Membership, dependencies.Alerts],
+            dependencies.Checks,
+            dependencies.Clock);
         _handshakes = new PendingHandshakes(dependencies.Clock);
         var log = _log;
         _history = new HistoryReader(dependencies.Journal, text => log.Warning("{Text}", text));
@@ -298,7 +304,7 @@ internal sealed class NodeRegistry : ReceiveActor
     private void StartAggregate(string nodeId, NodeEntry node)
     {
         var aggregate = _dependencies.ProxyFactory?.Invoke(nodeId)
-            ?? Props.Create(() => new NodeAggregate(nodeId, _settings, _dependencies, _history, _schemas));
+            ?? Props.Create(() => new NodeAggregate(nodeId, _settings, _aggregateDependencies, _history, _schemas));
         node.Aggregate = Context.ActorOf(aggregate, nodeId);
         Context.Watch(node.Aggregate);
         node.Aggregate.Tell(new SetNodeName(node.Name), Self);

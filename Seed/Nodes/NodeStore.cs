@@ -10,7 +10,12 @@ namespace ClusterMonitor.Seed.Nodes;
 /// <param name="context">The actor context of the owning aggregate.</param>
 /// <param name="timers">The timers of the owning aggregate.</param>
 internal sealed class NodeStore(
-    string nodeId, NodesSettings settings, NodesDependencies dependencies, SchemaPool pool, IActorContext context, IWithTimers timers)
+    string nodeId,
+    NodesSettings settings,
+    NodeAggregateDependencies dependencies,
+    SchemaPool pool,
+    IActorContext context,
+    IWithTimers timers)
 {
     private const int MaxPendingTails = 64;
 

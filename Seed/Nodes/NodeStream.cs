@@ -9,7 +9,12 @@ namespace ClusterMonitor.Seed.Nodes;
 /// <param name="context">The actor context of the owning aggregate.</param>
 /// <param name="timers">The timers of the owning aggregate.</param>
 internal sealed class NodeStream(
-    string nodeId, NodesSettings settings, NodesDependencies dependencies, NodeStore store, IActorContext context, IWithTimers timers)
+    string nodeId,
+    NodesSettings settings,
+    NodeAggregateDependencies dependencies,
+    NodeStore store,
+    IActorContext context,
+    IWithTimers timers)
 {
     private const long HelloRequestIntervalMs = 1000;
 
@@ -258,9 +263,10 @@ internal sealed class NodeStream(
             FailedCollectors = sample.FailedCollectors,
             DroppedSamples = DroppedCount,
         };
-        dependencies.Fleet.Tell(sampled, sender);
-        dependencies.Membership.Tell(sampled, sender);
-        dependencies.Alerts.Tell(sampled, sender);
+        foreach (var subscriber in dependencies.SampleSubscribers)
+        {
+            subscriber.Tell(sampled, sender);
+        }
     }
 
     private void SendAck(ulong incarnation)

@@ -37,24 +37,31 @@ internal sealed record NodesSettings(string SeedName, ulong SeedIncarnation)
     public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromSeconds(10);
 }
 
-/// <summary>The dependencies of the node registry and its aggregates.</summary>
+/// <summary>The dependencies of the node registry.</summary>
 /// <param name="Membership">The actor that admits agents and tracks availability.</param>
 /// <param name="Fleet">The actor that publishes node summaries to dashboards.</param>
 /// <param name="Journal">Reads blocks and archive rows for history queries.</param>
 internal sealed record NodesDependencies(ICanTell Membership, ICanTell Fleet, INodeJournal Journal, TimeProvider Clock)
 {
-    /// <summary>The actor that maintains the archive, or null if archiving is disabled.</summary>
-    public ICanTell? Archive { get; init; }
+    /// <summary>The actor that maintains the archive, or null if archiving is not driven by this registry.</summary>
+    public required ICanTell? Archive { get; init; }
 
     /// <summary>The actor that evaluates alert rules on each sample.</summary>
-    public ICanTell Alerts { get; init; } = ActorRefs.Nobody;
+    public required ICanTell Alerts { get; init; }
 
     /// <summary>The actor that evaluates check results reported by agents.</summary>
-    public ICanTell Checks { get; init; } = ActorRefs.Nobody;
+    public required ICanTell Checks { get; init; }
 
     /// <summary>Creates a proxy for an aggregate that may run on another seed. Null if all aggregates run locally.</summary>
-    public Func<string, Props>? ProxyFactory { get; init; }
+    public required Func<string, Props>? ProxyFactory { get; init; }
 }
+
+/// <summary>The dependencies of a <see cref="NodeAggregate"/>.</summary>
+/// <param name="Fleet">The actor to notify when the node's history becomes readable.</param>
+/// <param name="SampleSubscribers">The actors that receive each live sample.</param>
+/// <param name="Checks">The actor that receives the check results reported by the agent.</param>
+internal sealed record NodeAggregateDependencies(
+    ICanTell Fleet, ImmutableArray<ICanTell> SampleSubscribers, ICanTell Checks, TimeProvider Clock);
 
 /// <summary>Sent by the registry to update the display name of a node.</summary>
 internal sealed record SetNodeName(string Name);

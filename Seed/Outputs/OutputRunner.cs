@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Notifications.Formatting;
 using ClusterMonitor.Seed.Outbound;
 using ClusterMonitor.Seed.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Outputs;
 
@@ -16,8 +17,7 @@ internal sealed record OutputDependencies(
     IDocumentStore<OutputCheckpoints> CheckpointStore,
     ChannelDependencies Channels)
 {
-    /// <summary>Writes a log message. The first argument is true for warnings.</summary>
-    public Action<bool, string> Log { get; init; } = (_, _) => { };
+    public required ILogger Logger { get; init; }
 
     /// <summary>The backoff between attempts after a failure.</summary>
     public ExponentialBackoff RetryBackoff { get; init; } = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -111,9 +111,17 @@ internal sealed class OutputRunner
         _error = text;
         _errorChangedMs = NowMs;
         var isFailing = text.Length > 0;
-        var droppedSuffix = Samples.DroppedCount > 0 ? $"; {Samples.DroppedCount} sample(s) dropped since the seed started" : "";
-        _dependencies.Log(
-            isFailing, $"{_output.Name}: {(isFailing ? text : $"{_output.Destination.Description} recovered{droppedSuffix}")}");
+        if (isFailing)
+        {
+            _dependencies.Logger.LogWarning("{Output}: {Error}", _output.Name, text);
+        }
+        else
+        {
+            var droppedSuffix = Samples.DroppedCount > 0 ? $"; {Samples.DroppedCount} sample(s) dropped since the seed started" : "";
+            _dependencies.Logger.LogInformation(
+                "{Output}: {Destination} recovered{DroppedSamples}", _output.Name, _output.Destination.Description, droppedSuffix);
+        }
+
         var source = $"output {_output.Name}";
         _dependencies.Fleet.Tell(new WarningRaised(source, isFailing ? $"{source}: {text}" : ""), ActorRefs.NoSender);
         SaveProgress();
@@ -135,7 +143,7 @@ internal sealed class OutputRunner
             }
             catch (UserError e)
             {
-                _dependencies.Log(true, $"{_output.Name}: failed to save progress: {e.Message}");
+                _dependencies.Logger.LogWarning("{Output}: failed to save progress: {Error}", _output.Name, e.Message);
             }
         }
     }

@@ -4,47 +4,103 @@ using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.NodeAgent.Sampling;
 using ClusterMonitor.NodeAgent.Uplink;
 using ClusterMonitor.Seed.Certificates;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
 
 /// <summary>
 /// The agent that monitors the seed's host. It runs in the seed's actor system and connects to other seeds as a regular agent.
 /// </summary>
-internal sealed class EmbeddedAgent(SeedOptions options, AgentOptions agent, AgentIdentity identity, AgentState state) : IDisposable
+internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
 {
+    private readonly SeedOptions _options;
+    private readonly ISeedTopology _topology;
+    private readonly IServiceProvider _services;
+    private readonly ILogger<EmbeddedAgent> _logger;
+    private readonly AgentOptions _agentOptions;
+    private readonly AgentIdentity _identity;
+    private readonly AgentState _state;
+    private readonly TaskCompletionSource _startupEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _stoppingSource = new();
+    private Task _startupSamplingTask = Task.CompletedTask;
+    private Task _peerReportingTask = Task.CompletedTask;
+
+    /// <param name="services">Resolves the actor system, which does not exist yet when the agent is created.</param>
     /// <exception cref="UserError">An agent with the same name is already running with this data directory.</exception>
-    public static EmbeddedAgent Create(SeedOptions options, ProgramLog log)
+    public EmbeddedAgent(SeedOptions options, ISeedTopology topology, IServiceProvider services, ILogger<EmbeddedAgent> logger)
     {
-        var labels = AgentOptions.GetLabels(options.Settings);
-        var agent = new AgentOptions([], options.Name, labels, options.Folder, options.Settings);
-        var identity = AgentIdentity.Open(options.Folder, options.Name, options.Random);
-        return new EmbeddedAgent(
-            options, agent, identity, AgentCommand.CreateState(agent, identity, options.Time, text => log.Info("agent", text)));
+        _options = options;
+        _topology = topology;
+        _services = services;
+        _logger = logger;
+        _agentOptions = new AgentOptions([], options.Name, AgentOptions.GetLabels(options.Settings), options.Folder, options.Settings);
+        _identity = AgentIdentity.Open(options.Folder, options.Name, options.Random);
+        _state = AgentCommand.CreateState(_agentOptions, _identity, options.Time, text => logger.LogInformation("{Text}", text));
     }
 
     /// <summary>Collects samples while the actor system starts, because replaying a large journal can be slow.</summary>
-    public Task SampleWhileWaitingAsync(Task startupTask) => state.SampleWhileWaitingAsync(startupTask, options.Time);
-
-    public void Start(ActorSystem system)
+    public Task StartingAsync(CancellationToken cancellationToken)
     {
-        var address = Cluster.Get(system).SelfAddress.ToString();
-        var random = new Random(options.Random.Next());
-        AgentActors.Start(system, state, new UplinkSettings([AgentActors.LocalRegistryPath], address), options.Time, random, _ => { });
+        _startupSamplingTask = _state.SampleWhileWaitingAsync(_startupEnded.Task, _options.Time);
+        return Task.CompletedTask;
+    }
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        _startupEnded.TrySetResult();
+        await _startupSamplingTask.ConfigureAwait(false);
+        var system = _services.GetRequiredService<ActorSystem>();
+        var settings = new UplinkSettings([AgentActors.LocalRegistryPath], Cluster.Get(system).SelfAddress.ToString());
+
+        // Uplink reports drive reconnection, which does not apply to an uplink within the same actor system.
+        AgentActors.Start(system, _state, settings, _options.Time, new Random(_options.Random.Next()), onReport: _ => { });
+        if (_topology.AgentsReportToEverySeed)
+        {
+            _peerReportingTask = ReportToPeerSeedsAsync(_stoppingSource.Token);
+        }
+    }
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Disconnects from peer seeds. The local uplink is flushed later, when the actor system shuts down.</summary>
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await _stoppingSource.CancelAsync().ConfigureAwait(false);
+        await _peerReportingTask.ConfigureAwait(false);
+    }
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public async ValueTask DisposeAsync()
+    {
+        // Sampling is still running if the seed failed to start. A sampling error must not replace the startup error.
+        _startupEnded.TrySetResult();
+        await _startupSamplingTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stoppingSource.Dispose();
+        _state.Dispose();
+        _identity.Dispose();
     }
 
     /// <summary>Waits until the local seed announces peer seeds, then reports to those peers until canceled.</summary>
-    public async Task ReportToPeerSeedsAsync(SeedTrust trust, ProgramLog log, CancellationToken cancellationToken)
+    private async Task ReportToPeerSeedsAsync(CancellationToken cancellationToken)
     {
         try
         {
-            while (state.Seeds.Current.Seeds.IsEmpty)
+            while (_state.Seeds.Current.Seeds.IsEmpty)
             {
-                await state.Seeds.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
+                await _state.Seeds.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            await trust.EnsureAgentCertificateAsync(identity.Name, identity.NodeId, cancellationToken).ConfigureAwait(false);
-            var environment = new AgentEnvironment(options.Time, new Random(options.Random.Next()), log) { LocalSeedName = options.Name };
-            await new AgentHost(agent, state, environment).RunAsync(cancellationToken).ConfigureAwait(false);
+            await _services.GetRequiredService<SeedTrust>()
+                .EnsureAgentCertificateAsync(_identity.Name, _identity.NodeId, cancellationToken).ConfigureAwait(false);
+            var log = _services.GetRequiredService<ProgramLog>();
+            var environment = new AgentEnvironment(
+                _options.Time, new Random(_options.Random.Next()), log) { LocalSeedName = _options.Name };
+            await new AgentHost(_agentOptions, _state, environment).RunAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -52,13 +108,7 @@ internal sealed class EmbeddedAgent(SeedOptions options, AgentOptions agent, Age
         }
         catch (UserError e)
         {
-            log.Error("agent", $"Failed to report this node to peer seeds: {e.Message}");
+            _logger.LogError("Failed to report this node to peer seeds: {Reason}", e.Message);
         }
-    }
-
-    public void Dispose()
-    {
-        state.Dispose();
-        identity.Dispose();
     }
 }

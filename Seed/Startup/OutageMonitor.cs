@@ -1,6 +1,7 @@
 using System.Data.Common;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
 
@@ -13,16 +14,15 @@ internal static class OutageMonitor
     /// Reports a startup failure as an outage, but only if the seed has used the database before, so that initial setup errors do not
     /// trigger notifications.
     /// </summary>
-    public static Task OnStartupFailedAsync(SeedOptions options, UserError error, Action<string> logWarning) =>
-        error.InnerException is DbException && SeedStorage.FromSettings(options.Settings).IsShared
-            && File.Exists(options.Folder.StoreMarkerFile)
-            ? new OutageNotifier(options, logWarning).ReportAsync()
+    public static Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger) =>
+        error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile)
+            ? new OutageNotifier(options, logger).ReportAsync()
             : Task.CompletedTask;
 
     /// <summary>Runs until the actor system shuts down.</summary>
-    public static async Task RunAsync(ActorSystem system, SeedOptions options, SeedHealth health, HistoryDatabase database)
+    public static async Task RunAsync(ActorSystem system, SeedOptions options, SeedHealth health, HistoryDatabase database, ILogger logger)
     {
-        var notifier = new OutageNotifier(options, text => system.Log.Warning("{Text}", text));
+        var notifier = new OutageNotifier(options, logger);
         var cluster = Cluster.Get(system);
         var shutdown = ProgramShutdown.Get(system);
         while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Notifications;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
 
@@ -8,7 +9,7 @@ namespace ClusterMonitor.Seed.Startup;
 /// Notifies receivers that alerts are not being evaluated because the shared database is unavailable. Does not depend on the journal or on
 /// actors. State is stored in a file, so that a seed in a restart loop notifies only once. This type is not thread-safe.
 /// </summary>
-internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarning)
+internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
 {
     /// <summary>
     /// The default rule that supplies the delay, severity, labels and routes. Disabling the rule disables these notifications.
@@ -95,7 +96,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
         }
         catch (HoconException e)
         {
-            logWarning($"Cannot send notifications about the database outage: {e.Message}");
+            logger.LogWarning("Cannot send notifications about the database outage: {Error}", e.Message);
             Save(outage with { RetryAtMs = NowMs + RetryIntervalMs });
             return null;
         }
@@ -134,7 +135,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
             await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
             if (delivery.Outcome != DeliveryOutcome.Delivered)
             {
-                logWarning($"Failed to notify {name} about the database outage: {delivery.Reason}");
+                logger.LogWarning("Failed to notify {Receiver} about the database outage: {Reason}", name, delivery.Reason);
             }
 
             return delivery.Outcome == DeliveryOutcome.Retry ? null : name;
@@ -169,7 +170,7 @@ internal sealed class OutageNotifier(SeedOptions options, Action<string> logWarn
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logWarning(DataFolder.CreateIOError(_file, "access", e).Message);
+            logger.LogWarning("{Error}", DataFolder.CreateIOError(_file, "access", e).Message);
         }
     }
 

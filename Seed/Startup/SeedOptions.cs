@@ -1,26 +1,40 @@
 using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Clustering.Sharding;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Startup;
 
 /// <param name="Random">Generates the seed's incarnation and initializes other random number generators.</param>
 internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, string Name, TimeProvider Time, Random Random)
 {
-    public Func<string, string?> GetEnvironmentVariable { get; init; } = _ => null;
+    public required Func<string, string?> GetEnvironmentVariable { get; init; }
 
     /// <summary>Returns the used fraction of the data directory's disk, from 0 to 1, or NaN if unknown.</summary>
-    public Func<double> GetDiskUsage { get; init; } = () => double.NaN;
+    public required Func<double> GetDiskUsage { get; init; }
 
-    public SeedList Seeds { get; init; } = new(SeedRoster.Empty);
+    public required SeedList Seeds { get; init; }
 
-    public ImmutableArray<Output> Outputs { get; init; } = [];
+    public required ImmutableArray<Output> Outputs { get; init; }
+
+    /// <summary>The settings of the web server, or null if it is disabled.</summary>
+    public required WebSettings? Web { get; init; }
+
+    /// <summary>The settings of the status page, or null if it is disabled.</summary>
+    public required StatusPageSettings? StatusPage { get; init; }
 
     public string RulesFile => Settings.GetOptionalString("monitor.seed.alerts.file") ?? Folder.RulesFile;
 
     public bool IsEmbeddedAgentEnabled => Settings.GetBoolean("monitor.seed.agent");
+
+    /// <summary>The name of the node on the seed's host, or an empty string if the host is not monitored.</summary>
+    public string LocalNodeName => IsEmbeddedAgentEnabled ? Name : "";
 
     /// <summary>Gets a value indicating whether agents measure their latency to other agents.</summary>
     public bool IsMeshEnabled => Settings.GetBoolean("monitor.seed.mesh");
@@ -61,4 +75,29 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
     public AvailabilityTiming Timing =>
         AvailabilityTiming.CreateDefault(
             (long)Settings.GetDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)).TotalMilliseconds);
+
+    /// <exception cref="UserError">A setting is invalid.</exception>
+    public static SeedOptions Load(ProgramContext context, MonitorSettings settings, DataFolder folder)
+    {
+        var hostName = AgentIdentity.ResolveContainerName(folder, Environment.MachineName);
+        return new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), context.Time, context.Random)
+        {
+            GetEnvironmentVariable = context.Environment.GetValueOrDefault,
+            GetDiskUsage = SeedDisk.CreateUsageProvider(folder),
+            Seeds = new SeedList(SeedList.Read(folder.SeedListFile)),
+            Outputs = Output.LoadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault)),
+            Web = WebSettings.From(settings),
+            StatusPage = StatusPageSettings.From(settings),
+        };
+    }
+
+    /// <summary>Creates an identity with a new incarnation that starts at the current time.</summary>
+    public SeedIdentity CreateIdentity(string name, HostPort address)
+    {
+        var incarnation = unchecked((ulong)Random.NextInt64(1, long.MaxValue));
+        return new SeedIdentity(name, address.ToString(), ProgramContext.Version, Time.GetUtcNow().ToUnixTimeMilliseconds(), incarnation)
+        {
+            WebUrl = WebSettings.GetBaseUrl(Settings) ?? "",
+        };
+    }
 }

@@ -1,8 +1,13 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Outputs;
 using ClusterMonitor.Seed.Storage.Journal;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
 
@@ -22,7 +27,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private static readonly TimeSpan s_holdTimeout = TimeSpan.FromSeconds(4);
 
     private readonly ClusterLinkEvidence _linkEvidence;
-    private readonly SeedActors _actors;
+    private readonly MonitoringScope _actors;
     private readonly string _name;
     private readonly SeedList _seeds;
     private readonly StartupGate _gate;
@@ -33,21 +38,20 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
     /// <param name="name">The name that identifies the group of seeds to agents.</param>
     /// <param name="joinedAtMs">The time at which this seed joined the group, in Unix milliseconds.</param>
-    public SeedSingleton(
-        SeedOptions options, string name, long joinedAtMs, HostPort address, SqlHistory database, IActorRef region, IActorRef configHandler)
+    public SeedSingleton(IServiceProvider services, string name, long joinedAtMs, HostPort address, IActorRef region)
     {
+        var options = services.GetRequiredService<SeedOptions>();
         var log = Context.GetLogger();
         var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
         _name = name;
         _linkEvidence = new ClusterLinkEvidence(options.Time);
-        var dependencies = new SingletonDependencies(
-            Context, Self.Path.ToStringWithoutAddress(), name, region, _linkEvidence)
-        { JoinedAtMs = joinedAtMs };
         _seeds = options.Seeds;
 
         // Subscribe before starting the actors that publish this event.
         Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
-        _actors = SeedActors.Start(Context.System, options, address, database, _ => { }, configHandler, ActorRefs.Nobody, dependencies);
+        var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), region, _linkEvidence);
+        _actors = new MonitoringScope(services, CreateContext(services, options.CreateIdentity(name, address), joinedAtMs, dependencies));
+        _actors.Start();
         _gate = new StartupGate(_actors.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
         log.Info("This seed is now the leader for alert evaluation, dashboards and notifications");
 
@@ -123,6 +127,33 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Unsubscribe(Self);
         _ = _actors.Outputs.StopAsync();
+        _actors.Dispose();
+    }
+
+    private static MonitoringContext CreateContext(
+        IServiceProvider services, SeedIdentity identity, long joinedAtMs, SingletonDependencies singleton)
+    {
+        var system = Context.System;
+        var database = services.GetRequiredService<SqlHistory>();
+        var logger = services.GetLogger<NodeHistory>();
+        var history = new NodeHistory(singleton.SelectActor(SeedPaths.Nodes), database, text => logger.LogWarning("{Text}", text));
+        return new MonitoringContext
+        {
+            Identity = identity,
+            StartActor = singleton.ActorFactory.ActorOf,
+            SelectActor = singleton.SelectActor,
+            History = new ShardedHistory(history, system),
+            Evidence = singleton.LinkEvidence,
+            DownAgent = singleton.DownAgent,
+            ClusterListener = null,
+            GetClusterMembers = () => ClusterMembers.From(Cluster.Get(system).State, singleton.LinkEvidence.Members),
+            CreateNodeProxyFactory = singleton.CreateNodeProxyFactory,
+            Archive = null,
+            Peers = null,
+            RequiresLeaderElection = false,
+            SharedDatabaseSinceMs = joinedAtMs,
+            CreateOutputCheckpointStore = () => OutputCheckpoints.CreateStore(database.Database.Open),
+        };
     }
 
     private async Task ShutdownAsync()

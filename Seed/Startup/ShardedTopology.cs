@@ -12,6 +12,8 @@ using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
 
@@ -19,7 +21,7 @@ namespace ClusterMonitor.Seed.Startup;
 /// Joins the cluster of seeds that share a database and starts the per-seed actors. Cluster-wide actors are hosted by
 /// <see cref="SeedSingleton"/>.
 /// </summary>
-internal static class ShardedTopology
+internal sealed class ShardedTopology(SeedOptions options, IServiceProvider services, ILogger<ShardedTopology> logger) : ISeedTopology
 {
     /// <summary>The number of node shards, which must be the same on all seeds.</summary>
     private const int ShardCount = 100;
@@ -32,12 +34,25 @@ internal static class ShardedTopology
 
     private const string SingletonPath = "/user/singleton";
 
-    /// <summary>Starts the seed's actors. Agents and dashboards can connect when the task completes.</summary>
-    /// <returns>The request router, and the outage monitor task, which must be awaited after shutdown.</returns>
-    /// <exception cref="UserError">The database is unusable.</exception>
-    public static async Task<(IActorRef RequestRouter, Task OutageMonitorTask)> StartAsync(
-        ActorSystem system, HostPort address, SeedOptions options, SqlHistory database, IActorRef configHandler, SeedTrust trust)
+    /// <summary>Completes after shutdown, once the final database outage notification has been sent.</summary>
+    private Task _outageMonitorTask = Task.CompletedTask;
+
+    /// <summary>Gets the name of the <see cref="AgentProxyManager"/>, which represents the singleton's membership actor.</summary>
+    public string MembershipActorName => SeedPaths.Nodes;
+
+    public bool AgentsReportToEverySeed => false;
+
+    /// <summary>Gets the configuration of the clusters that agents join. The primary cluster adds sharding to it.</summary>
+    private Config AgentClusterConfig => field ??= AkkaConfig.ForSeed(options.Settings, options.Folder);
+
+    public Config CreateAkkaConfig() => ShardingConfig.Create(AgentClusterConfig, options.Settings.AkkaOverrides);
+
+    public async Task<IActorRef> StartAsync(ActorSystem system, HostPort address)
     {
+        AgentClusters.Get(system).ReservePrimaryClusterForSeeds(AgentClusterConfig);
+        var database = services.GetRequiredService<SqlHistory>();
+        var trust = services.GetRequiredService<SeedTrust>();
+        var configHandler = services.GetActor(SeedPaths.Setup);
         var clock = options.Time;
         var health = new SeedHealth(clock);
         var retention = new SharedRetention(database.Database, options.Archive.Retention);
@@ -46,8 +61,8 @@ internal static class ShardedTopology
             retention,
             health,
             () => trust.GetRevokedSeedCertificates().Select(c => (c.Name, c.Serial)),
-            new SeedActorRefs(system).Nodes);
-        var name = await RegisterSeedAsync(system, options, database.Database, discoveryDependencies).ConfigureAwait(false);
+            system.SelectTopLevelActor(SeedPaths.Nodes));
+        var name = await RegisterSeedAsync(system, database.Database, discoveryDependencies).ConfigureAwait(false);
         SeedFailureDetector.SubscribeToConnectionErrors(system);
         var memberUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Cluster.Get(system).RegisterOnMemberUp(() => memberUp.TrySetResult());
@@ -64,11 +79,11 @@ internal static class ShardedTopology
         var identity = new SeedIdentity(name, address.ToString(), ProgramContext.Version, now, incarnation);
         var singleton = system.ActorOf(
             ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
-        var region = await StartNodeShardingAsync(system, options, database, retention, singleton, incarnation).ConfigureAwait(false);
+        var region = await StartNodeShardingAsync(system, database, retention, singleton, incarnation).ConfigureAwait(false);
 
         system.ActorOf(
             ClusterSingletonManager.Props(
-                Props.Create(() => new SeedSingleton(options, name, now, address, database, region, configHandler)),
+                Props.Create(() => new SeedSingleton(services, name, now, address, region)),
                 new SingletonStopping(),
                 ClusterSingletonManagerSettings.Create(system)),
             SingletonPath[6..]);
@@ -91,22 +106,26 @@ internal static class ShardedTopology
 
         // Certificates, rules and receivers are stored in per-seed files, so peers need the seed's own name.
         var localIdentity = identity with { Name = localName };
-        var peers = new PeersDependencies(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody)
-        {
-            Trust = trust,
-            Setup = configHandler,
-            Fleet = agents,
-            SharesDatabase = true,
-            HasCaKey = options.Folder.HasCaKey,
-        };
+        var peers = new PeersDependencies(trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey);
         system.ActorOf(Props.Create(() => new SeedPeers(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
-        return (requestRouter, Task.Run(() => OutageMonitor.RunAsync(system, options, health, database.Database)));
+        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, health, database.Database, logger));
+        return requestRouter;
+    }
+
+    public Task OnStartupFailedAsync(UserError error) => OutageMonitor.OnStartupFailedAsync(options, error, logger);
+
+    public async Task<string?> StopAsync(ActorSystem system)
+    {
+        // Make agents and dashboards fail over to another seed immediately.
+        await PeerLinks.Get(system).DisconnectNonSeedPeersAsync().ConfigureAwait(false);
+        await ProgramShutdown.Get(system).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
+        await _outageMonitorTask.ConfigureAwait(false);
+        return null;
     }
 
     /// <summary>Registers this seed in the seed table and starts cluster discovery.</summary>
     /// <returns>The name that identifies the group of seeds to agents.</returns>
-    private static async Task<string> RegisterSeedAsync(
-        ActorSystem system, SeedOptions options, HistoryDatabase database, SeedDiscoveryDependencies dependencies)
+    private async Task<string> RegisterSeedAsync(ActorSystem system, HistoryDatabase database, SeedDiscoveryDependencies dependencies)
     {
         var table = new SeedTable(database);
         var folder = options.Folder;
@@ -115,7 +134,7 @@ internal static class ShardedTopology
         var file = folder.SeedDatabaseFile;
         try
         {
-            database.ValidateAndInitialize(text => system.Log.Info("{Text}", text));
+            database.ValidateAndInitialize(text => logger.LogInformation("{Text}", text));
             await JournalTables.EnsureCreatedAsync(system, database, clock).ConfigureAwait(false);
             if (File.Exists(file) && database.IsEmpty())
             {
@@ -124,12 +143,12 @@ internal static class ShardedTopology
                         + "with `Seed move`, or rename the file to start without history");
             }
 
-            new StoreGuard(options.Settings, folder, clock).Register(database, text => system.Log.Warning("{Text}", text));
+            new StoreGuard(options.Settings, folder, clock).Register(database, text => logger.LogWarning("{Text}", text));
             var metadata = new StoreMetadata(database);
             var name = metadata.GetOrAdd(StoreMetadata.SharedSeedNameKey, self.Name);
             if (File.Exists(file))
             {
-                system.Log.Warning("Ignoring the history in {File} because this seed uses the shared database", file);
+                logger.LogWarning("Ignoring the history in {File} because this seed uses the shared database", file);
             }
 
             using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
@@ -150,7 +169,7 @@ internal static class ShardedTopology
                 }
                 catch (DbException e)
                 {
-                    system.Log.Debug("Failed to deregister this seed; peers will wait for a timeout: {Reason}", e.Message);
+                    logger.LogDebug("Failed to deregister this seed; peers will wait for a timeout: {Reason}", e.Message);
                 }
 
                 return Done.Instance;
@@ -163,15 +182,15 @@ internal static class ShardedTopology
         }
     }
 
-    private static async Task<IActorRef> StartNodeShardingAsync(
-        ActorSystem system, SeedOptions options, SqlHistory database, SharedRetention retention, IActorRef singleton, ulong incarnation)
+    private async Task<IActorRef> StartNodeShardingAsync(
+        ActorSystem system, SqlHistory database, SharedRetention retention, IActorRef singleton, ulong incarnation)
     {
         var clock = options.Time;
-        var log = system.Log;
         var archiveSettings = options.Archive with { SharedRetention = () => retention.Current };
-        var nodeHistory = new NodeHistory(system.ActorSelection(LocalNodeRegistry.Path), database, text => log.Warning("{Text}", text));
-        var archiveActor = new SeedActorRefs(system).Archive;
-        var statusTarget = new SeedActorRefs(system).Nodes;
+        var nodeHistory = new NodeHistory(
+            system.ActorSelection(LocalNodeRegistry.Path), database, text => logger.LogWarning("{Text}", text));
+        var archiveActor = system.SelectTopLevelActor(SeedPaths.Archive);
+        var statusTarget = system.SelectTopLevelActor(SeedPaths.Nodes);
         var localRegistry = system.ActorOf(Props.Create(() => new LocalNodeRegistry(archiveActor, nodeHistory)), LocalNodeRegistry.Name);
         var maxBytes = FleetParts.GetMaxPageBytes(system.Settings.Config);
         var random = options.Random;
@@ -182,10 +201,11 @@ internal static class ShardedTopology
             SharedRawRetention = () => retention.Current.Raw,
             MaxArchiveLag = TimeSpan.FromHours(6),
         };
-        var nodeDependencies = new ShardedNodeDependencies(
-            settings, database, localRegistry, samples, clock)
-        { IsPing = r => Ping.GetPeerId(r) is not null };
-        var history = new HistoryReader(database, text => log.Warning("{Text}", text));
+        var nodeDependencies = new ShardedNodeDependencies(settings, localRegistry, samples, clock)
+        {
+            IsPing = r => Ping.GetPeerId(r) is not null,
+        };
+        var history = new HistoryReader(database, text => logger.LogWarning("{Text}", text));
         var sharding = ClusterSharding.Get(system);
         var shardingSettings = ClusterShardingSettings.Create(system);
         return await sharding.StartAsync(

@@ -1,10 +1,11 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web;
 
 /// <summary>Converts failed requests to JSON error responses and logs internal server errors.</summary>
-internal sealed class ErrorMiddleware(Action<string> logWarning)
+internal sealed class ErrorMiddleware(ILogger logger)
 {
     public static Task WriteErrorAsync(HttpContext context, int statusCode, string message)
     {
@@ -38,7 +39,7 @@ internal sealed class ErrorMiddleware(Action<string> logWarning)
             };
             if (statusCode == StatusCodes.Status500InternalServerError)
             {
-                logWarning($"{context.Request.Method} {context.Request.Path} failed: {e}");
+                logger.LogWarning(e, "{Method} {Path} failed", context.Request.Method, context.Request.Path);
             }
 
             context.Response.Headers.ETag = default;

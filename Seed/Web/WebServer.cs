@@ -14,6 +14,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web;
 
@@ -43,7 +44,7 @@ internal sealed class WebServer : IAsyncDisposable
         WebUserStore userStore,
         TimeProvider time,
         StatusPageService? statusPage,
-        Action<string> logWarning)
+        ILogger<WebServer> logger)
     {
         _settings = settings;
         _router = router;
@@ -62,7 +63,7 @@ internal sealed class WebServer : IAsyncDisposable
 
         _app = builder.Build();
         _app.Use(MapHeadToGetAsync);
-        _app.Use(new ErrorMiddleware(logWarning).InvokeAsync);
+        _app.Use(new ErrorMiddleware(logger).InvokeAsync);
         _app.UseForwardedHeaders(CreateForwardedHeadersOptions(settings));
         _app.UsePathBase(settings.BasePath);
         _app.UseRouting();
@@ -92,10 +93,10 @@ internal sealed class WebServer : IAsyncDisposable
         IActorRef router,
         WebUserStore userStore,
         TimeProvider time,
-        StatusPageService? statusPage = null,
-        Action<string>? logWarning = null)
+        StatusPageService? statusPage,
+        ILogger<WebServer> logger)
     {
-        var server = new WebServer(settings, router, userStore, time, statusPage, logWarning ?? (_ => { }));
+        var server = new WebServer(settings, router, userStore, time, statusPage, logger);
         try
         {
             await server._app.StartAsync().ConfigureAwait(false);
@@ -311,13 +312,5 @@ internal sealed class WebServer : IAsyncDisposable
             </body>
             </html>
             """)).SendAsync(context);
-    }
-
-    /// <summary>Leaves shutdown to the application. The default ASP.NET Core lifetime would stop the server on the first Ctrl+C.</summary>
-    private sealed class NoopHostLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -1,17 +1,28 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
 namespace ClusterMonitor.Seed.Web;
 
-/// <summary>Starts the web server in the background and retries while the port is in use or the certificate cannot be read.</summary>
-internal sealed class WebServerStarter : IAsyncDisposable
+/// <summary>
+/// Starts the web server in the background and retries while the port is in use or the certificate cannot be read, so that neither error
+/// stops monitoring.
+/// </summary>
+/// <param name="start">Starts the server, or throws a <see cref="UserError"/> on failure.</param>
+internal sealed class WebServerStarter(
+    Func<Task<WebServer>> start, DataFolder folder, TimeProvider time, TimeSpan retryDelay, ILogger<WebServerStarter> logger)
+    : IHostedService, IAsyncDisposable
 {
     private readonly CancellationTokenSource _shutdown = new();
-    private readonly Task<WebServer?> _startTask;
+    private Task<WebServer?> _startTask = Task.FromResult<WebServer?>(null);
 
-    /// <param name="start">Starts the server, or throws a <see cref="UserError"/> on failure.</param>
-    /// <param name="retryDelay">The delay between attempts.</param>
-    /// <param name="logWarning">Called with the error message whenever it differs from the previous one.</param>
-    public WebServerStarter(
-        Func<Task<WebServer>> start, TimeProvider time, TimeSpan retryDelay, Action<WebServer> onStarted, Action<string> logWarning) =>
-            _startTask = StartWithRetryAsync(start, time, retryDelay, onStarted, logWarning);
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _startTask = StartWithRetryAsync();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Leaves the server running until disposal, because a drained seed must still respond to health probes.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
@@ -24,8 +35,7 @@ internal sealed class WebServerStarter : IAsyncDisposable
         _shutdown.Dispose();
     }
 
-    private async Task<WebServer?> StartWithRetryAsync(
-        Func<Task<WebServer>> start, TimeProvider time, TimeSpan retryDelay, Action<WebServer> onStarted, Action<string> logWarning)
+    private async Task<WebServer?> StartWithRetryAsync()
     {
         var lastError = "";
         while (!_shutdown.IsCancellationRequested)
@@ -33,14 +43,18 @@ internal sealed class WebServerStarter : IAsyncDisposable
             try
             {
                 var server = await start().ConfigureAwait(false);
-                onStarted(server);
+                logger.LogInformation(
+                    "Web UI at {Address}; run `Seed web invite NAME {DataOption}` to get a sign-in link",
+                    server.Address,
+                    folder.CommandLineOption);
                 return server;
             }
             catch (UserError e)
             {
                 if (e.Message != lastError)
                 {
-                    logWarning(lastError = e.Message);
+                    lastError = e.Message;
+                    logger.LogWarning("{Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
                 }
             }
 

@@ -46,8 +46,8 @@ public sealed class LayeringTests
         ("Seed.Web", "Common Storage Storage.Legacy Auth Reports"),
         ("Seed.Api", "Common Metrics Alerts Nodes Fleet Actions"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding"),
-        ("Seed.Startup", "Common Storage Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes Outputs "
-            + "Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup"),
+        ("Seed.Startup", "Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
+            + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
             + "Configuration Web Storage.Backup Startup"),
         ("Tui.Rendering", ""),

@@ -35,6 +35,9 @@ internal sealed class InProcessSeed
         var dependencies = new NodesDependencies(membership, fleet, journal, clock)
         {
             Archive = system.ActorSelection("/user/" + SeedPaths.Archive),
+            Alerts = ActorRefs.Nobody,
+            Checks = ActorRefs.Nobody,
+            ProxyFactory = null,
         };
         var settings = new NodesSettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
         var nodes = system.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);

@@ -21,11 +21,18 @@ internal static class SyntheticFleet
     public static async Task Run(string dataPath, string port, int count)
     {
         var context = ProgramContext.FromCurrentProcess("Benchmarks", TimeProvider.System, new Random(1));
-        var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = port }, HoconObject.Empty);
+        var environment = new Dictionary<string, string>
+        {
+            ["MONITOR_NAME"] = "bench",
+            ["MONITOR_SEED_PORT"] = port,
+            ["MONITOR_SEED_AGENT"] = "off",
+        };
+        var settings = SettingsLoader.Load(environment, HoconObject.Empty);
         var folder = new DataFolder(dataPath);
         folder.Create(folder.SeedDirectory);
         using var log = ProgramLog.ToStandardError(context, settings);
-        var seed = await SeedHost.StartAsync(new SeedOptions(settings, folder, "bench", context.Time, new Random(1)), log);
+        var options = SeedOptions.Load(context, settings, folder) with { Web = null };
+        var seed = await SeedHost.StartAsync(options, log, new SeedHostEvents(OnListening: _ => { }, OnReady: _ => { }));
         var fleet = await seed.System.ActorSelection("/user/" + SeedPaths.Fleet).ResolveOne(TimeSpan.FromSeconds(20));
         var nodes = Enumerable.Range(1, count).Select(n => (Id: $"{n:x32}", Source: new SyntheticSampleSource(n, 120))).ToList();
         foreach (var (n, node) in nodes.Index())

@@ -1,17 +1,12 @@
 namespace ClusterMonitor.Seed.Clustering.Replication;
 
-internal sealed record PeersDependencies(ICanTell Membership, ICanTell Nodes, ICanTell QueryRouter)
+/// <summary>The actors whose state is replicated between seeds that have separate databases.</summary>
+internal sealed record ReplicatedActors(ICanTell Membership, ICanTell Nodes, ICanTell QueryRouter, ICanTell Alerts, ICanTell Checks);
+
+/// <param name="Fleet">The actor that receives <see cref="WarningRaised"/> messages.</param>
+/// <param name="Replicated">Null if the seeds share a database, in which case only certificates and configuration are replicated.</param>
+/// <param name="HasCaKey">Whether this seed holds the private key of the CA.</param>
+internal sealed record PeersDependencies(ICanTell Trust, ICanTell Setup, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey)
 {
-    public ICanTell Alerts { get; init; } = ActorRefs.Nobody;
-    public ICanTell Setup { get; init; } = ActorRefs.Nobody;
-    public ICanTell Checks { get; init; } = ActorRefs.Nobody;
-    public ICanTell Trust { get; init; } = ActorRefs.Nobody;
-
-    /// <summary>The actor that receives <see cref="WarningRaised"/> messages.</summary>
-    public ICanTell Fleet { get; init; } = ActorRefs.Nobody;
-
-    public bool SharesDatabase { get; init; }
-
-    /// <summary>Whether this seed holds the private key of the CA.</summary>
-    public bool HasCaKey { get; init; }
+    public bool SharesDatabase => Replicated is null;
 }

@@ -58,10 +58,10 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
             }
         });
         Receive<ChecksHashReported>(read => _checksHash = read.Hash);
-        ForwardFromPeers<NodesSeen>(dependencies.Membership);
-        ForwardFromPeers<OperatorsSaid>(dependencies.Membership);
+        ForwardFromPeers<NodesSeen>(dependencies.Replicated?.Membership);
+        ForwardFromPeers<OperatorsSaid>(dependencies.Replicated?.Membership);
         ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
-        ForwardFromPeers<AlertsSaid>(dependencies.Alerts);
+        ForwardFromPeers<AlertsSaid>(dependencies.Replicated?.Alerts);
         ForwardFromPeers<KeepRule>(dependencies.Setup);
         ForwardFromPeers<KeepReceiver>(dependencies.Setup);
         ForwardFromPeers<KeepMaintenance>(dependencies.Setup);
@@ -85,13 +85,14 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void ForwardFromPeers<T>(ICanTell target)
+    /// <param name="target">The recipient, or null to drop the messages because the seeds share a database.</param>
+    private void ForwardFromPeers<T>(ICanTell? target)
         where T : IMessage => Receive<T>(message =>
     {
         // Messages that arrive before the handshake can be dropped, because the peer resends its state afterward.
         if (_activePeers.Values.FirstOrDefault(p => p.Actor.Path.Address.Equals(Sender.Path.Address)) is { } peer)
         {
-            target.Tell(new PeerMessage(peer.Name, message), Self);
+            target?.Tell(new PeerMessage(peer.Name, message), Self);
         }
     });
 
@@ -123,7 +124,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         if (!mismatchedPeers.SequenceEqual(_peersWithDifferentChecks))
         {
             _peersWithDifferentChecks = mismatchedPeers;
-            _dependencies.Checks.Tell(new ChecksDiffer(mismatchedPeers), Self);
+            _dependencies.Replicated?.Checks.Tell(new ChecksDiffer(mismatchedPeers), Self);
         }
     }
 
@@ -153,7 +154,7 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         {
             _leaderName = elected.Name;
             _leaderLastSeen = _clock.GetTimestamp();
-            _dependencies.Alerts.Tell(elected, Self);
+            _dependencies.Replicated?.Alerts.Tell(elected, Self);
         }
     }
 
@@ -255,9 +256,9 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
 
     private void NotifySubscribers(object message)
     {
-        _dependencies.Membership.Tell(message, Self);
+        _dependencies.Replicated?.Membership.Tell(message, Self);
         _dependencies.Trust.Tell(message, Self);
-        _dependencies.Alerts.Tell(message, Self);
+        _dependencies.Replicated?.Alerts.Tell(message, Self);
         _dependencies.Setup.Tell(message, Self);
     }
 
@@ -276,8 +277,8 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         var seedList = new SeedsKnown();
         seedList.Others.Add(OtherSeeds.Where(s => s.Name.Length > 0).Select(GetLatestEndpoint));
         seedList.Gone.Add(_removedSeeds);
-        _dependencies.Nodes.Tell(seedList, Self);
-        _dependencies.QueryRouter.Tell(seedList, Self);
+        _dependencies.Replicated?.Nodes.Tell(seedList, Self);
+        _dependencies.Replicated?.QueryRouter.Tell(seedList, Self);
         _dependencies.Setup.Tell(seedList, Self);
     }
 

@@ -5,11 +5,10 @@ using ClusterMonitor.Seed.Nodes;
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
 /// <summary>The dependencies shared by all node actors on a seed.</summary>
-/// <param name="Journal">The journal in the shared database.</param>
 /// <param name="LocalRegistry">The registry of node actors on this seed.</param>
 /// <param name="SampleSender">The actor that sends live samples to the singleton.</param>
 internal sealed record ShardedNodeDependencies(
-    NodesSettings Settings, INodeJournal Journal, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
+    NodesSettings Settings, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
 {
     public SchemaPool Schemas { get; } = new();
 
@@ -25,15 +24,15 @@ internal sealed class ShardedNode : ReceiveActor
 {
     private readonly ShardedNodeDependencies _dependencies;
     private readonly IActorRef _aggregate;
-    private IActorRef _registry = ActorRefs.Nobody;
+
+    /// <summary>The proxy in the singleton, or null until the proxy has sent its first command.</summary>
+    private IActorRef? _registry;
     private bool _isReadable;
 
     public ShardedNode(string nodeId, ShardedNodeDependencies dependencies, HistoryReader history)
     {
         _dependencies = dependencies;
-        var aggregateDependencies = new NodesDependencies(
-            ActorRefs.Nobody, Self, dependencies.Journal, dependencies.Clock)
-        { Checks = Self };
+        var aggregateDependencies = new NodeAggregateDependencies(Fleet: Self, SampleSubscribers: [Self], Checks: Self, dependencies.Clock);
         _aggregate = Context.Watch(Context.ActorOf(
             Props.Create(() => new NodeAggregate(nodeId, dependencies.Settings, aggregateDependencies, history, dependencies.Schemas)),
             "node"));
@@ -51,17 +50,17 @@ internal sealed class ShardedNode : ReceiveActor
         // Every node measures latency continuously. Without batching, these results would dominate the traffic between seeds.
         Receive<ChecksSeen>(
             checkResults =>
-                (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _registry).Tell(checkResults, Self),
+                (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _registry)?.Tell(checkResults, Self),
             _ => Sender.Equals(_aggregate));
         Receive<HistoryReadable>(_ =>
         {
             _isReadable = true;
-            _registry.Tell(new NodeNews { Readable = true }, Self);
+            _registry?.Tell(new NodeNews { Readable = true }, Self);
         });
-        Receive<NodeReady>(ready => _registry.Tell(new NodeNews { Ready = ready.HasWritten }, Self));
-        Receive<NodeFailed>(failed => _registry.Tell(
+        Receive<NodeReady>(ready => _registry?.Tell(new NodeNews { Ready = ready.HasWritten }, Self));
+        Receive<NodeFailed>(failed => _registry?.Tell(
             new NodeNews { Trouble = new NodeTrouble { Writing = failed.IsWriteFailure, Why = failed.Reason } }, Self));
-        Receive<AgentHandshakeCompleted>(handshake => _registry.Tell(
+        Receive<AgentHandshakeCompleted>(handshake => _registry?.Tell(
             new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(handshake.Agent) }, Self));
     }
 

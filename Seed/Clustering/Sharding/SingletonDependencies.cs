@@ -6,17 +6,13 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <summary>Provides the singleton's actors with cluster-wide replacements for local links and node aggregates.</summary>
 /// <param name="ActorFactory">The factory that creates the singleton's child actors.</param>
 /// <param name="Path">The actor path of the singleton.</param>
-/// <param name="Name">The shared name under which agents address all seeds.</param>
 /// <param name="Region">The shard region that routes messages to node actors.</param>
-internal sealed record SingletonDependencies(
-    IActorRefFactory ActorFactory, string Path, string Name, IActorRef Region, ClusterLinkEvidence LinkEvidence)
+internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, IActorRef Region, ClusterLinkEvidence LinkEvidence)
 {
     public const string SampleReceiverName = "samples";
 
-    /// <summary>Gets the wall-clock time at which this seed joined the cluster, in milliseconds.</summary>
-    public required long JoinedAtMs { get; init; }
-
-    public IPeerEvidence Evidence => LinkEvidence;
+    /// <summary>Addresses a child of the singleton that may not have started yet.</summary>
+    public ICanTell SelectActor(string name) => ActorFactory.ActorSelection($"{Path}/{name}");
 
     /// <summary>Requests the removal of an agent from the seed that leads the agent's cluster.</summary>
     public void DownAgent(Address agent)
@@ -28,7 +24,7 @@ internal sealed record SingletonDependencies(
         else
         {
             // The agent's cluster no longer exists because its seed has expired.
-            var membership = ActorFactory.ActorSelection($"{Path}/{SeedPaths.Membership}");
+            var membership = SelectActor(SeedPaths.Membership);
             membership.Tell(new MemberStatusChanged(agent, MemberStatus.Removed, IsSeed: false), ActorRefs.NoSender);
         }
     }

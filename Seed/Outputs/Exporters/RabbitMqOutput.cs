@@ -50,7 +50,7 @@ internal sealed record RabbitMqOutput(
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
 
         // A broker that is low on memory or disk space accepts connections but blocks publishers.
-        session.OnBlocked = reason => run.ReportError($"{Description}: publishing is blocked by the broker: {reason}");
+        session.Blocked += reason => run.ReportError($"{Description}: publishing is blocked by the broker: {reason}");
         await SendTestAsync(session, cancellationToken).ConfigureAwait(false);
         run.ReportSuccess();
         Task[] loops =

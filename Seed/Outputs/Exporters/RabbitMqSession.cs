@@ -40,7 +40,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         connection.ConnectionBlockedAsync += (_, e) =>
         {
             _blockedReason = e.Reason;
-            OnBlocked(e.Reason);
+            Blocked?.Invoke(e.Reason);
             return Task.CompletedTask;
         };
         connection.ConnectionUnblockedAsync += (_, _) =>
@@ -50,8 +50,8 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         };
     }
 
-    /// <summary>Invoked when the broker blocks publishing because it is low on memory or disk space.</summary>
-    public Action<string> OnBlocked { get; set; } = _ => { };
+    /// <summary>Occurs when the broker blocks publishing because it is low on memory or disk space.</summary>
+    public event Action<string>? Blocked;
 
     /// <exception cref="OutputException">The connection was rejected or timed out.</exception>
     public static async Task<RabbitMqSession> OpenAsync(RabbitMqOutput output, SecretRedactor redactor, CancellationToken cancellationToken)

@@ -5,13 +5,15 @@ using ClusterMonitor.Seed.Storage.Legacy;
 using ClusterMonitor.Seed.Web.Endpoints;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Web.StatusPage;
 
 /// <summary>
 /// Serves the public status page from memory. The page is rendered when its content changes and at least once per minute.
 /// </summary>
-internal sealed class StatusPageService : IAsyncDisposable
+internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 {
     private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(2);
@@ -26,11 +28,11 @@ internal sealed class StatusPageService : IAsyncDisposable
 
     private readonly IActorRef _router;
     private readonly TimeProvider _time;
-    private readonly Action<string> _logWarning;
+    private readonly ILogger<StatusPageService> _logger;
     private readonly Lazy<LegacyComponentHistory> _legacyHistory;
     private readonly CancellationTokenSource _shutdown = new();
-    private readonly Task _refreshTask;
     private readonly long _startedAt;
+    private Task _refreshTask = Task.CompletedTask;
     private IReadOnlyDictionary<string, ServicePast> _histories = ImmutableDictionary<string, ServicePast>.Empty;
     private List<string> _warnings = [];
     private List<string> _reportedWarnings = [];
@@ -38,19 +40,18 @@ internal sealed class StatusPageService : IAsyncDisposable
     private (object? Past, StatusIncidents Incidents, string Maintenance) _renderedInputs = (null, StatusIncidents.Empty, "");
     private CachedResponses _responses;
 
-    /// <param name="logWarning">Receives refresh errors and warnings about components that match no node or check.</param>
-    public StatusPageService(StatusPageSettings settings, IActorRef router, DataFolder folder, TimeProvider time, Action<string> logWarning)
+    public StatusPageService(
+        StatusPageSettings settings, IActorRef router, DataFolder folder, TimeProvider time, ILogger<StatusPageService> logger)
     {
         Settings = settings;
         _router = router;
         _time = time;
-        _logWarning = logWarning;
+        _logger = logger;
         _startedAt = time.GetTimestamp();
         _legacyHistory = new Lazy<LegacyComponentHistory>(
             () => LegacyComponentHistory.Read(folder.SeedDirectory), LazyThreadSafetyMode.PublicationOnly);
         Incidents = StatusIncidents.OpenStore(folder);
         _responses = Render(StatusIncidents.Empty);
-        _refreshTask = RunAsync();
     }
 
     public StatusPageSettings Settings { get; }
@@ -86,6 +87,15 @@ internal sealed class StatusPageService : IAsyncDisposable
             return CreateHandler(getResponse)(context);
         };
     }
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _refreshTask = RunAsync();
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Keeps refreshing until disposal, because the web server serves the page until then.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
@@ -138,7 +148,7 @@ internal sealed class StatusPageService : IAsyncDisposable
                 // Keep serving the last rendered page, with its original timestamp, until a refresh succeeds.
                 if (e.Message != lastError)
                 {
-                    _logWarning($"Failed to refresh the status page: {e.Message}");
+                    _logger.LogWarning("Failed to refresh the status page: {Error}", e.Message);
                 }
 
                 lastError = e.Message;
@@ -187,7 +197,11 @@ internal sealed class StatusPageService : IAsyncDisposable
             return;
         }
 
-        _warnings.Except(_reportedWarnings).ToList().ForEach(_logWarning);
+        foreach (var warning in _warnings.Except(_reportedWarnings))
+        {
+            _logger.LogWarning("{Warning}", warning);
+        }
+
         _reportedWarnings = _warnings;
         _router.Tell(new WarningRaised("status-page", string.Join("; ", _reportedWarnings)));
     }

@@ -138,6 +138,9 @@ internal sealed class AlertsTestKit : AkkaTestKit
         {
             Peers = Peers,
             Reports = ReportProbe.Ref,
+            Journal = new JournalHealth(),
+            Actions = nobody,
+            Checks = nobody,
         };
         var settings = new AlertSettings(7)
         {

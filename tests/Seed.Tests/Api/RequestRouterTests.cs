@@ -21,7 +21,14 @@ public sealed class RequestRouterTests : AkkaTestKit
         fleet.Tell(CreateStatusChange("id-b", "b"), ActorRefs.NoSender);
         fleet.Tell(CreateStatusChange("id-s", "seed-1"), ActorRefs.NoSender);
         var dependencies = _dependencies = new RequestRouterDependencies(
-            _nodes.Ref, _membership.Ref, fleet, Identity, "seed-1", TimeProvider.System);
+            _nodes.Ref, _membership.Ref, fleet, Identity, "seed-1", TimeProvider.System)
+        {
+            Alerts = ActorRefs.Nobody,
+            Setup = ActorRefs.Nobody,
+            Reports = ActorRefs.Nobody,
+            Checks = null,
+            History = null,
+        };
         _router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
     }
 

@@ -47,12 +47,13 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     public static async Task<TlsTestSeed> StartAsync(TimeProvider? time = null, TimeSpan? renewalInterval = null)
     {
         var seed = new TlsTestSeed(time ?? TimeProvider.System);
-        await SeedTrust.PrepareAsync(seed.Folder, "north", seed.Time, seed._logs.Enqueue);
+        var logger = new TestLogger<SeedTrust>(seed._logs.Enqueue);
+        await SeedTrust.PrepareAsync(seed.Folder, "north", seed.Time, logger);
         var system = seed.System = seed.Start(FastFailureDetectorConfig.WithFallback(AkkaConfig.ForSeed(LoadSettings(), seed.Folder)));
         Action<object> onLogEvent = e => seed._logs.Enqueue($"{((LogEvent)e).Message}");
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new CallbackActor(onLogEvent))), typeof(LogEvent));
         var recorder = system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Membership);
-        var trust = new SeedTrust(system, seed.Folder, "north", seed.Time, recorder, seed._logs.Enqueue, renewalInterval);
+        var trust = new SeedTrust(system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval);
         system.RegisterOnTermination(trust.Dispose);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Nodes);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Dashboards);

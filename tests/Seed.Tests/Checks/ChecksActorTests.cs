@@ -111,7 +111,10 @@ public sealed class ChecksActorTests : DataFolderTestBase
             (Nodes, Alerts) = (CreateTestProbe(), CreateTestProbe());
             var membership = CreateTestProbe();
             var file = new ChecksFile(Path.Combine(folder, "checks.conf"), _ => null);
-            var dependencies = new ChecksDependencies(membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, TimeProvider.System);
+            var dependencies = new ChecksDependencies(membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, TimeProvider.System)
+        {
+            Peers = null,
+        };
             var settings = new ChecksSettings("seed", 9, "")
             {
                 TickInterval = TimeSpan.FromMilliseconds(20),

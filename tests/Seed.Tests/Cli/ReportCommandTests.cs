@@ -1,4 +1,3 @@
-using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.Notifications;
 
@@ -19,9 +18,10 @@ public sealed class ReportCommandTests : DataFolderTestBase
               zone = Europe/Berlin, report { decimal-comma = on }
             }
             """);
-        var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0" }, HoconObject.Empty);
-        var seed = await SeedHost.StartAsync(
-            new SeedOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(1)),
+        var settings = SettingsLoader.Load(
+            new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0", ["MONITOR_SEED_AGENT"] = "off" }, HoconObject.Empty);
+        var seed = await TestSeed.StartAsync(
+            TestSeed.CreateOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(1)),
             ProgramLog.ToStandardError(TestCli.CreateContext(), settings));
         using var seedLock = SeedLock.TryAcquire(Folder, out _)!;
         seedLock.WriteAddress(seed.Address);

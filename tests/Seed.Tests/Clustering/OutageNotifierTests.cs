@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Startup;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
@@ -68,6 +69,7 @@ public sealed class OutageNotifierTests : DataFolderTestBase
     }
 
     private OutageNotifier CreateNotifier() => new(
-        new SeedOptions(SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", _clock, new Random(1)),
-        _ => { });
+        TestSeed.CreateOptions(
+            SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", _clock, new Random(1)),
+        NullLogger.Instance);
 }

@@ -1,8 +1,10 @@
+using System.Text.RegularExpressions;
 using Akka.Coordination;
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Cli;
 using ClusterMonitor.Seed.Startup;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Clustering;
 
@@ -19,7 +21,7 @@ public sealed partial class ShardedTopologyTests
         await AssertStartFailsAsync("Seed join", "b", (StoreVariable, server.Address));
         Assert.False(Directory.Exists(GetDataFolder("b").CaDirectory));
 
-        await SeedTrust.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, _ => { });
+        await SeedTrust.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, NullLogger.Instance);
         await AssertStartFailsAsync("another cluster", "c", (StoreVariable, server.Address));
         await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
@@ -76,7 +78,8 @@ public sealed partial class ShardedTopologyTests
         var config = Path.Combine(Folder.Path, "b.conf");
         await File.WriteAllTextAsync(config, "monitor.seed { port = 0, agent = off, web.enabled = off }");
         var b = SeedCommand.Build(CreateContext(TextWriter.Null)).RunAsync(["--config", config, "--data", GetDataFolder("b").Path]);
-        await WaitUntilAsync("seed b is running", () => Task.FromResult(GetLog().Contains("Listening on", StringComparison.Ordinal)));
+        var listeningMessage = $"Listening on \\S+, data in {Regex.Escape(GetDataFolder("b").Path)}";
+        await WaitUntilAsync("seed b is running", () => Task.FromResult(Regex.IsMatch(GetLog(), listeningMessage)));
 
         Assert.Contains("database password", await RunAsync(SeedCommand.Build, "a", "cert", "revoke", "b"), StringComparison.Ordinal);
 

@@ -120,12 +120,12 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
         var settings = LoadSettings([("MONITOR_SEED_PORT", "0"), ("MONITOR_SEED_AGENT", "off"), .. environment]);
         var folder = GetDataFolder(name);
         folder.Create(folder.SeedDirectory);
-        var options = new SeedOptions(
-            JoinSeedCommand.ApplySavedSettings(folder, settings), folder, name, TimeProvider.System, new Random(name[0]))
+        var options = TestSeed.CreateOptions(
+            JoinSeedCommand.ApplySavedSettings(folder, settings), folder, name, TimeProvider.System, new Random(name[0])) with
         {
             Seeds = new SeedList(SeedList.Read(folder.SeedListFile)),
         };
-        return SeedHost.StartAsync(options, ProgramLog.ToStandardError(CreateContext(TextWriter.Null), settings));
+        return TestSeed.StartAsync(options, ProgramLog.ToStandardError(CreateContext(TextWriter.Null), settings));
     }
 
     private async Task RunAgentAsync(HostPort seed, CancellationToken stop)

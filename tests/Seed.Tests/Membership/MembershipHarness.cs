@@ -17,7 +17,10 @@ internal sealed class MembershipHarness : AkkaTestKit
         Fleet = CreateTestProbe();
         ICanTell nodes = Nodes.Ref;
         ICanTell fleet = Fleet.Ref;
-        var dependencies = new MembershipDependencies(nodes, fleet, new NullPeerEvidence(), OnDowned, null, TimeProvider.System);
+        var dependencies = new MembershipDependencies(nodes, fleet, new NullPeerEvidence(), OnDowned, null, TimeProvider.System)
+        {
+            Peers = null,
+        };
         var settings = new MembershipSettings("seed-1", 9, AvailabilityTiming.Create(overdueMs, 1_000))
         {
             TickInterval = TimeSpan.FromMilliseconds(50),

@@ -47,7 +47,13 @@ internal sealed class NodeRegistryHarness : IDisposable
         Membership = _kit.CreateTestProbe("membership");
         Fleet = _kit.CreateTestProbe("fleet");
         Agent = _kit.CreateTestProbe("agent");
-        var dependencies = new NodesDependencies(Membership.Ref, Fleet.Ref, OpenHistory(_ => { }), Clock);
+        var dependencies = new NodesDependencies(Membership.Ref, Fleet.Ref, OpenHistory(_ => { }), Clock)
+        {
+            Archive = null,
+            Alerts = ActorRefs.Nobody,
+            Checks = ActorRefs.Nobody,
+            ProxyFactory = null,
+        };
         var settings = Settings;
         Registry = _kit.Sys.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);
     }

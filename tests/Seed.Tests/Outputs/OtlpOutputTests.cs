@@ -177,7 +177,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
         var dependencies = new OutputDependencies(
             _source, eventSources, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), channels)
         {
-            Log = (_, text) => log.Enqueue(text),
+            Logger = new TestLogger<OutputRunner>(log.Enqueue),
         };
         using var stop = new CancellationTokenSource();
         var runner = new OutputRunner(new Output("a", kind), dependencies);

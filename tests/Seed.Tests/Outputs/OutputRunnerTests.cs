@@ -81,7 +81,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
             OutputCheckpoints.CreateStore(_folder),
             new ChannelDependencies(TimeProvider.System, _ => "s3cret"))
         {
-            Log = (_, text) => _log.Enqueue(text),
+            Logger = new TestLogger<OutputRunner>(_log.Enqueue),
             RetryBackoff = new ExponentialBackoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5)),
         };
         return new OutputRunner(new Output("bus", output), dependencies);

@@ -72,7 +72,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
             OutputCheckpoints.CreateStore(_folder),
             s_channelDependencies)
         {
-            Log = (_, text) => _log.Enqueue(text),
+            Logger = new TestLogger<OutputRunner>(_log.Enqueue),
         };
         using var stop = new CancellationTokenSource();
         var running = new OutputRunner(new Output("bus", CreateOutput(broker)), dependencies).RunAsync(stop.Token);

@@ -29,9 +29,9 @@ public sealed class SeedHostTests : DataFolderTestBase
         }
 
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
-        var options = new SeedOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(++_startCount));
+        var options = TestSeed.CreateOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(++_startCount));
         var context = TestCli.CreateContext(error: TextWriter.Synchronized(_log));
-        return await SeedHost.StartAsync(options, ProgramLog.ToStandardError(context, settings));
+        return await TestSeed.StartAsync(options, ProgramLog.ToStandardError(context, settings));
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     {
         var logMessages = new List<string>();
         var started = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var outcome = SeedHost.WaitForStartupAsync(started.Task, new FastTimerProvider(), message =>
+        var logger = new TestLogger<StandaloneTopology>(message =>
         {
             logMessages.Add(message);
             if (logMessages.Count == 5)
@@ -47,6 +47,7 @@ public sealed class SeedHostTests : DataFolderTestBase
                 started.SetResult("the disk is full");
             }
         });
+        var outcome = StandaloneTopology.WaitForStartupAsync(started.Task, new FastTimerProvider(), logger);
         Assert.Equal("the disk is full", await outcome.WaitAsync(Timeout));
         Assert.All(logMessages, message => Assert.StartsWith("Still starting", message, StringComparison.Ordinal));
     }

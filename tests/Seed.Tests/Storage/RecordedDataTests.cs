@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.NodeAgent.Host;
-using ClusterMonitor.NodeAgent.Buffering;
 using ClusterMonitor.NodeAgent.Profile;
 using ClusterMonitor.Seed.Cli;
-using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Tests.Notifications;
 using ClusterMonitor.Tui.Commands;
 
@@ -51,8 +50,8 @@ public sealed partial class RecordedDataTests : IDisposable
                 (await RunAsync(SeedCommand.Build, "check")).Trim());
         }
 
-        var seed = await SeedHost.StartAsync(
-            new SeedOptions(
+        var seed = await TestSeed.StartAsync(
+            TestSeed.CreateOptions(
                 LoadSettings(("MONITOR_SEED_PORT", "0"), ("MONITOR_SEED_AGENT", "off"), ("MONITOR_SEED_STORE", _store)),
                 _data.Seed,
                 "seed-1",

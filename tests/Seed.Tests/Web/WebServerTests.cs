@@ -22,7 +22,14 @@ public sealed class WebServerTests : WebTestKit
         var fleet = Sys.ActorOf(Props.Create(() => new FleetProjection(seedIdentity, membership, TimeProvider.System, null)));
         var identity = new NodeIdentity { Name = NodeName, Labels = { ["role"] = "</script><b>\"" } };
         fleet.Tell(new NodeStatusChanged("id-1", identity, new NodeStanding { State = AvailabilityUp }), ActorRefs.NoSender);
-        var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System);
+        var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System)
+        {
+            Alerts = ActorRefs.Nobody,
+            Setup = ActorRefs.Nobody,
+            Reports = ActorRefs.Nobody,
+            Checks = null,
+            History = null,
+        };
         _router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
     }
 

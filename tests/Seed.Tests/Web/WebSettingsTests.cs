@@ -2,8 +2,10 @@ using System.Net.Security;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Threading.Channels;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Web;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
@@ -193,7 +195,8 @@ public sealed class WebSettingsTests : WebTestKit
         var otherUsers = new WebUserStore(other, TimeProvider.System);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
         await using var first = await StartAsync(settings);
-        await using var second = await WebServer.StartAsync(settings, ActorRefs.Nobody, otherUsers, TimeProvider.System);
+        await using var second = await WebServer.StartAsync(
+            settings, ActorRefs.Nobody, otherUsers, TimeProvider.System, statusPage: null, NullLogger<WebServer>.Instance);
         foreach (var (server, users) in new[] { (first, Users), (second, otherUsers) })
         {
             Invite(users);
@@ -212,18 +215,22 @@ public sealed class WebSettingsTests : WebTestKit
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         var settings = new WebSettings(IPAddress.Loopback, ((IPEndPoint)other.LocalEndpoint).Port, null, []);
-        var (warned, opened) = (new TaskCompletionSource<string>(), new TaskCompletionSource<WebServer>());
+        var messages = Channel.CreateUnbounded<string>();
+        var logger = new TestLogger<WebServerStarter>(message => messages.Writer.TryWrite(message));
         await using var starter = new WebServerStarter(
-            () => StartAsync(settings), TimeProvider.System, TimeSpan.FromMilliseconds(20), opened.SetResult, warned.SetResult);
-        Assert.Contains("monitor.seed.web.port", await warned.Task, StringComparison.Ordinal);
-        Assert.False(opened.Task.IsCompleted);
+            () => StartAsync(settings), Folder, TimeProvider.System, TimeSpan.FromMilliseconds(20), logger);
+        await starter.StartAsync(CancellationToken.None);
+        Assert.Contains("monitor.seed.web.port", await messages.Reader.ReadAsync(), StringComparison.Ordinal);
+        Assert.Equal(0, messages.Reader.Count);
         other.Stop();
-        using var response = await Http.GetAsync(new Uri((await opened.Task).Address, "/look.css"));
+        var address = new Uri($"http://127.0.0.1:{settings.Port}/");
+        Assert.StartsWith($"Web UI at {address};", await messages.Reader.ReadAsync(), StringComparison.Ordinal);
+        using var response = await Http.GetAsync(new Uri(address, "/look.css"));
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
     }
 
     private Task<WebServer> StartAsync(WebSettings settings) =>
-        WebServer.StartAsync(settings, ActorRefs.Nobody, Users, TimeProvider.System);
+        WebServer.StartAsync(settings, ActorRefs.Nobody, Users, TimeProvider.System, statusPage: null, NullLogger<WebServer>.Instance);
 
     private static CertificateRequest CreateCaRequest(string name, ECDsa key)
     {

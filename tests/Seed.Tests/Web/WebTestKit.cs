@@ -46,9 +46,11 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     {
         _statusPage = statusPageSettings is null
             ? null
-            : new StatusPageService(statusPageSettings, router, Folder, _time, StatusPageWarnings.Enqueue);
+            : new StatusPageService(
+                statusPageSettings, router, Folder, _time, new TestLogger<StatusPageService>(StatusPageWarnings.Enqueue));
+        await (_statusPage?.StartAsync(CancellationToken.None) ?? Task.CompletedTask);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address };
-        Server = await WebServer.StartAsync(settings, router, Users, _time, _statusPage, Warnings.Enqueue);
+        Server = await WebServer.StartAsync(settings, router, Users, _time, _statusPage, new TestLogger<WebServer>(Warnings.Enqueue));
     }
 
     protected Uri GetUrl(string path) => new(Server!.Address, path);

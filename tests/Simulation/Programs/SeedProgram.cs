@@ -1,15 +1,16 @@
-using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Hosting.Files;
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Hosting.Settings;
+using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Common;
-using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
-using ClusterMonitor.Seed.Notifications;
-using ClusterMonitor.Seed.Notifications.Delivery;
 using ClusterMonitor.Seed.Startup;
-using ClusterMonitor.Seed.Storage.Journal;
+using Hocon;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterMonitor.Simulation.Programs;
 
@@ -22,6 +23,8 @@ internal sealed class SeedProgram : ILinkEndpoint
     private const long OverdueMs = 2_700;
     private const long DownAfterMs = 20_000;
     private const long PauseMs = 1_700;
+
+    private static readonly MonitorSettings s_defaultSettings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
 
     private readonly Fleet _fleet;
     private readonly Dictionary<Address, Link> _links = [];
@@ -36,44 +39,12 @@ internal sealed class SeedProgram : ILinkEndpoint
         var random = new Random(fleet.Options.RandomSeed ^ StableHash.Compute(_prefix));
         var incarnation = (ulong)random.NextInt64(1, long.MaxValue);
         var identity = new SeedIdentity(Host, Address.ToString(), "simulated", Process.GetUtcNow().ToUnixTimeMilliseconds(), incarnation);
-        var (toNodes, toMembership, toChecks, clock) = (SelectActor(SeedPaths.Nodes), SelectActor(SeedPaths.Membership),
-            SelectActor(SeedPaths.Checks), Process);
-        var projection = StartActor(SeedPaths.Fleet, Props.Create(() => new FleetProjection(identity, toMembership, clock, null)));
-        var alerts = StartAlerts(incarnation, projection, random);
-        var evidence = new LinkEvidence(_links);
-        var cluster = Cluster;
-        var dependencies = new MembershipDependencies(
-            toNodes,
-            new Broadcast(projection, new Broadcast(alerts, toChecks)),
-            evidence,
-            cluster.Down,
-            Props.Create(() => new FakeClusterListener(cluster)),
-            clock);
-        var settings = new MembershipSettings(
-            Host, incarnation, AvailabilityTiming.Create(fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs))
-        {
-            Persistence = new() { EventsPerSnapshot = 20 },
-        };
-        var nodesDependencies = new NodesDependencies(
-            toMembership, projection, new UnsupportedNodeJournal(), clock)
-        { Alerts = alerts, Checks = toChecks };
-
-        // The snapshot interval is short so that every run exercises snapshots.
-        var nodesSettings = new NodesSettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 };
-        Nodes = StartActor(SeedPaths.Nodes, Props.Create(() => new NodeRegistry(nodesSettings, nodesDependencies)));
-        Action<string?> onWriteStatusChanged = _ => { };
-        _membership = StartActor(
-            SeedPaths.Membership, Props.Create(() => new MembershipActor(settings, dependencies, onWriteStatusChanged)));
-        var checksDependencies = new ChecksDependencies(
-            toMembership,
-            toNodes,
-            alerts,
-            projection,
-            new ChecksFile(Path.Combine(AppContext.BaseDirectory, "checks.conf"), _ => null),
-            clock);
-        var checksSettings = new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } };
-        StartActor(SeedPaths.Checks, Props.Create(() => new ChecksActor(checksSettings, checksDependencies)));
-        StartActor("onlooker", Props.Create(() => new DashboardObserver(fleet, generation, projection)));
+        var actors = new MonitoringScope(CreateServices(incarnation, random), CreateContext(identity));
+        actors.StartCoreActors();
+        Nodes = actors.Nodes;
+        _membership = actors.Membership;
+        var projection = actors.Fleet;
+        StartActor(Props.Create(() => new DashboardObserver(fleet, generation, projection)), "onlooker");
         fleet.Time.Every(TimeSpan.FromSeconds(1), () =>
         {
             Process.Run(() => Cluster.Tick());
@@ -109,27 +80,56 @@ internal sealed class SeedProgram : ILinkEndpoint
         _membership.Tell(new LinkStateChanged(address, isOpen, reason), ActorRefs.NoSender);
     }
 
-    private IActorRef StartAlerts(ulong incarnation, IActorRef projection, Random random)
+    /// <summary>Uses the production registrations and replaces only the settings and the services that access files.</summary>
+    private ServiceProvider CreateServices(ulong incarnation, Random random)
     {
-        var queue = new NotificationQueue(RetryPolicy.Default);
-        var senderDependencies = new NotificationSenderDependencies(
-            SelectActor(SeedPaths.Alerts), new ChannelDependencies(Process, _ => null), new Random(random.Next()));
-        var notificationSender = StartActor(SeedPaths.Notifications, Props.Create(() => new NotificationSender(queue, senderDependencies)));
-        var dependencies = new AlertDependencies(
-            SelectActor(SeedPaths.Membership),
-            SelectActor(SeedPaths.Nodes),
-            projection,
-            notificationSender,
-            null,
-            new FakeRulesFile(_fleet.NotificationChannel),
-            () => double.NaN,
-            Process);
-        var settings = new AlertSettings(incarnation);
-        var pendingEvents = new PendingEvents(settings.Persistence.MaxPendingEvents);
-        return StartActor(SeedPaths.Alerts, Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents)));
+        var options = new SeedOptions(s_defaultSettings, new DataFolder(AppContext.BaseDirectory), Host, Process, random)
+        {
+            GetEnvironmentVariable = _ => null,
+            GetDiskUsage = () => double.NaN,
+            Seeds = new SeedList(SeedRoster.Empty),
+            Outputs = [],
+            Web = null,
+            StatusPage = null,
+        };
+        var timing = AvailabilityTiming.Create(_fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs);
+
+        // The snapshot intervals are short so that every run exercises snapshots.
+        return new ServiceCollection()
+            .AddSingleton(options)
+            .AddMonitoring()
+            .AddSingleton(new NodesSettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
+            .AddSingleton(new MembershipSettings(Host, incarnation, timing) { Persistence = new() { EventsPerSnapshot = 20 } })
+            .AddSingleton(new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } })
+            .AddSingleton(new ChecksFile(Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable))
+            .AddSingleton<IRulesFile>(new FakeRulesFile(_fleet.NotificationChannel))
+            .AddSingleton<INodeJournal>(new UnsupportedNodeJournal())
+            .BuildServiceProvider();
     }
 
-    private IActorRef StartActor(string name, Props props) => _fleet.System.StartActor(Process, props, _prefix + name);
+    private MonitoringContext CreateContext(SeedIdentity identity)
+    {
+        var cluster = Cluster;
+        return new MonitoringContext
+        {
+            Identity = identity,
+            StartActor = StartActor,
+            SelectActor = SelectActor,
+            History = null,
+            Evidence = new LinkEvidence(_links),
+            DownAgent = cluster.Down,
+            ClusterListener = Props.Create(() => new FakeClusterListener(cluster)),
+            GetClusterMembers = null,
+            CreateNodeProxyFactory = null,
+            Archive = null,
+            Peers = null,
+            RequiresLeaderElection = false,
+            SharedDatabaseSinceMs = null,
+            CreateOutputCheckpointStore = () => throw new NotSupportedException("outputs are not simulated"),
+        };
+    }
+
+    private IActorRef StartActor(Props props, string name) => _fleet.System.StartActor(Process, props, _prefix + name);
 
     private ActorSelection SelectActor(string name) => _fleet.System.Actors.ActorSelection($"/user/{_prefix}{name}");
 

@@ -1,0 +1,110 @@
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Prepares the data directory and runs the actor system in the configured topology.</summary>
+/// <param name="services">Resolves the actor system, which can only be created after the certificates exist.</param>
+internal sealed class ActorSystemService(
+    SeedOptions options, ISeedTopology topology, IServiceProvider services, ILogger<ActorSystemService> logger) : IHostedService
+{
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+
+    private (HostPort Address, IActorRef RequestRouter)? _started;
+
+    public HostPort Address => Started.Address;
+
+    public IActorRef RequestRouter => Started.RequestRouter;
+
+    /// <summary>Gets the path of the backup saved at shutdown because the database was deleted, or null if there is none.</summary>
+    public string? EmergencyBackupPath { get; private set; }
+
+    private (HostPort Address, IActorRef RequestRouter) Started =>
+        _started ?? throw new InvalidOperationException("The actor system has not been started.");
+
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Task.Run(() => new StoreGuard(options.Settings, options.Folder, options.Time).Validate(options.Name), cancellationToken)
+                .ConfigureAwait(false);
+            var reserve = new DiskReserve(options.Folder.SeedDirectory);
+            reserve.Refill();
+            reserve.ReleaseIfNeeded();
+            await SeedTrust.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
+            await StartActorsAsync(services.GetRequiredService<ActorSystem>()).ConfigureAwait(false);
+        }
+        catch (UserError e)
+        {
+            await topology.OnStartupFailedAsync(e).ConfigureAwait(false);
+            throw;
+        }
+
+        _ = PersistSeedListAsync();
+    }
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        var system = services.GetRequiredService<ActorSystem>();
+        try
+        {
+            await system.SelectTopLevelActor(topology.MembershipActorName).Ask<Done>(new SeedStopping(), StopTimeout).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is AskTimeoutException or ArgumentException)
+        {
+            // The journal is not writable, so up to 5 s of the seed's recorded uptime is lost.
+            logger.LogWarning("Failed to record the seed stop time: {Reason}", e.Message);
+        }
+
+        EmergencyBackupPath = await topology.StopAsync(system).ConfigureAwait(false);
+    }
+
+    private async Task StartActorsAsync(ActorSystem system)
+    {
+        try
+        {
+            // Creating this service installs link authorization, which must precede all application actors.
+            services.GetRequiredService<SeedTrust>();
+            var self = Cluster.Get(system).SelfAddress;
+            var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
+            _started = (address, await topology.StartAsync(system, address).ConfigureAwait(false));
+        }
+        catch
+        {
+            await system.Terminate().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Saves the seed list on every change, for use by the next start and by local dashboards. Nothing is written for a single seed.
+    /// </summary>
+    private async Task PersistSeedListAsync()
+    {
+        while (true)
+        {
+            var changed = options.Seeds.Changed;
+            var roster = options.Seeds.Current;
+            if (roster.Seeds.Length > 1 || roster.Removed.Length > 0)
+            {
+                try
+                {
+                    SeedList.Write(options.Folder.SeedListFile, roster, FileModes.OwnerFile);
+                    SeedList.Write(options.Folder.DashboardSeedListFile, roster, FileModes.GroupFile);
+                }
+                catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+                {
+                    logger.LogInformation("Failed to save the seed list: {Reason}", e.Message);
+                }
+            }
+
+            await changed.ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Provides the topology-specific dependencies of the actors in <see cref="MonitoringServices"/>.</summary>
+internal sealed record MonitoringContext
+{
+    public required SeedIdentity Identity { get; init; }
+
+    /// <summary>Starts an actor under a name from <see cref="SeedPaths"/>.</summary>
+    public required Func<Props, string, IActorRef> StartActor { get; init; }
+
+    /// <summary>Addresses an actor by name before it has started, which breaks dependency cycles between actors.</summary>
+    public required Func<string, ICanTell> SelectActor { get; init; }
+
+    /// <summary>The history of all nodes, or null in the simulation, which cannot run queries on background threads.</summary>
+    public required INodeHistory? History { get; init; }
+
+    public required IPeerEvidence Evidence { get; init; }
+
+    /// <summary>Removes an agent from its cluster.</summary>
+    public required Action<Address> DownAgent { get; init; }
+
+    /// <summary>The props of the actor that reports cluster events, or null if each seed forwards its own events.</summary>
+    public required Props? ClusterListener { get; init; }
+
+    /// <summary>Lists the cluster members of all seeds, or null if all members are connected to this seed.</summary>
+    public required Func<IEnumerable<ClusterMember>>? GetClusterMembers { get; init; }
+
+    /// <summary>Creates the factory of proxies for nodes that run on other seeds, or null if all nodes run locally.</summary>
+    public required Func<SampleConsumers, Func<string, Props>>? CreateNodeProxyFactory { get; init; }
+
+    /// <summary>The actor that compacts history, or null if it does not run beside the node registry.</summary>
+    public required ICanTell? Archive { get; init; }
+
+    /// <summary>The actor that replicates state to other seeds, or null if state is not replicated.</summary>
+    public required ICanTell? Peers { get; init; }
+
+    /// <summary>Whether other seeds evaluate the same alerts, so that one of them must be elected to send notifications.</summary>
+    public required bool RequiresLeaderElection { get; init; }
+
+    /// <summary>
+    /// The time at which this seed joined a shared database, in Unix milliseconds, or null if the database is not shared.
+    /// </summary>
+    public required long? SharedDatabaseSinceMs { get; init; }
+
+    public required Func<IDocumentStore<OutputCheckpoints>> CreateOutputCheckpointStore { get; init; }
+}

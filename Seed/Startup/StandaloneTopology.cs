@@ -1,0 +1,188 @@
+using System.Data.Common;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Clustering.Replication;
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Runs a seed that has its own database and all monitoring actors. Any other seeds are independent replicas.</summary>
+internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider services, ILogger<StandaloneTopology> logger)
+    : ISeedTopology, IDisposable
+{
+    private static readonly TimeSpan ProgressLogInterval = TimeSpan.FromSeconds(10);
+
+    private MonitoringScope? _monitoring;
+
+    /// <summary>Saves a backup if the SQLite file is deleted. Null if the database is PostgreSQL.</summary>
+    private DeletedDatabaseRecovery? _databaseRecovery;
+
+    public string MembershipActorName => SeedPaths.Membership;
+
+    public bool AgentsReportToEverySeed => true;
+
+    public Config CreateAkkaConfig() => AkkaConfig.ForSeed(options.Settings, options.Folder);
+
+    public async Task<IActorRef> StartAsync(ActorSystem system, HostPort address)
+    {
+        var cluster = Cluster.Get(system);
+        cluster.Join(cluster.SelfAddress);
+        var history = services.GetRequiredService<SqlHistory>();
+        using var schemaLock = ClaimDatabase(history.Database);
+        var monitoring = StartActors(system, options.CreateIdentity(options.Name, address), history);
+        var startupError = await WaitForStartupAsync(monitoring.Journal.FirstReport, options.Time, logger).ConfigureAwait(false);
+
+        // A full disk is not fatal if the journal is readable, because the seed can still evaluate and send alerts.
+        if (startupError is not null && !(startupError == DatabaseErrors.DiskFull && IsReadable(history.Database)))
+        {
+            var hint = startupError == DatabaseErrors.ConcurrentWriter ? "; to share it, set monitor.seed.store on every seed" : "";
+            throw new UserError($"cannot open journal {DescribeLocation(history.Database)}: {startupError}{hint}");
+        }
+
+        _databaseRecovery = history.Database.FilePath is { } file ? StartDatabaseWatcher(system, monitoring.Fleet, file) : null;
+        return monitoring.RequestRouter;
+    }
+
+    /// <summary>Sends no outage notification, because only seeds that share a database report its outages.</summary>
+    public Task OnStartupFailedAsync(UserError error) => Task.CompletedTask;
+
+    public async Task<string?> StopAsync(ActorSystem system)
+    {
+        await ProgramShutdown.Get(system).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
+        using var database = _databaseRecovery;
+        if (database is { IsDeletedOrMoved: false } && database.Checkpoint() is { } error)
+        {
+            logger.LogWarning(
+                "Failed to checkpoint the database; copy {File}-wal together with the database to include the latest data: {Error}",
+                database.FilePath,
+                error);
+        }
+
+        return database?.SaveBackupIfDeleted();
+    }
+
+    public void Dispose() => _monitoring?.Dispose();
+
+    /// <summary>
+    /// Waits for startup and logs progress periodically. There is no timeout because replaying a large journal can take minutes on a busy
+    /// host.
+    /// </summary>
+    internal static async Task<string?> WaitForStartupAsync(Task<string?> started, TimeProvider time, ILogger logger)
+    {
+        var startTimestamp = time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await started.WaitAsync(ProgressLogInterval, time).ConfigureAwait(false);
+            }
+            catch (TimeoutException)
+            {
+                logger.LogInformation(
+                    "Still starting: loading nodes from the journal ({Seconds:0}s elapsed)",
+                    time.GetElapsedTime(startTimestamp).TotalSeconds);
+            }
+        }
+    }
+
+    private MonitoringScope StartActors(ActorSystem system, SeedIdentity identity, SqlHistory history)
+    {
+        var configHandler = services.GetActor(SeedPaths.Setup);
+        var monitoring = _monitoring = new MonitoringScope(services, new MonitoringContext
+        {
+            Identity = identity,
+            StartActor = system.ActorOf,
+            SelectActor = system.SelectTopLevelActor,
+            History = new NodeHistory(system.SelectTopLevelActor(SeedPaths.Nodes), history, text => logger.LogWarning("{Text}", text)),
+            Evidence = new LinkEvidence(system),
+            DownAgent = agent => AgentClusters.Get(system).Down(agent),
+            ClusterListener = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)),
+            GetClusterMembers = null,
+            CreateNodeProxyFactory = null,
+            Archive = system.SelectTopLevelActor(SeedPaths.Archive),
+            Peers = system.SelectTopLevelActor(SeedPaths.Peers),
+            RequiresLeaderElection = options.Seeds.Current.Seeds.Any(s => s.Name != options.Name),
+            SharedDatabaseSinceMs = null,
+            CreateOutputCheckpointStore = () => OutputCheckpoints.CreateStore(options.Folder),
+        });
+        monitoring.Start();
+        var outputs = monitoring.Outputs;
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceStop, "outputs", async () =>
+        {
+            await outputs.StopAsync().ConfigureAwait(false);
+            return Done.Instance;
+        });
+
+        var archiveSettings = options.Archive;
+        var clock = options.Time;
+        var nodes = monitoring.Nodes;
+        var fleet = monitoring.Fleet;
+        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, nodes, fleet, history, clock)), SeedPaths.Archive);
+
+        var seeds = options.Seeds;
+        var replicated = new ReplicatedActors(monitoring.Membership, nodes, monitoring.RequestRouter, monitoring.Alerts, monitoring.Checks);
+        var peers = new PeersDependencies(
+            services.GetRequiredService<SeedTrust>(), configHandler, fleet, replicated, options.Folder.HasCaKey);
+        system.ActorOf(Props.Create(() => new SeedPeers(identity, seeds, peers, clock)), SeedPaths.Peers);
+        return monitoring;
+    }
+
+    /// <summary>Detects deletion of the database file while the seed is running.</summary>
+    private DeletedDatabaseRecovery StartDatabaseWatcher(ActorSystem system, IActorRef fleet, string file)
+    {
+        var database = new DeletedDatabaseRecovery(options.Folder, file, options.Time);
+        var folder = options.Folder;
+        system.ActorOf(Props.Create(() => new DatabaseWatch(database, folder, fleet, DatabaseWatch.PollInterval)), "database");
+        return database;
+    }
+
+    private static bool IsReadable(HistoryDatabase database)
+    {
+        try
+        {
+            return database.HasJournal();
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+    }
+
+    private static string DescribeLocation(HistoryDatabase database) => database.FilePath ?? "on the PostgreSQL server";
+
+    /// <summary>
+    /// Claims the database for this seed. Files that are corrupt, are not databases, or belong to a newer version or another application
+    /// are left unmodified.
+    /// </summary>
+    /// <returns>The result of <see cref="HistoryDatabase.AcquireSchemaLock"/>.</returns>
+    private IDisposable? ClaimDatabase(HistoryDatabase database)
+    {
+        try
+        {
+            database.ValidateAndInitialize(text => logger.LogInformation("{Text}", text));
+            return database.IsSqlite || !new SeedTable(database).IsInUse()
+                ? database.AcquireSchemaLock()
+                : throw new UserError(
+                    "this PostgreSQL database is shared by other seeds; to join them, set monitor.seed.store "
+                        + "instead of monitor.seed.storage");
+        }
+        catch (Exception e) when (e is InvalidDataException
+            or SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_NOTADB or SQLitePCL.raw.SQLITE_CORRUPT })
+        {
+            throw new UserError($"cannot open journal {DescribeLocation(database)}: {DatabaseErrors.Describe(e)}", e);
+        }
+        catch (DbException)
+        {
+            // The membership journal is opened next and reports the same error.
+            return null;
+        }
+    }
+}

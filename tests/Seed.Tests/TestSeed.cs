@@ -1,0 +1,23 @@
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Startup;
+
+namespace ClusterMonitor.Seed.Tests;
+
+internal static class TestSeed
+{
+    public static SeedHostEvents IgnoreEvents { get; } = new(OnListening: _ => { }, OnReady: _ => { });
+
+    /// <summary>Creates options for a seed that has no web server or outputs and does not depend on the host's environment.</summary>
+    public static SeedOptions CreateOptions(MonitorSettings settings, DataFolder folder, string name, TimeProvider time, Random random) =>
+        new(settings, folder, name, time, random)
+        {
+            GetEnvironmentVariable = _ => null,
+            GetDiskUsage = () => double.NaN,
+            Seeds = new SeedList(SeedRoster.Empty),
+            Outputs = [],
+            Web = null,
+            StatusPage = null,
+        };
+
+    public static Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log) => SeedHost.StartAsync(options, log, IgnoreEvents);
+}
