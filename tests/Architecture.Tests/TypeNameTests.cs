@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Architecture.Tests;
 
-/// <summary>Verifies that top-level type names are unique across the product. The terminology is defined in docs/ARCHITECTURE.md.</summary>
+/// <summary>Verifies that top-level type names are unique across the product. The glossary is in CONTRIBUTING.md.</summary>
 public sealed class TypeNameTests
 {
     // Nested types are excluded because their names are qualified by the containing type.
