@@ -9,7 +9,7 @@ internal sealed class ProcessQueryHandler : ReceiveActor
     /// <summary>The request timeout, which allows the agent to take two samples 500 ms apart on the first request.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
-    public ProcessQueryHandler(IActorRef nodes, INodeHistory? history) => Receive<ProcessesQuery>(query =>
+    public ProcessQueryHandler(IActorRef nodes, INodeHistory history) => Receive<ProcessesQuery>(query =>
     {
         var response = query.TimeMs == 0 ? QueryAgentAsync(nodes, query.Node) : QueryHistoryAsync(history, query);
         response.PipeTo(Sender, Self, failure: e => new QueryRefused { Text = $"failed to read processes: {e.Message}" });
@@ -28,14 +28,12 @@ internal sealed class ProcessQueryHandler : ReceiveActor
         }
     }
 
-    private static async Task<IMessage> QueryHistoryAsync(INodeHistory? history, ProcessesQuery query)
+    private static async Task<IMessage> QueryHistoryAsync(INodeHistory history, ProcessesQuery query)
     {
-        var results = history is null
-            ? null
-            : await history.ReadManyAsync(
-                [query.Node], query.TimeMs - InstantReader.MaxSampleAgeMs, query.TimeMs + 1,
-                reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
-        return results?.Values.FirstOrDefault() as IMessage
+        var results = await history.ReadManyAsync(
+            [query.Node], query.TimeMs - InstantReader.MaxSampleAgeMs, query.TimeMs + 1,
+            reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
+        return results.Values.FirstOrDefault() as IMessage
             ?? new QueryRefused { Text = "no process data is stored for the requested time" };
     }
 }

@@ -13,8 +13,8 @@ internal sealed record RequestRouterDependencies(
     string LocalNodeName,
     TimeProvider Clock)
 {
-    /// <summary>The history of all nodes, used for streaming and multi-node queries. Null in tests that do not need history.</summary>
-    public required INodeHistory? History { get; init; }
+    /// <summary>The history of all nodes, used for streaming and multi-node queries.</summary>
+    public required INodeHistory History { get; init; }
 
     public required IActorRef Alerts { get; init; }
 
@@ -23,8 +23,7 @@ internal sealed record RequestRouterDependencies(
 
     public required ICanTell Reports { get; init; }
 
-    /// <summary>The checks actor. Null in tests that do not need checks.</summary>
-    public required ICanTell? Checks { get; init; }
+    public required ICanTell Checks { get; init; }
 }
 
 /// <summary>Receives all requests defined in dashboard.proto, resolves the target node, and forwards each request to its handler.</summary>
@@ -85,20 +84,17 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Route<MaintenanceQuery>(dependencies.Alerts);
         Route<TestReceiver>(dependencies.Setup);
         Route<MakeToken>(dependencies.Setup);
-        if (history is not null && dependencies.Checks is { } checks)
-        {
-            var seed = dependencies.Seed;
-            var clock = dependencies.Clock;
-            var historyQueries = Context.ActorOf(
-                Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
-            RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
-            Route<FleetAtQuery>(historyQueries);
-            Route<TopQuery>(historyQueries);
-            Route<ReplayQuery>(historyQueries);
-            Route<HistoryNext>(historyQueries);
-            Route<HistoryStop>(historyQueries);
-        }
-
+        var checks = dependencies.Checks;
+        var seed = dependencies.Seed;
+        var clock = dependencies.Clock;
+        var historyQueries = Context.ActorOf(
+            Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
+        RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
+        Route<FleetAtQuery>(historyQueries);
+        Route<TopQuery>(historyQueries);
+        Route<ReplayQuery>(historyQueries);
+        Route<HistoryNext>(historyQueries);
+        Route<HistoryStop>(historyQueries);
         Receive<GetConnectedPeers>(_ => HandleGetConnectedPeers());
         Receive<ReadyQuery>(dependencies.Nodes.Forward);
         Receive<DisassociatedEvent>(e =>
@@ -125,17 +121,10 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void Route<T>(ICanTell? target) => Receive<T>(request =>
+    private void Route<T>(ICanTell target) => Receive<T>(request =>
     {
         RecordViewerActivity();
-        if (target is null)
-        {
-            Sender.Tell(new QueryRefused { Text = "checks are not available on this seed" });
-        }
-        else
-        {
-            target.Tell(RequestLimits.Truncate(request!), Sender);
-        }
+        target.Tell(RequestLimits.Truncate(request!), Sender);
     });
 
     /// <summary>Routes node-specific requests through the fleet actor, which resolves node names to IDs.</summary>
@@ -184,13 +173,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private void HandleAllEventsQuery(EventsQuery query)
     {
         RecordViewerActivity();
-        if (_dependencies.Checks is not { } checksActor)
-        {
-            _dependencies.Membership.Forward(query);
-            return;
-        }
-
-        QueryAllEventsAsync(query, _dependencies.Membership, checksActor).PipeTo(
+        QueryAllEventsAsync(query, _dependencies.Membership, _dependencies.Checks).PipeTo(
             Sender, Self, failure: e => new QueryRefused { Text = $"failed to read events: {e.Message}" });
 
         static async Task<object> QueryAllEventsAsync(EventsQuery query, ICanTell membership, ICanTell checks)

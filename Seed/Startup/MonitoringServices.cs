@@ -185,7 +185,7 @@ internal static class MonitoringServices
             {
                 Alerts = provider.GetActor(SeedPaths.Alerts),
                 Checks = provider.GetActor(SeedPaths.Checks),
-                History = context.History,
+                History = context.History ?? throw new InvalidOperationException("The request router requires the node history."),
                 Setup = provider.GetActor(SeedPaths.Setup),
                 Reports = provider.GetActor(SeedPaths.Reports),
             };

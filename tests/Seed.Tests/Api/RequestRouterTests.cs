@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Tests.Reports;
 
 namespace ClusterMonitor.Seed.Tests.Api;
 
@@ -26,8 +27,8 @@ public sealed class RequestRouterTests : AkkaTestKit
             Alerts = ActorRefs.Nobody,
             Setup = ActorRefs.Nobody,
             Reports = ActorRefs.Nobody,
-            Checks = null,
-            History = null,
+            Checks = Sys.ActorOf(Props.Create(() => new FakeChecksActor())),
+            History = new EmptyNodeHistory(),
         };
         _router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
     }
@@ -106,8 +107,10 @@ public sealed class RequestRouterTests : AkkaTestKit
     public void Forwards_an_events_query_without_a_node_to_membership()
     {
         _router.Tell(new EventsQuery { ToMs = 5 }, TestActor);
-        _membership.ExpectMsg<EventsQuery>();
-        Assert.Equal(TestActor, _membership.LastSender);
+        Assert.Equal(5, _membership.ExpectMsg<EventsQuery>().ToMs);
+        var response = new EventsAnswer();
+        _membership.Reply(response);
+        Assert.Same(response, ExpectMsg<EventsAnswer>());
     }
 
     [Fact]

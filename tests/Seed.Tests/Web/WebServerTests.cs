@@ -3,6 +3,8 @@ using System.Net.Http.Json;
 using System.Net.WebSockets;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Tests.Api;
+using ClusterMonitor.Seed.Tests.Reports;
 using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Tests.Web;
@@ -27,8 +29,8 @@ public sealed class WebServerTests : WebTestKit
             Alerts = ActorRefs.Nobody,
             Setup = ActorRefs.Nobody,
             Reports = ActorRefs.Nobody,
-            Checks = null,
-            History = null,
+            Checks = Sys.ActorOf(Props.Create(() => new FakeChecksActor())),
+            History = new EmptyNodeHistory(),
         };
         _router = Sys.ActorOf(Props.Create(() => new RequestRouter(dependencies)));
     }
