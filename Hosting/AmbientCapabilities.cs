@@ -13,8 +13,8 @@ public static class AmbientCapabilities
     private const nuint CapNetRaw = 13;
 
     /// <summary>
-    /// Removes CAP_NET_RAW from the ambient set of the calling thread, which can still use it. Capabilities are per thread, so call this
-    /// directly before starting a process, with no <c>await</c> in between.
+    /// Removes CAP_NET_RAW from the ambient set of the calling thread. The thread itself keeps the capability. Capabilities are per thread,
+    /// so call this method immediately before starting a process, with no <c>await</c> in between.
     /// </summary>
     public static void DropNetRaw()
     {

@@ -9,7 +9,7 @@ public static class MonitorSystem
     /// <summary>Starts an actor system.</summary>
     /// <param name="config">The configuration created by <see cref="AkkaConfig"/>.</param>
     /// <param name="log">The destination for actor and Akka log events, or null to discard them.</param>
-    /// <param name="links">The links of another actor system in this process to share, or null to create new ones.</param>
+    /// <param name="links">The links to share with another actor system in this process, or null to create new links.</param>
     /// <exception cref="UserError">The address is not available, or the certificate cannot be read.</exception>
     public static ActorSystem Start(Config config, ProgramLog? log, PeerLinks? links = null)
     {

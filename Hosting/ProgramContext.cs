@@ -24,7 +24,7 @@ public sealed record ProgramContext(
     /// <summary>Gets a token that requests a graceful shutdown, equivalent to a termination signal.</summary>
     public CancellationToken StopToken { get; init; }
 
-    /// <summary>Gets the callback that is invoked after the program has loaded its settings and started working.</summary>
+    /// <summary>Gets the callback that is invoked after the program has loaded its settings and is running.</summary>
     public Action OnReady { get; init; } = () => { };
 
     /// <summary>Gets the program version, as printed by <c>--version</c>.</summary>

@@ -7,8 +7,8 @@ namespace ClusterMonitor.Hosting;
 public sealed class ProgramShutdown : IExtension
 {
     /// <summary>
-    /// The configuration that lets the first shutdown phase wait almost indefinitely, and makes <c>ActorSystem.Terminate</c> bypass
-    /// coordinated shutdown.
+    /// The Akka configuration for shutdown. It effectively disables the timeout of the first shutdown phase and makes
+    /// <c>ActorSystem.Terminate</c> bypass coordinated shutdown.
     /// </summary>
     public static readonly Config Config = ConfigurationFactory.ParseString("""
         akka.coordinated-shutdown {
@@ -27,7 +27,7 @@ public sealed class ProgramShutdown : IExtension
     /// <summary>Gets the shutdown reason given by the program or by Akka, or null if the system is still running.</summary>
     public CoordinatedShutdown.Reason? Reason => _reason ?? CoordinatedShutdown.Get(_system).ShutdownReason;
 
-    /// <summary>Gets a token that is canceled when Akka initiates a shutdown, after which the program must terminate the system.</summary>
+    /// <summary>Gets a token that is canceled when Akka initiates a shutdown. The program must then terminate the actor system.</summary>
     public CancellationToken ShutdownStarted => _shutdownStarted.Token;
 
     public static ProgramShutdown Get(ActorSystem system) => new Provider().Apply(system);

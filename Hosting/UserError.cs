@@ -5,7 +5,7 @@ namespace ClusterMonitor.Hosting;
 public class UserError(string message, Exception? innerException = null) : Exception(message, innerException)
 {
     /// <summary>
-    /// Gets the exit code. The default is 1. Code 2 indicates an invalid command line or setting, for which retrying cannot succeed.
+    /// Gets the exit code. The default is 1. Exit code 2 indicates an invalid command line or setting and should not be retried.
     /// </summary>
     public int ExitCode { get; init; } = ExitCodes.Failure;
 }

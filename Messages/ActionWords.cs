@@ -3,11 +3,14 @@ namespace ClusterMonitor.Messages;
 /// <summary>Formats node actions for display.</summary>
 public static class ActionWords
 {
-    /// <summary>Formats an action with its user and reason, for example "ann restarted nginx.service on web-3: active (running)".</summary>
+    /// <summary>
+    /// Formats an action, including the user who requested it and the reason, for example "ann restarted nginx.service on web-3: active
+    /// (running)".
+    /// </summary>
     public static string Sentence(MachineAction action) =>
         $"{action.Word.Who} {Say(action)}{(action.Word.Why.Length > 0 ? $" ({action.Word.Why})" : "")}";
 
-    /// <summary>Formats an action without its user, for example "restarted nginx.service on web-3: active (running)".</summary>
+    /// <summary>Formats an action without the user name, for example "restarted nginx.service on web-3: active (running)".</summary>
     public static string Say(MachineAction action)
     {
         var (infinitive, pastTense) = action.Verb switch

@@ -12,7 +12,7 @@ public sealed class CpuTrail(int seconds = CpuTrail.Minute)
     /// <summary>The value for a second without a sample.</summary>
     public const byte Gap = 255;
 
-    /// <summary>A sample older than this indicates that the node's clock was set back, rather than a late delivery.</summary>
+    /// <summary>A sample older than this is treated as a backward clock adjustment on the node rather than as a late sample.</summary>
     private const int MaxLatenessSeconds = 3_600;
 
     private readonly byte[] _buffer = Enumerable.Repeat(Gap, seconds).ToArray();

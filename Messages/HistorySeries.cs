@@ -21,7 +21,7 @@ public sealed partial class HistorySeries
         Avg.Add(avg);
     }
 
-    /// <summary>Appends the points of a series that covers the following time range.</summary>
+    /// <summary>Appends the points of a series that covers the next time range.</summary>
     public void Add(HistorySeries next)
     {
         var offset = TimeMs.Count;
@@ -47,7 +47,7 @@ public sealed partial class HistorySeries
             var middle = (low + high) / 2;
             if (Spread[middle] == point)
             {
-                // Tolerate a peer that sent fewer values than it listed in the spread.
+                // A peer may send fewer min and max values than there are entries in Spread.
                 return middle < Min.Count && middle < Max.Count ? middle : -1;
             }
 

@@ -31,8 +31,8 @@ public sealed partial class RawHour
     /// <summary>Locates the chunks for the minutes that overlap [<paramref name="fromMs"/>, <paramref name="toMs"/>).</summary>
     /// <param name="start">The leading bytes of the row.</param>
     /// <returns>
-    /// The run without its chunks, and the byte range to merge into it. Null if the row has no index or the leading bytes do not reach the
-    /// first chunk, in which case the caller must read the entire row, which also detects corruption.
+    /// The run without its chunks, and the byte range to merge into the run. Null if the row has no index or the leading bytes end before
+    /// the first chunk. In that case, the caller must read the entire row. A full read also detects corruption.
     /// </returns>
     public static (RawRun Head, int Offset, int Length)? Locate(ReadOnlySpan<byte> start, long fromMs, long toMs)
     {

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// A zero-copy view of the <see cref="BlockStored"/> fields that history queries need. One unarchived hour of a node contains hundreds of
-/// these events.
+/// A zero-copy view of the <see cref="BlockStored"/> fields that history queries need. Each hour of a node's unarchived data contains
+/// hundreds of these events.
 /// </summary>
 /// <param name="Incarnation">The incarnation of the agent that collected the samples.</param>
 /// <param name="Sequence">The sequence number of the block within the incarnation.</param>

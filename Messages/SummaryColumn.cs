@@ -36,7 +36,9 @@ public sealed record SummaryColumn(
         ListRank = 1,
     };
 
-    /// <summary>Gets the column for the highest utilization among local file systems. Its history covers a single mount point.</summary>
+    /// <summary>
+    /// Gets the column for the highest utilization among local file systems. Historical data covers only a single mount point.
+    /// </summary>
     public static SummaryColumn Disk { get; } = new(
         "disk used", "DISK", "disk", "1", "system.filesystem.utilization", v => v.Disk, (v, x) => v.Disk = (float)x)
     {
@@ -89,8 +91,8 @@ public sealed record SummaryColumn(
     public KeyValuePair<string, string>? Attribute { get; init; }
 
     /// <summary>
-    /// Gets the rank that determines which columns a narrow list hides, highest rank first. If null, the column appears only on the map and
-    /// in rankings.
+    /// Gets the rank used to hide columns when the list is too narrow. Columns with a higher rank are hidden first. If null, the column
+    /// appears only on the map and in rankings.
     /// </summary>
     public int? ListRank { get; init; }
 
@@ -100,7 +102,10 @@ public sealed record SummaryColumn(
     /// <summary>Gets the keyword used in filters, such as <c>load</c> or <c>rx</c>.</summary>
     public string FilterWord { get; } = Heading.Replace("/s", "", StringComparison.Ordinal).ToLowerInvariant();
 
-    /// <summary>Gets the title used in rankings, where the history can cover fewer series than the summary.</summary>
+    /// <summary>
+    /// Gets the title used in rankings. It can differ from the regular title because historical data may cover fewer series than the
+    /// summary.
+    /// </summary>
     public string HistoryTitle { get; private init; } = Title;
 
     private Func<MetricDescriptor, bool>? Includes { get; init; }
@@ -150,7 +155,7 @@ public sealed record SummaryColumn(
 
     private static bool IsLocal(MetricDescriptor metric)
     {
-        // Images such as snaps and CDs are always full, and network shares are monitored on their own server.
+        // Exclude disk images such as snaps and CDs, which are always full, and network shares, which are monitored on the file server.
         var type = metric.Attribute("type");
         return type is null || (!RemoteFilesystems.Contains(type) && !ImageFilesystems.Contains(type));
     }

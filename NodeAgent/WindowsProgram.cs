@@ -46,7 +46,7 @@ internal static class WindowsProgram
             }
             catch (UserError e) when (args is ["job", ..])
             {
-                // A job's command must always run, so continue without the settings from the untrusted directory.
+                // The job's command must always run. The directory is untrusted, so continue without its settings.
                 context.WriteError(e.Message);
                 return await AgentCommand.Build(context).RunAsync(args).ConfigureAwait(false);
             }
@@ -162,8 +162,8 @@ internal sealed class AgentService : ServiceBase
     }
 
     /// <summary>
-    /// Starts the agent. If the node has not joined a cluster or its settings are invalid, startup fails, because Windows would keep
-    /// restarting a service that starts and then exits.
+    /// Starts the agent. Startup fails if the node has not joined a cluster or its settings are invalid. If the service started and then
+    /// exited instead, Windows would keep restarting it.
     /// </summary>
     protected override void OnStart(string[] args)
     {

@@ -40,8 +40,8 @@ public sealed partial class HoconException : Exception
     /// <summary>The error message without the location prefix.</summary>
     public string Problem { get; }
 
-    // Keys and values can be megabytes long. A word that may contain credentials is removed entirely, because truncating it could defeat
-    // redaction.
+    // Truncates the message, because keys and values can be megabytes long. A word that may contain credentials is removed entirely, since
+    // a partial word might not be redacted.
     private static string Truncate(string problem)
     {
         const int MaxLength = 1000;

@@ -3,7 +3,9 @@ namespace Hocon;
 /// <summary>Reads HOCON files and their includes from disk.</summary>
 public static class HoconFile
 {
-    /// <summary>Reads a file and its includes. Error messages use the path as given, and relative paths for included files.</summary>
+    /// <summary>
+    /// Reads a file and its includes. Error messages show the file's path as specified and use relative paths for included files.
+    /// </summary>
     /// <param name="environment">Resolves substitutions that the file does not define.</param>
     /// <param name="fallback">The settings that the file overrides, or null.</param>
     /// <exception cref="HoconException">The file is malformed or cannot be read.</exception>

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Hocon;
 
-/// <summary>An immutable, resolved HOCON value, which is an object, a list or a scalar.</summary>
+/// <summary>An immutable, resolved HOCON value: an object, a list or a scalar.</summary>
 public abstract class HoconValue
 {
     private protected HoconValue(HoconOrigin origin, int depth, long size)

@@ -1,8 +1,8 @@
 namespace Hocon;
 
 /// <summary>
-/// Expands a leading <c>~</c> in paths. Shells expand it only at the start of a word, so it arrives unexpanded from <c>--data=~/x</c> and
-/// from config files.
+/// Expands a leading <c>~</c> in paths. Shells only expand <c>~</c> at the start of a word, so it is not expanded in arguments such as
+/// <c>--data=~/x</c> or in config files.
 /// </summary>
 public static class HomePath
 {

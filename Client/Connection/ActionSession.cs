@@ -29,7 +29,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
     /// <summary>Gets the result, or null if the action is still running or <see cref="Error"/> is set.</summary>
     public ActionEnd? Result { get; private set; }
 
-    /// <summary>Gets the reason the action was not run or its result is unknown, or an empty string if there is no error.</summary>
+    /// <summary>Gets the error that explains why the action did not run or why its result is unknown. Empty if there is no error.</summary>
     public string Error { get; private set; } = "";
 
     public DoAction Command => _command;

@@ -21,7 +21,7 @@ internal sealed class ConnectionErrorTracker : ReceiveActor
     private static string FormatError(Exception cause) => cause.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.');
 }
 
-/// <summary>Completes a task with the reason when a seed rejects the client and closes an open link.</summary>
+/// <summary>Completes a task with the rejection reason when a seed rejects the client and closes an open link.</summary>
 internal sealed class LinkRejectionListener : ReceiveActor
 {
     public LinkRejectionListener(TaskCompletionSource<string> rejection) =>

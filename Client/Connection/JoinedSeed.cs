@@ -8,7 +8,7 @@ internal static class JoinedSeed
     private const string SeedKey = "monitor.dashboard.seed";
 
     /// <summary>
-    /// Returns the seed address. An explicit setting takes precedence, followed by the joined seed and then the seed that owns the data
+    /// Returns the seed address. The order of precedence is an explicit setting, the joined seed, and the seed that owns the data
     /// directory.
     /// </summary>
     public static HostPort ResolveAddress(MonitorSettings settings)
@@ -19,8 +19,8 @@ internal static class JoinedSeed
     }
 
     /// <summary>
-    /// Determines whether the certificate in the data directory was obtained by joining. Other certificates are renewed by the seed that
-    /// owns the directory.
+    /// Determines whether the certificate in the data directory was obtained by joining a seed. Otherwise, the seed that owns the directory
+    /// renews the certificate.
     /// </summary>
     public static bool HasJoined(DataFolder data) => File.Exists(GetFilePath(data));
 

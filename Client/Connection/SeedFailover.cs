@@ -45,7 +45,7 @@ internal sealed class SeedFailover(ActorSystem system, SeedList seeds, string? f
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The directory belongs to another user, whose own sessions persist the list.
+            // The directory belongs to another user. The seed list is saved when that user connects.
         }
     }
 

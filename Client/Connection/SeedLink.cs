@@ -37,7 +37,7 @@ internal sealed class SeedLink : IAsyncDisposable
     public HostPort Seed => Failover.Seed;
 
     /// <summary>
-    /// Gets a value indicating whether the seed rejected this client and closed the link, in which case retrying cannot succeed.
+    /// Gets a value indicating whether the seed rejected this client and closed the link. Retries cannot succeed after a rejection.
     /// </summary>
     public bool IsRejected => _rejection.Task.IsCompleted;
 
@@ -56,7 +56,9 @@ internal sealed class SeedLink : IAsyncDisposable
     public static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles certificateOverride) =>
         Open(run, seed, certificateOverride, SeedRoster.Empty);
 
-    /// <summary>Verifies that the client certificate is readable and returns its files. Defaults to the dashboard certificate.</summary>
+    /// <summary>
+    /// Verifies that the client certificate is readable and returns the certificate files. The dashboard certificate is used by default.
+    /// </summary>
     /// <exception cref="UserError">The certificate cannot be read.</exception>
     public static CertificateFiles CheckCertificate(ProgramRun run, CertificateFiles? certificateOverride)
     {
@@ -92,7 +94,8 @@ internal sealed class SeedLink : IAsyncDisposable
     }
 
     /// <summary>
-    /// Renews a certificate obtained by joining when it is due, so that it stays valid even if only short-lived commands are run.
+    /// Renews the certificate issued at join time if renewal is due. This keeps the certificate valid on hosts that run only short-lived
+    /// commands.
     /// </summary>
     /// <returns>A task that completes when no renewal is pending.</returns>
     private static Task StartRenewal(ActorSystem actors, CertificateFiles certificate, IReadOnlyList<HostPort> seeds, TimeProvider time)
@@ -159,7 +162,9 @@ internal sealed class SeedLink : IAsyncDisposable
         };
     }
 
-    /// <summary>Streams a history of any length in parts. The seed stops reading when the caller stops enumerating.</summary>
+    /// <summary>
+    /// Streams historical data in parts, with no limit on the total size. The seed stops reading when the caller stops enumerating.
+    /// </summary>
     /// <exception cref="UserError">The request timed out or was rejected.</exception>
     public async IAsyncEnumerable<HistoryAnswer> StreamAsync(HistoryQuery query)
     {

@@ -2,7 +2,8 @@ namespace ClusterMonitor.Client.Connection;
 
 /// <summary>A one-time or periodic request to the seed.</summary>
 /// <param name="Key">
-/// Identifies the request. A new key is sent immediately. A known key is sent with its latest message when it is next due.
+/// Identifies the request. A request with a new key is sent immediately. For an existing key, the latest message is sent when the request
+/// is next due.
 /// </param>
 /// <param name="Request">A message defined in dashboard.proto or alerts.proto.</param>
 /// <param name="OnResponse">The callback invoked on the UI thread with the response, a rejection, or <see cref="RequestFailed"/>.</param>
@@ -19,7 +20,8 @@ internal sealed record SeedRequest(string Key, object Request, Action<object> On
     public string QueueName { get; init; } = "";
 
     /// <summary>
-    /// Gets a value indicating whether the interval grows with the response time, so that an idle view does not keep the seed's disk busy.
+    /// Gets a value indicating whether the polling interval increases with the response time. Throttling prevents an idle view from keeping
+    /// the seed's disk busy.
     /// </summary>
     public bool IsThrottled { get; init; }
 

@@ -75,7 +75,7 @@ internal sealed class SummaryConverter : JsonConverter<SummaryDto>
     }
 }
 
-/// <summary>The fraction of each time window during which a node or check was up, from 0 to 1.</summary>
+/// <summary>The uptime ratio of a node or check for each time window, from 0 to 1.</summary>
 internal readonly struct AvailabilityDto(NodeStanding status)
 {
     [JsonPropertyName("1h")] public double? Hour => Json.FiniteOrNull(status.Availability1H);

@@ -50,7 +50,7 @@ internal readonly struct ProcessDto(ProcessEntry process)
     public int Pid => process.Pid;
     public string Name => process.Name;
 
-    /// <summary>Gets the CPU usage, where 1 equals one full core.</summary>
+    /// <summary>Gets the CPU usage, in cores.</summary>
     public double Cpu => process.CpuPermyriad / 10_000.0;
     public long MemoryBytes => process.ResidentBytes;
 }

@@ -41,10 +41,10 @@ internal sealed record ReasonRequest(string? Why);
 /// <param name="For">A duration such as <c>2h</c>.</param>
 internal sealed record DurationRequest(string? For, string? Why);
 
-/// <summary>Reports a job run.</summary>
+/// <summary>A request to report a job run.</summary>
 /// <param name="Node">The node name, or null for the seed's own node.</param>
-/// <param name="Started">True if the job has started; otherwise, the job has finished.</param>
-/// <param name="Duration">The run time, or null to measure from the reported start.</param>
+/// <param name="Started">True to report that the job started; otherwise, the job is reported as finished.</param>
+/// <param name="Duration">The run time, or null to calculate it from the reported start time.</param>
 internal sealed record JobRequest(string? Node, bool? Started, int? ExitCode, string? Duration, string? Output);
 
 internal sealed record TextRequest(string? Text);

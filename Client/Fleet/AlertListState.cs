@@ -112,8 +112,8 @@ internal sealed class AlertListState
     }
 
     /// <summary>
-    /// Returns the highest severity among a node's firing alerts that are neither acknowledged nor muted, or the unspecified severity if
-    /// there are none.
+    /// Returns the highest severity among a node's firing alerts, excluding acknowledged and muted alerts. The severity is unspecified if
+    /// no alerts match.
     /// </summary>
     public Severity GetHighestSeverity(string nodeId) => _severityByNode.GetValueOrDefault(nodeId);
 

@@ -9,7 +9,7 @@ internal sealed class EventLog(int capacity = 2000)
     public List<EventLine> Lines { get; } = [];
 
     /// <summary>
-    /// Gets the Unix time in milliseconds of the latest state transition, or 0 if there is none. Newer events are queried from this time.
+    /// Gets the Unix time in milliseconds of the latest state transition, or 0 if there is none. The next event query starts at this time.
     /// </summary>
     public long LatestTransitionMs { get; private set; }
 
@@ -50,7 +50,7 @@ internal sealed class EventLog(int capacity = 2000)
         return new AlertsQuery { FromMs = Math.Min(from?.Word.TimeMs ?? fromMs, toMs), ToMs = toMs, Limit = 1 };
     }
 
-    /// <summary>Adds new or updated actions. The entry for a completed action replaces the entry for its start.</summary>
+    /// <summary>Adds new or updated actions. When an action completes, its existing entry is replaced.</summary>
     /// <returns>The added entries, oldest first.</returns>
     public IReadOnlyList<EventLine> Append(AlertsAnswer response)
     {
@@ -105,7 +105,8 @@ internal sealed record EventLine(
     public string ToStateName => IsStateChange ? To.Word() : IsRejected ? "refused" : "action";
 
     /// <summary>
-    /// Formats the state before a transition. Returns "none" for the first transition to distinguish it from an unmonitored period.
+    /// Formats the state before a transition. Returns "none" for the first transition, so that it is not mistaken for the end of an
+    /// unmonitored period.
     /// </summary>
     public static string FormatPreviousState(AvailabilityState state) =>
         state == AvailabilityState.AvailabilityUnspecified ? "none" : state.Word();

@@ -18,7 +18,8 @@ internal static class EventPager
         {
             var response = await sendQuery(query).ConfigureAwait(false);
 
-            // The limit may have truncated the events of the oldest millisecond, so they are deferred to the next page.
+            // The limit may have cut off some events that share the oldest timestamp. Defer all events with that timestamp to the next
+            // page.
             var cutoffMs = Math.Max(GetCutoffMs(response.Transitions, query.Limit), GetCutoffMs(response.Services, query.Limit));
             if (cutoffMs < 0)
             {

@@ -15,14 +15,14 @@ internal sealed class FleetRow(string id)
     public NodeStanding Standing { get; private set; } = EmptyStatus;
 
     /// <summary>
-    /// Gets the latest metrics. The instance is updated in place because, in a large fleet, replacement objects would survive long enough
-    /// to be promoted by the GC.
+    /// Gets the latest metrics. The instance is updated in place. In a large fleet, allocating a new instance per update would cause GC
+    /// promotions.
     /// </summary>
     public NodeVitals Vitals { get; } = SummaryColumn.NothingKnown();
 
     /// <summary>
-    /// Gets the recent CPU usage. The buffer holds slightly more than a minute because sparkline cells are aligned to multiples of their
-    /// duration.
+    /// Gets the recent CPU usage. The buffer holds slightly more than one minute of samples because sparkline cells are aligned to fixed
+    /// time boundaries.
     /// </summary>
     public CpuTrail Trail { get; } = new(seconds: 64);
 
@@ -31,7 +31,7 @@ internal sealed class FleetRow(string id)
 
     public bool IsAway => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
-    /// <summary>Gets a value indicating whether the metrics are current, which requires the node to be up or suspect.</summary>
+    /// <summary>Gets a value indicating whether the metrics are current. Only nodes that are up or suspect have current metrics.</summary>
     public bool HasNumbers => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
 
     /// <summary>Returns the value of a summary column, or NaN if the value is unknown.</summary>

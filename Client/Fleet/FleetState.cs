@@ -8,8 +8,8 @@ internal sealed class FleetState
     private FleetCounts? _counts;
     private int _nextRowIndex;
 
-    // State of a multi-part frame: the node ID to continue after, the version of the first part, and the node IDs received so far for a
-    // full frame.
+    // These fields track a multi-part frame: the last node ID received, the version of the first part and, for a full frame, all node IDs
+    // received so far.
     private string _continuationId = "";
     private long _firstPartVersion;
     private HashSet<string>? _receivedIds;
@@ -35,7 +35,7 @@ internal sealed class FleetState
         return fleet;
     }
 
-    /// <summary>Gets a value indicating whether more parts of the last frame must be requested.</summary>
+    /// <summary>Gets a value indicating whether the last frame is incomplete and its remaining parts must be requested.</summary>
     public bool IsPartial => _continuationId.Length > 0;
 
     /// <summary>Creates a request for the latest changes or for the next part of a frame.</summary>

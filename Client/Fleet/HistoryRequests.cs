@@ -60,7 +60,7 @@ internal static class HistoryRequests
         return query;
     }
 
-    /// <summary>Combines the metrics with their last values. The value is NaN if there is no data or the query was rejected.</summary>
+    /// <summary>Pairs each metric with its last value. The value is NaN if there is no data or the query was rejected.</summary>
     public static NodeDetail CreateNodeDetail(IReadOnlyList<MetricDescriptorProto> metrics, IReadOnlyList<object> responses)
     {
         var detail = new NodeDetail();

@@ -31,8 +31,8 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
                 string.Join(' ', parts[(timeIndex + 2)..]));
     }
 
-    /// <summary>Creates the command to send to the seed, which validates the days and the remaining fields.</summary>
-    /// <param name="name">The name of the config block, or empty to derive a name from the nodes and days.</param>
+    /// <summary>Creates the command to send to the seed. The seed validates the days and the remaining fields.</summary>
+    /// <param name="name">The name of the config block, or an empty string to derive a name from the nodes and days.</param>
     /// <param name="error">The validation error, or null on success.</param>
     public KeepMaintenance? ToCommand(string name, string user, out string? error)
     {

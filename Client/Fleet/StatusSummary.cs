@@ -98,7 +98,7 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
 /// <param name="VersionMismatches">The number of nodes whose agent version differs from the seed version.</param>
 internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavailable, int Suspect, int Unknown, int VersionMismatches)
 {
-    /// <summary>Gets a value indicating whether this is a historical view, for which alerts are not available.</summary>
+    /// <summary>Gets a value indicating whether this is a historical view. Alerts are not available in historical views.</summary>
     public bool IsHistorical { get; init; }
 
     /// <summary>Gets a value indicating whether alerts have been received from the seed.</summary>
@@ -151,7 +151,7 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
             };
     }
 
-    /// <summary>Counts only the alerts for available nodes, because the outage is already reported separately.</summary>
+    /// <summary>Counts only the alerts for available nodes. Unavailable nodes are reported separately.</summary>
     private static StatusSummaryInput AddUnrelatedAlerts(in StatusSummaryInput input, FleetState fleet, AlertListState alerts)
     {
         var acknowledgedBy = "";

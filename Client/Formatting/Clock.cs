@@ -6,7 +6,8 @@ internal sealed class Clock(TimeProvider time)
     private TimeSpan _seedClockOffset;
 
     /// <summary>
-    /// Gets a value indicating whether the header shows the UTC offset, because the viewer may be in a different time zone than this host.
+    /// Gets a value indicating whether the header shows the UTC offset. The offset is needed when the user may be in a different time zone
+    /// than this host.
     /// </summary>
     public bool ShowTimeZone { get; init; }
 
@@ -67,7 +68,7 @@ internal sealed class Clock(TimeProvider time)
     /// <summary>Parses a time entered by the user. Relative times are resolved against the seed's clock.</summary>
     public bool TryParse(string text, out long timeMs)
     {
-        // Reject bare numbers. They would be parsed as milliseconds ago, which is not the intent of input such as 20.15.
+        // Reject bare numbers. Otherwise, input such as 20.15 would be misread as a relative time in milliseconds.
         DateTimeOffset parsed = default;
         var success = !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
             && TimeParser.TryParse(text.TrimStart('-'), time, out parsed);

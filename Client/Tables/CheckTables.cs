@@ -46,7 +46,7 @@ internal static class CheckTables
         }
     }
 
-    /// <summary>Formats the warning for seeds whose checks.conf differs. The file is not replicated between seeds.</summary>
+    /// <summary>Formats the warning shown when checks.conf differs between seeds. The file is not replicated.</summary>
     public static string FormatConfigMismatch(IReadOnlyCollection<string> seeds) =>
         $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} a different checks.conf; "
             + "copy the correct file to every seed";

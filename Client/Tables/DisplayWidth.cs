@@ -5,11 +5,14 @@ namespace ClusterMonitor.Client.Tables;
 /// <summary>Computes the display width of text in terminal columns.</summary>
 internal static class DisplayWidth
 {
-    /// <summary>The width of control characters, format characters and invalid sequences, which are never sent to the terminal.</summary>
+    /// <summary>
+    /// The sentinel width for control characters, format characters and invalid sequences. These are never sent to the terminal.
+    /// </summary>
     public const int Unprintable = -1;
 
     /// <summary>
-    /// Inclusive start and end pairs of wide code points: East_Asian_Width W or F in Unicode 14, or unassigned in a CJK block.
+    /// Ranges of wide code points, stored as inclusive start and end pairs. A code point is wide if its East_Asian_Width is W or F in
+    /// Unicode 14, or if it is unassigned and in a CJK block.
     /// </summary>
     private static ReadOnlySpan<uint> WideRanges =>
     [
@@ -104,8 +107,8 @@ internal static class DisplayWidth
         text[i] < 0x7F && (i + 1 == text.Length || text[i + 1] < 0x300) && text[i] != '\r';
 
     /// <summary>
-    /// Determines whether terminals may render the grapheme with a different width than <see cref="GetRuneWidth"/> reports, in which case
-    /// the cursor must be repositioned.
+    /// Determines whether terminals may render the grapheme with a different width than <see cref="GetRuneWidth"/> reports. The cursor must
+    /// be repositioned after such a grapheme.
     /// </summary>
     public static bool HasAmbiguousWidth(string grapheme) => grapheme.Length != 1 || HasAmbiguousWidth(grapheme[0]);
 

@@ -16,7 +16,7 @@ public static class AkkaCluster
         cluster.System.ActorSelection("/system/cluster/core/daemon").Tell(initJoin, agent);
     }
 
-    /// <summary>Quarantines a removed member, which must then start a new actor system to reconnect.</summary>
+    /// <summary>Quarantines a removed member. The member must start a new actor system to reconnect.</summary>
     public static void Quarantine(ActorSystem system, UniqueAddress member)
     {
         ArgumentNullException.ThrowIfNull(member);

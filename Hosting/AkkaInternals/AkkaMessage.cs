@@ -6,7 +6,8 @@ namespace ClusterMonitor.Hosting.AkkaInternals;
 internal readonly ref struct AkkaMessage
 {
     /// <summary>
-    /// The maximum length of a recipient path, excluding the address. All paths that peers may send to are less than half this length.
+    /// The maximum length of a recipient path, excluding the address. This is more than twice the length of any path that peers are allowed
+    /// to send to.
     /// </summary>
     public const int MaxPathLength = 256;
 
@@ -159,7 +160,7 @@ internal readonly ref struct AkkaMessage
         path.LastIndexOfAny("/#"u8) is >= 0 and var index && path[index] == '#' ? path[..index] : path;
 
     /// <summary>
-    /// Rejects paths that Akka would resolve differently than a string comparison, because Akka skips empty segments and treats ".." as the
+    /// Rejects paths that cannot be safely compared as strings. When Akka resolves a path, it skips empty segments and treats ".." as the
     /// parent.
     /// </summary>
     private static bool IsCanonical(ReadOnlySpan<byte> path) =>

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Hosting.AkkaInternals;
 
 /// <summary>
-/// Parses the <c>AkkaProtocolMessage</c> that Akka.Remote passes to a transport, which contains either a control message or an actor
+/// Parses the <c>AkkaProtocolMessage</c> that Akka.Remote passes to a transport. The payload is either a control message or an actor
 /// message. See WireFormats.proto in Akka.NET.
 /// </summary>
 internal static class AkkaPayload

@@ -25,8 +25,8 @@ internal static class AkkaSystem
     }
 
     /// <summary>
-    /// Disposes of Akka.Remote's thread-local actor caches. Akka never releases them, so they would leak every actor system that an agent
-    /// creates.
+    /// Disposes of Akka.Remote's thread-local actor caches. Akka never releases these caches, so every actor system that an agent creates
+    /// would otherwise leak.
     /// </summary>
     private static void DisposeThreadLocalCaches(ActorSystemImpl system)
     {

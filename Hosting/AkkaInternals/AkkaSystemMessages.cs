@@ -18,8 +18,8 @@ internal static class AkkaSystemMessages
     private static ReadOnlySpan<byte> ClusterDaemonPath => "/system/cluster/core/daemon"u8;
 
     /// <summary>
-    /// Determines whether a message is a cluster heartbeat, gossip or exit confirmation from the peer itself. The member address must
-    /// match, or a peer could make another member appear alive or replay gossip from a removed member.
+    /// Determines whether a message is a cluster heartbeat, gossip or exit confirmation from the peer itself. The member address must match
+    /// the peer's address. Otherwise, a peer could make another member appear alive or replay gossip from a removed member.
     /// </summary>
     public static bool IsMembershipMessage(in AkkaMessage message, Address remoteAddress)
     {
@@ -65,7 +65,8 @@ internal static class AkkaSystemMessages
 
     /// <summary>
     /// Determines whether a message is a valid Watch or Unwatch. The watchee must be the recipient, and the watcher must be at the peer's
-    /// address. Otherwise, a peer could make a local actor watch another and fail on an unexpected termination.
+    /// address. Otherwise, a peer could make one local actor watch another, and the watcher would fail on an unexpected termination
+    /// message.
     /// </summary>
     public static bool IsWatch(in AkkaMessage message, Address remoteAddress)
     {

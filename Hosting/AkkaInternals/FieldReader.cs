@@ -44,9 +44,9 @@ internal ref struct FieldReader(ReadOnlySpan<byte> message, int repeatedField = 
     }
 
     /// <summary>
-    /// Returns the content of field 1, which identifies the actor or address in Akka messages, or an empty span if the field is absent.
+    /// Returns the content of field 1, or an empty span if the field is absent. In Akka messages, field 1 identifies the actor or address.
     /// </summary>
-    /// <param name="message">The message, in which field 2 may be repeated.</param>
+    /// <param name="message">The serialized message. Field 2 may be repeated.</param>
     public static ReadOnlySpan<byte> ReadFirstField(ReadOnlySpan<byte> message)
     {
         ReadOnlySpan<byte> first = default;

@@ -17,7 +17,7 @@ internal static class LegacyCommandLine
     };
 
     /// <summary>
-    /// Replaces each legacy name whose current name is defined by the selected command. Option values and arguments after <c>--</c> are
+    /// Replaces legacy names with their current names if the selected command defines them. Option values and arguments after <c>--</c> are
     /// left unchanged.
     /// </summary>
     public static string[] Upgrade(Command root, IReadOnlyList<string> args)

@@ -29,7 +29,7 @@ public static class OptionValidators
             ? null
             : "must be a duration such as 500ms, 10s, 5m, 2h or 1d";
 
-    /// <summary>Rejects a duration that is a bare number other than 0, which HOCON reads as milliseconds.</summary>
+    /// <summary>Rejects a nonzero duration without a unit. HOCON would interpret the value as milliseconds.</summary>
     public static string? ValidateDurationUnit(string text) =>
         HoconUnits.TryDuration(text, out var value) && value > TimeSpan.Zero && !char.IsLetter(text.TrimEnd()[^1])
             ? $"must include a unit, such as {text.Trim()}m or {text.Trim()}h"

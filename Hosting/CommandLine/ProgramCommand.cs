@@ -7,8 +7,8 @@ namespace ClusterMonitor.Hosting.CommandLine;
 public sealed record ProgramRun(ProgramContext Context, MonitorSettings Settings, ParseResult Arguments);
 
 /// <summary>
-/// A command whose options are bound to settings keys and override the configuration file and the environment. Arguments and unbound
-/// options, such as <c>--json</c>, can also be added.
+/// A command whose options are bound to settings keys. Option values override the configuration file and the environment. The command can
+/// also have arguments and unbound options, such as <c>--json</c>.
 /// </summary>
 public sealed class ProgramCommand
 {
@@ -91,9 +91,12 @@ public sealed class ProgramCommand
         return handler(new ProgramRun(_context, settings, arguments));
     });
 
-    /// <summary>Sets a handler that loads its own settings, for commands that reload settings or handle load errors.</summary>
+    /// <summary>
+    /// Sets a handler that loads its own settings. Use this method for commands that reload settings or handle load errors.
+    /// </summary>
     /// <param name="handler">
-    /// The handler. Its second argument loads the settings, and takes the callback described in <see cref="SettingsLoader.Load"/>.
+    /// The handler. Its second argument is a function that loads the settings and accepts the callback described in
+    /// <see cref="SettingsLoader.Load"/>.
     /// </param>
     public void SetHandlerWithLoader(Func<ProgramContext, Func<Action<string>, MonitorSettings>, Task<int>> handler) => Command.SetAction(
         arguments =>

@@ -122,7 +122,7 @@ public sealed class ProgramRunner
 
     private string? GetParseError(ParseResult parseResult)
     {
-        // A positional argument would consume a misspelled option. Allow that only after an explicit -- separator.
+        // A misspelled option would be parsed as a positional argument. Allow option-like arguments only after an explicit -- separator.
         var misplacedOption = parseResult.Tokens.Any(t => t.Type == TokenType.DoubleDash) ? null : parseResult.CommandResult.Children
             .OfType<ArgumentResult>()
             .SelectMany(a => a.Tokens)

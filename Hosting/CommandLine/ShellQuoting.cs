@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Hosting.CommandLine;
 
-/// <summary>Quotes arguments in the shell commands that messages suggest.</summary>
+/// <summary>Quotes arguments for shell commands that are suggested to the user.</summary>
 public static class ShellQuoting
 {
     /// <summary>Returns the text as a single shell argument, quoting it only if it contains whitespace or special characters.</summary>

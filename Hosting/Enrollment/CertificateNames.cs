@@ -18,10 +18,10 @@ public static class CertificateNames
 
     private static readonly Asn1Tag UriTag = new(TagClass.ContextSpecific, 6);
 
-    /// <summary>Returns the subject's organizational unit, or null unless there is exactly one.</summary>
+    /// <summary>Returns the subject's organizational unit, or null if the subject has none or more than one.</summary>
     public static string? GetRole(X509Certificate2 certificate) => GetSingleAttribute(certificate, OrganizationalUnitOid);
 
-    /// <summary>Returns the subject's common name, or null unless there is exactly one.</summary>
+    /// <summary>Returns the subject's common name, or null if the subject has none or more than one.</summary>
     public static string? GetName(X509Certificate2 certificate) => GetSingleAttribute(certificate, CommonNameOid);
 
     /// <summary>

@@ -22,8 +22,8 @@ public sealed record RenewalOptions(CertificateFiles Files, UnixFileMode Mode, I
 }
 
 /// <summary>
-/// Renews the certificate with a new key over the existing link when a third of its lifetime remains. The actor system keeps using the old
-/// certificate until its owner restarts it.
+/// Renews the certificate when a third of its lifetime remains. Renewal uses a new key and the existing link. The actor system keeps using
+/// the old certificate until it is restarted.
 /// </summary>
 public sealed class CertificateRenewal : ReceiveActor, IWithTimers
 {

@@ -8,8 +8,8 @@ namespace ClusterMonitor.Hosting.Enrollment;
 public static class LocalCertificateFile
 {
     /// <summary>
-    /// Writes the CA certificate and then the program's certificate. The order matters because the presence of the latter marks the join as
-    /// complete.
+    /// Writes the CA certificate and the program's certificate. The program's certificate is written last because its presence indicates
+    /// that the join is complete.
     /// </summary>
     public static void Write(
         CertificateFiles files, X509Certificate2 certificate, LocalPrivateKey key, X509Certificate2 caCertificate, UnixFileMode mode)
@@ -39,7 +39,9 @@ public static class LocalCertificateFile
         }
     }
 
-    /// <summary>Determines whether a currently valid certificate exists that was issued by the CA with the given fingerprint.</summary>
+    /// <summary>
+    /// Determines whether the certificate exists, is currently valid, and was issued by the CA with the given fingerprint.
+    /// </summary>
     public static bool IsValidForCluster(CertificateFiles files, ReadOnlySpan<byte> fingerprint, DateTimeOffset now)
     {
         using var certificate = TryRead(files);

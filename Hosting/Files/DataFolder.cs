@@ -34,13 +34,13 @@ public sealed class DataFolder
     /// </summary>
     public string DashboardDirectory => Combine("dashboard");
 
-    /// <summary>Gets a value indicating whether the CA key is stored here, in which case this seed issues certificates.</summary>
+    /// <summary>Gets a value indicating whether this directory contains the CA key. A seed that has the key issues certificates.</summary>
     public bool HasCaKey => File.Exists(System.IO.Path.Combine(CaDirectory, "ca.key"));
 
     /// <summary>Gets the file that stores the settings this seed received when it joined an existing cluster.</summary>
     public string JoinedSeedFile => System.IO.Path.Combine(SeedDirectory, "joined");
 
-    /// <summary>Gets the file that lists the known seeds. If this seed does not issue certificates, the first listed seed does.</summary>
+    /// <summary>Gets the file that lists the known seeds. If this seed is not the certificate issuer, the issuer is listed first.</summary>
     public string SeedListFile => System.IO.Path.Combine(SeedDirectory, "seeds");
 
     /// <summary>Gets the copy of the seed list for dashboards that share this data directory.</summary>
@@ -52,7 +52,7 @@ public sealed class DataFolder
     /// <summary>Gets the database file that contains the seed's journal and snapshots.</summary>
     public string SeedDatabaseFile => System.IO.Path.Combine(SeedDirectory, "journal.db");
 
-    /// <summary>Gets the marker file that exists if the seed's history is stored in a shared database.</summary>
+    /// <summary>Gets the path of the marker file that indicates that the seed stores historical data in a shared database.</summary>
     public string StoreMarkerFile => System.IO.Path.Combine(SeedDirectory, "store");
 
     /// <summary>Gets the default path of the file that defines alert rules and receivers.</summary>

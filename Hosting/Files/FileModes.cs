@@ -72,15 +72,15 @@ public static class FileModes
         }
         catch
         {
-            // Otherwise, every failed attempt on a full disk would leave a temporary file behind.
+            // Delete the temporary file so that repeated failures on a full disk do not leave files behind.
             File.Delete(tempPath);
             throw;
         }
     }
 
     /// <summary>
-    /// Replaces a file, retrying for up to one second on Windows, where the move fails while another process, such as a virus scanner, has
-    /// the file open.
+    /// Replaces a file. On Windows, the move fails while another process, such as a virus scanner, has the file open, so it is retried for
+    /// up to one second.
     /// </summary>
     private static void Replace(string path, string source)
     {

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting.Files;
 
 /// <summary>
-/// Transfers files created by root to the service user who owns the directory, so that commands such as <c>sudo Seed token create</c> do
-/// not leave files that the running seed cannot read.
+/// Transfers ownership of files created by root to the service user who owns the directory. Otherwise, commands such as <c>sudo Seed token
+/// create</c> would leave files that the running seed cannot read.
 /// </summary>
 internal static class FileOwners
 {

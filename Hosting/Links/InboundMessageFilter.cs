@@ -22,14 +22,14 @@ public sealed record AkkaInternalMessage(int Serializer);
 
 /// <summary>
 /// Filters the messages that a non-seed peer sends on one channel before Akka processes them. Without filtering, a peer could instantiate
-/// arbitrary types, start or stop actors, and spoof the sender. Only <see cref="MonitorSerializer"/> messages permitted by the seed's
-/// policy and the Akka messages required for membership, remote watch and associations are allowed. This type is not thread-safe.
+/// arbitrary types, start or stop actors, and spoof the sender. The filter allows only <see cref="MonitorSerializer"/> messages that the
+/// seed's policy permits and the Akka messages required for membership, remote watch and associations. This type is not thread-safe.
 /// </summary>
 /// <param name="peer">The identity from the peer's certificate.</param>
-/// <param name="remote">The peer's address, which must be the origin of all its messages.</param>
+/// <param name="remote">The peer's address. All of the peer's messages must originate from this address.</param>
 /// <param name="local">The address of the local actor system.</param>
-/// <param name="serialization">The serialization used to read application messages.</param>
-/// <param name="authorize">Returns null if the peer may send the message to the actor; otherwise, the denial.</param>
+/// <param name="serialization">Used to deserialize application messages.</param>
+/// <param name="authorize">Returns null if the peer may send the message to the actor; otherwise, the reason that access is denied.</param>
 public sealed class InboundMessageFilter(
     PeerIdentity peer,
     Address remote,

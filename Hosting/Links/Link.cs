@@ -10,7 +10,7 @@ public readonly record struct LinkEnd(string Reason, bool HasLeft)
     public bool IsRestarting { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether the peer closed the link because it rejects this side, for example after a certificate revocation.
+    /// Gets a value indicating whether the peer rejected this host and closed the link, for example after a certificate revocation.
     /// </summary>
     public bool IsRejected { get; init; }
 }
@@ -49,7 +49,8 @@ internal interface IChannelEnd
 internal sealed class Link
 {
     /// <summary>
-    /// The maximum number of open channels per link. This allows two channels per agent in clusters far larger than a single seed supports.
+    /// The maximum number of open channels per link. At two channels per agent, the limit is far above the number of agents that a single
+    /// seed supports.
     /// </summary>
     public const int MaxChannels = 16_384;
 
@@ -224,7 +225,7 @@ internal sealed class Link
         }
         else if (_isEchoRequested)
         {
-            SendHeartbeat(_owner.NowUs - MaxRoundTripUs); // Backdated so that the echo is not recorded as a round trip.
+            SendHeartbeat(_owner.NowUs - MaxRoundTripUs); // Backdate the timestamp so that the echo is not recorded as a round-trip measurement.
         }
         else
         {
@@ -273,7 +274,8 @@ internal sealed class Link
     }
 
     /// <summary>
-    /// Ends the link after a write failure. The delay gives the reader time to process a goodbye frame that may already have arrived.
+    /// Ends the link after a write failure. Waits briefly first so that the reader can process a goodbye frame that may already have
+    /// arrived.
     /// </summary>
     private async Task HandleWriteFailureAsync(string reason)
     {

@@ -1,6 +1,8 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>Sent on behalf of an agent that is requesting a cluster to join. The agent is the sender of the message.</summary>
+/// <summary>
+/// Indicates that an agent is requesting to join a cluster. The message is sent on the agent's behalf, with the agent as the sender.
+/// </summary>
 public sealed record JoinRequested
 {
     /// <summary>Gets the singleton instance.</summary>

@@ -3,13 +3,13 @@ using System.Net.Security;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// Accepts connections on a seed's port. A peer with a rejected certificate receives the reason, and none of its data is processed. A peer
-/// without a certificate can only enroll.
+/// Accepts connections on a seed's port. If a peer's certificate is rejected, the peer is sent the reason and none of its data is
+/// processed. A peer without a certificate can only enroll.
 /// </summary>
 internal sealed class LinkListener : IDisposable
 {
     private const int MaxHandshakes = 256;
-    private const int MaxHandshakesPerAddress = 128; // Agents behind NAT share an address.
+    private const int MaxHandshakesPerAddress = 128; // The limit is high because agents behind NAT share an address.
 
     private readonly LinkSettings _settings;
     private readonly Func<DateTimeOffset> _now;

@@ -5,8 +5,8 @@ using ClusterMonitor.Hosting.Links.Managed;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// Provides key generation and TLS 1.3 client connections. Windows supports TLS 1.3 only from Windows 11 and Server 2022, so a managed
-/// implementation is used on Windows.
+/// Provides key generation and TLS 1.3 client connections. A managed implementation is used on Windows, because native TLS 1.3 support
+/// requires Windows 11 or Windows Server 2022.
 /// </summary>
 public abstract class LinkSecurity
 {

@@ -4,9 +4,9 @@ namespace ClusterMonitor.Hosting.Links;
 /// <param name="Host">The local host. A seed listens on this address.</param>
 /// <param name="Port">The local port, or 0 for an ephemeral port.</param>
 /// <param name="PublicHost">The advertised host, or an empty string to advertise the local host.</param>
-/// <param name="IsListener">Whether inbound connections are accepted, which is true only for seeds.</param>
+/// <param name="IsListener">Whether inbound connections are accepted. True only for seeds.</param>
 /// <param name="HeartbeatInterval">The maximum interval between frames sent by the dialing side.</param>
-/// <param name="HandshakeTimeout">The time allowed from the TCP connection to the hello frame.</param>
+/// <param name="HandshakeTimeout">The timeout for receiving the hello frame after the TCP connection is established.</param>
 public sealed record LinkSettings(
     string Host,
     int Port,

@@ -169,8 +169,8 @@ internal static class LinkSockets
     private static readonly int s_userTimeoutMs = 10_000;
 
     /// <summary>
-    /// Disables Nagle's algorithm and configures dead peer detection, which takes 10 seconds with unacknowledged data and 35 seconds on an
-    /// idle connection.
+    /// Disables Nagle's algorithm and configures dead peer detection. A dead peer is detected after 10 seconds if there is unacknowledged
+    /// data, or after 35 seconds if the connection is idle.
     /// </summary>
     public static void Configure(Socket socket)
     {

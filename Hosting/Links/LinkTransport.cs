@@ -29,9 +29,7 @@ public sealed class LinkTransport : Transport
         MaximumPayloadBytes = LinkSettings.Read(config).MaxFrameSize - LinkFrame.HeaderSize - 4;
     }
 
-    /// <summary>
-    /// Gets the links, which are resolved lazily so that an unreadable certificate is reported from <see cref="Listen"/>.
-    /// </summary>
+    /// <summary>Gets the links. They are resolved lazily so that certificate errors are reported by <see cref="Listen"/>.</summary>
     private PeerLinks Links => _links ??= PeerLinks.Get(_system);
 
     /// <inheritdoc/>

@@ -9,7 +9,7 @@ public sealed partial class PeerLinks
     private const long ProbeAfterIdleMs = 2_000;
 
     /// <summary>Requests a heartbeat echo from a seed if nothing has been received recently.</summary>
-    /// <returns>The milliseconds since the last received frame, or null if there is no link to the seed.</returns>
+    /// <returns>The time in milliseconds since the last frame was received, or null if there is no link to the seed.</returns>
     public long? ProbeIfIdle(Address seed)
     {
         var idleMs = GetIdleMs(seed);

@@ -2,12 +2,13 @@ using System.Collections.Concurrent;
 
 namespace ClusterMonitor.Hosting.Links;
 
-// Two seeds that dial each other simultaneously must agree on one link. Given two associations, Akka reads only the inbound one. If that
-// association closes with a replaced link, messages that the peer writes to the other one are lost.
+// Two seeds that dial each other simultaneously must agree on one link. If there are two associations, Akka reads only from the inbound
+// one. If that association is closed because its link was replaced, any messages that the peer sends on the other association are lost.
 public sealed partial class PeerLinks
 {
     /// <summary>
-    /// The maximum time to wait for the outbound dial. After that, the dial may never succeed, so the inbound connection is accepted.
+    /// The maximum time to wait for the outbound dial. The dial may never succeed, so the inbound connection is accepted when this timeout
+    /// expires.
     /// </summary>
     private static readonly TimeSpan s_outboundDialWait = TimeSpan.FromSeconds(2);
 
@@ -46,7 +47,8 @@ public sealed partial class PeerLinks
     }
 
     /// <summary>
-    /// Determines whether this seed has just dialed the connecting seed. Only the seed with the greater address waits for its own dial.
+    /// Determines whether this seed and the connecting seed dialed each other at the same time. To break the tie, only the seed with the
+    /// higher address waits for its outbound dial to complete.
     /// </summary>
     private async Task<bool> IsSimultaneousDialAsync(LinkAddress remoteAddress)
     {

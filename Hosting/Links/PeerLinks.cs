@@ -9,8 +9,8 @@ namespace ClusterMonitor.Hosting.Links;
 public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 {
     /// <summary>
-    /// The host in the addresses of actor systems that share these links. It sorts before all other hosts, which makes the system its
-    /// cluster's leader. It is also not routable, which matters because older agents dial it after losing their link.
+    /// The host used in the addresses of actor systems that share these links. It sorts before all other hosts, so each such system becomes
+    /// the leader of its cluster. The host must not be routable, because older agents dial it after losing their link.
     /// </summary>
     private const string SharedSystemHost = "0.0.0.0";
 
@@ -23,7 +23,9 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     /// <summary>The time a link must be idle before another host with the same certificate can take over its address.</summary>
     private const int LivenessTimeoutMs = 2_000;
 
-    /// <summary>Heartbeats are delayed by this amount because the next sample often makes them unnecessary.</summary>
+    /// <summary>
+    /// The extra delay before a heartbeat is sent. The next sample is often sent during this delay, which makes the heartbeat unnecessary.
+    /// </summary>
     private static readonly TimeSpan s_heartbeatSlack = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<LinkAddress, Link> _links = new();
@@ -76,7 +78,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
 
     internal LinkAddress LocalAddress { get; private set; }
 
-    /// <summary>Returns null if the peer may send the message to the actor; otherwise, the denial.</summary>
+    /// <summary>Returns null if the peer may send the message to the actor; otherwise, the reason that access is denied.</summary>
     internal AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? to, object message) =>
         _authorizer?.AuthorizeMessage(peer, to, message);
 
@@ -91,7 +93,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     /// <summary>Returns the links of an actor system that was configured by <see cref="AkkaConfig"/>.</summary>
     public static PeerLinks Get(ActorSystem system) => new Provider().Apply(system);
 
-    /// <summary>Starts accepting peers on a seed. Earlier connections wait in the listen backlog.</summary>
+    /// <summary>Starts accepting peers on a seed. Connections that arrive before this call wait in the listen backlog.</summary>
     public void StartAccepting(LinkAuthorizer authorizer)
     {
         if (_listener is not { } listener || _authorizer is not null)
@@ -103,7 +105,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
         _ = listener.AcceptAsync(() => _tls, authorizer, HandleInboundAsync);
     }
 
-    /// <summary>Authorizes all open links again and closes those that are rejected.</summary>
+    /// <summary>Reauthorizes all open links and closes those that are no longer allowed.</summary>
     public void ReauthorizeLinks()
     {
         foreach (var link in _links.Values)
@@ -146,7 +148,9 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     /// <summary>Returns the identity of the peer at an address, or null if there is no link to it.</summary>
     public PeerIdentity? GetPeer(Address address) => Find(address)?.Peer;
 
-    /// <summary>Returns the milliseconds since data was last received from a peer, or null if there is no link to it.</summary>
+    /// <summary>
+    /// Returns the time in milliseconds since data was last received from a peer, or null if there is no link to the peer.
+    /// </summary>
     public long? GetIdleMs(Address address) => Find(address) is { } link ? Math.Max(0, NowMs - link.LastReceivedMs) : null;
 
     /// <summary>Returns the number of times reading from a peer was paused by the rate limit.</summary>

@@ -7,7 +7,9 @@ internal sealed class PeerRejectionLog(Func<long> nowMs, Action<string> write)
     /// <summary>The period during which duplicate messages are suppressed.</summary>
     public const int SuppressionPeriodMs = 60_000;
 
-    /// <summary>The maximum number of distinct messages per minute, which prevents log flooding from many addresses.</summary>
+    /// <summary>
+    /// The maximum number of distinct messages per minute. The limit prevents connections from many addresses from flooding the log.
+    /// </summary>
     public const int MaxDistinctLines = 500;
 
     private readonly Dictionary<string, long> _lastWrittenMs = [];

@@ -9,8 +9,8 @@ namespace ClusterMonitor.Hosting.Links;
 public static class SystemTrustStore
 {
     /// <summary>
-    /// Prevents .NET from loading the system trust store in this process. The variables are set in the native environment, where .NET reads
-    /// them, so <see cref="Environment"/> and child processes still see the original values.
+    /// Prevents .NET from loading the system trust store in this process. The environment variables are overridden only in the native
+    /// environment, which is where .NET reads them. <see cref="Environment"/> and child processes still see the original values.
     /// </summary>
     public static void Disable()
     {

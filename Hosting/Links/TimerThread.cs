@@ -31,7 +31,9 @@ internal sealed class TimerThread(TimeProvider time)
     /// <summary>Schedules a timer. This method is thread-safe.</summary>
     public void Schedule(TimerEntry timer, TimeSpan delay) => Enqueue(timer, GetDueTime(Now, delay, timer.Interval));
 
-    /// <summary>Removes canceled timers early, because each one keeps its actor system alive and may not be due for a day.</summary>
+    /// <summary>
+    /// Removes canceled timers without waiting for their due time. Each timer keeps its actor system alive and may not be due for a day.
+    /// </summary>
     public void RemoveCanceled()
     {
         lock (_lock)
@@ -43,8 +45,8 @@ internal sealed class TimerThread(TimeProvider time)
     }
 
     /// <summary>
-    /// Forces continuations onto the thread pool. By default, Akka's channel executor runs actors inline on the timer thread, which halves
-    /// the number of wake-ups but delays timers until the actors are idle.
+    /// Forces continuations onto the thread pool. By default, Akka's channel executor runs actors inline on the timer thread. Inlining
+    /// halves the number of wake-ups but delays timers until the actors are idle.
     /// </summary>
     public void DisableInlining() =>
         Schedule(new TimerEntry(
@@ -117,7 +119,7 @@ internal sealed class TimerThread(TimeProvider time)
 
                 _wakeTime = Now + sleep;
                 Monitor.Wait(_lock, (int)Math.Ceiling(sleep.TotalMilliseconds));
-                _wakeTime = TimeSpan.Zero; // No pulse is needed while awake.
+                _wakeTime = TimeSpan.Zero; // The thread does not need to be signaled while it is running.
             }
         }
     }

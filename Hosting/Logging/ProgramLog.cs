@@ -76,7 +76,7 @@ public sealed class ProgramLog : IDisposable
     }
 
     /// <summary>
-    /// Demotes Akka's internal messages to the debug level, including association failures, which the link layer already logs. Other
+    /// Lowers Akka's internal messages to the debug level. This includes association failures, which the link layer already logs. Other
     /// errors, such as oversized messages, keep their level.
     /// </summary>
     private static LogLevel GetEffectiveLevel(LogEvent entry)

@@ -130,7 +130,9 @@ internal static class ShellCompletion
 
     private static string GetFunctionName(IReadOnlyList<string> names) => "_" + names[^1].Replace('-', '_');
 
-    /// <summary>Returns the key that the scripts use for a command, in which each subcommand name is preceded by a space.</summary>
+    /// <summary>
+    /// Returns the key that identifies a command in the completion scripts. Each subcommand name in the key is preceded by a space.
+    /// </summary>
     private static string GetCommandKey(CommandHelp command) => command.Path.Length == 0 ? "" : " " + command.Path;
 
     private static string JoinCommandKeys(IReadOnlyList<CommandHelp> commands, string separator) =>

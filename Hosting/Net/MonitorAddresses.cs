@@ -7,8 +7,8 @@ public static class MonitorAddresses
     public static bool IsWildcard(string host) => host is "0.0.0.0" or "::";
 
     /// <summary>
-    /// Returns the local address that other hosts are most likely to reach, preferring interfaces with a gateway and then IPv4. Returns
-    /// null if only loopback is available.
+    /// Returns the local address that is most likely to be reachable from other hosts. Prefers interfaces with a gateway, then IPv4
+    /// addresses. Returns null if only loopback addresses are available.
     /// </summary>
     public static string? GetPrimaryAddress() => NetworkInterface.GetAllNetworkInterfaces()
         .Where(i => i.OperationalStatus == OperationalStatus.Up && i.NetworkInterfaceType != NetworkInterfaceType.Loopback)

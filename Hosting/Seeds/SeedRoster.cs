@@ -10,8 +10,8 @@ public sealed record KnownSeed(string Name, ImmutableArray<HostPort> Addresses)
     public string Key => Addresses[0].ToString();
 
     /// <summary>
-    /// Adds addresses, keeping the first existing address and the most recent of the others. Seeds that share a database are treated as one
-    /// seed.
+    /// Adds addresses. Of the existing addresses, only the first and the most recently added are kept. Seeds that share a database are
+    /// treated as one seed.
     /// </summary>
     internal KnownSeed WithAddresses(IReadOnlyCollection<HostPort> addresses)
     {
@@ -107,7 +107,10 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
         return next;
     }
 
-    /// <summary>Applies a seed's report of the other seeds, including the addresses of revoked seeds that shared its database.</summary>
+    /// <summary>
+    /// Updates the roster from the list of other seeds that a seed reported. The list includes the addresses of revoked seeds that shared
+    /// the reporting seed's database.
+    /// </summary>
     public SeedRoster Apply(SeedsKnown known)
     {
         ArgumentNullException.ThrowIfNull(known);

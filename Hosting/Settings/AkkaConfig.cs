@@ -49,7 +49,9 @@ public static class AkkaConfig
         return Build(keys, settings);
     }
 
-    /// <summary>Creates the configuration for an additional agent cluster, which is led by the seed and shares its links.</summary>
+    /// <summary>
+    /// Creates the configuration for an additional agent cluster. The seed leads the cluster, and the cluster uses the seed's links.
+    /// </summary>
     /// <param name="seedConfig">The configuration of the seed's primary actor system.</param>
     public static Config ForAgentCluster(Config seedConfig)
     {
@@ -129,8 +131,8 @@ public static class AkkaConfig
 
         keys.Add("akka.scheduler.implementation", "ClusterMonitor.Hosting.Links.TimerScheduler, ClusterMonitor.Hosting");
 
-        // An open link is lossless, and in-flight messages are resent after a reconnect, so system message acknowledgments can wait to be
-        // piggybacked. Akka checks each association twice per timeout.
+        // System message acknowledgments can be delayed and piggybacked on other messages. An open link is lossless, and in-flight messages
+        // are resent after a reconnect. Akka checks each association twice per timeout period.
         keys.Add("akka.remote.system-message-ack-piggyback-timeout", TimeSpan.FromSeconds(10));
         keys.Add("akka.remote.resend-interval", TimeSpan.FromSeconds(30));
         keys.Add("akka.remote.watch-failure-detector.unreachable-nodes-reaper-interval", TimeSpan.FromSeconds(5));
@@ -185,8 +187,8 @@ public static class AkkaConfig
         keys.Add(ClusterPrefix + "gossip-interval", role == SeedRole ? TimeSpan.FromSeconds(2) : TimeSpan.FromDays(1));
         keys.Add(ClusterPrefix + "gossip-time-to-live", TimeSpan.FromSeconds(role == SeedRole ? 4 : 120));
 
-        // Determining the leader requires a scan of all members. When an agent is the leader, the long interval delays member promotion,
-        // which nothing depends on.
+        // Determining the leader requires a scan of all members, so agents use a long interval. This delays member promotion when an agent
+        // is the leader, but nothing depends on promotion.
         keys.Add(ClusterPrefix + "leader-actions-interval", TimeSpan.FromSeconds(role == SeedRole ? 1 : 30));
         keys.Add(ClusterPrefix + "unreachable-nodes-reaper-interval", TimeSpan.FromSeconds(role == SeedRole ? 1 : 60));
 
@@ -225,8 +227,8 @@ public static class AkkaConfig
             // A write that times out may still be committed later, so the timeout must exceed the time a database takes to report a lock.
             keys.Add(prefix + "sql.circuit-breaker.call-timeout", TimeSpan.FromSeconds(40));
 
-            // The circuit breaker is disabled because actors retry with their own backoff. When half-open, the breaker throws inside the
-            // snapshot store, which restarts without replying and stalls recovery until its timeout (Akka.NET 1.5.75).
+            // The circuit breaker is disabled because actors retry with their own backoff. In addition, a half-open breaker throws inside
+            // the snapshot store. The store then restarts without replying, and recovery stalls until it times out (Akka.NET 1.5.75).
             keys.Add(prefix + "sql.circuit-breaker.max-failures", int.MaxValue);
             if (isSqlite)
             {
@@ -240,7 +242,7 @@ public static class AkkaConfig
         // even on a heavily loaded host.
         keys.Add("akka.persistence.journal.sql.recovery-event-timeout", TimeSpan.FromMinutes(10));
 
-        // Events that arrive during a write are batched into the next write. A SQLite file allows only one writer anyway.
+        // SQLite allows only one writer at a time. Events that arrive during a write are batched into the next write.
         keys.Add("akka.persistence.journal.sql.parallelism", 1);
     }
 

@@ -132,7 +132,8 @@ public class ConfigBlock(HoconObject block, string path)
     }
 
     /// <summary>
-    /// Creates the error for a block in which none of the given keys is set. A likely misspelling is reported instead if there is one.
+    /// Creates the error for a block in which none of the given keys is set. If the block contains a likely misspelling, the error reports
+    /// the misspelled key instead.
     /// </summary>
     public HoconException MissingKeyError(IReadOnlyCollection<string> keys, string message)
     {

@@ -14,8 +14,8 @@ public static partial class Labels
     private const int MaxValueLength = 255;
 
     /// <summary>
-    /// Validates a node's labels with the same rules as the seed, so that the agent fails at startup. Returns an error message, or null if
-    /// the labels are valid.
+    /// Validates a node's labels with the same rules as the seed, so that invalid labels are detected at agent startup. Returns an error
+    /// message, or null if the labels are valid.
     /// </summary>
     public static string? Validate(IReadOnlyCollection<KeyValuePair<string, string>> labels)
     {

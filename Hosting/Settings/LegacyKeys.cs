@@ -47,7 +47,7 @@ public sealed class LegacyKeys
 
     /// <summary>Replaces legacy keys with their current names. Blocks that are set under both names are merged.</summary>
     /// <param name="defaults">
-    /// The defaults that the file was merged over. Either name overrides a default without causing a conflict.
+    /// The defaults that were merged with the file. A default can be overridden under either name without causing a conflict.
     /// </param>
     /// <exception cref="HoconException">A key is set to different values under its legacy name and its current name.</exception>
     public HoconObject Upgrade(HoconObject file, HoconObject? defaults = null) => Upgrade(file, [], defaults);
@@ -67,10 +67,13 @@ public sealed class LegacyKeys
         (current, rename) =>
             Visit(current, path, rename.Parent, (parent, at) => RenameKey(parent, at, rename.Current, rename.Legacy, null)));
 
-    /// <summary>Returns the defaults under both names, so that a substitution such as <c>${flapping.calm}</c> can be resolved.</summary>
+    /// <summary>
+    /// Returns the defaults under both their legacy and current names, so that a substitution such as <c>${flapping.calm}</c> can be
+    /// resolved.
+    /// </summary>
     public HoconObject AddLegacyNames(HoconObject defaults) => Downgrade(defaults, []).Over(defaults);
 
-    /// <summary>Transforms each block whose path matches the pattern. Unchanged blocks keep their identity.</summary>
+    /// <summary>Transforms each block whose path matches the pattern. Unchanged blocks are not copied.</summary>
     private static HoconObject Visit(HoconObject block, string[] path, string[] pattern, Func<HoconObject, string[], HoconObject> transform)
     {
         if (path.Length > pattern.Length || path.Where((key, i) => pattern[i] != AnyKey && pattern[i] != key).Any())

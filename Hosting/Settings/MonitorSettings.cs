@@ -88,7 +88,7 @@ public sealed class MonitorSettings
     /// <summary>Determines whether a key has its default value, meaning that no file, environment variable or option sets it.</summary>
     public bool IsDefault(string key) => ReferenceEquals(Find(key), SettingsLoader.Reference.Find(key));
 
-    /// <summary>Returns settings in which the key has the specified value, unless the key was set explicitly.</summary>
+    /// <summary>Returns settings that use the specified value as the default for a key. An explicitly set value takes precedence.</summary>
     /// <param name="text">The value, as it would be written in a file.</param>
     /// <param name="source">The source of the value, for use in error messages.</param>
     public MonitorSettings WithDefault(string key, string text, string source) => IsDefault(key)

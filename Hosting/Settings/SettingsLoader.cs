@@ -73,7 +73,8 @@ public static class SettingsLoader
             Reference);
 
     /// <summary>
-    /// Returns a warning if a number without a unit, which is read as milliseconds or bytes, is less than 1% of the default value.
+    /// Returns a warning if a value has no unit and is less than 1% of the default. Values without a unit are interpreted as milliseconds
+    /// or bytes.
     /// </summary>
     private static string? GetMissingUnitWarning(HoconObject settings, string key)
     {

@@ -92,7 +92,7 @@ public static partial class StoreAddress
         if (!Uri.TryCreate(singleHostUrl, UriKind.Absolute, out var url)
             || url.Scheme is not ("postgres" or "postgresql")
             || url.Fragment.Length > 0
-            || url.AbsolutePath.Contains('@', StringComparison.Ordinal) // An unescaped slash would leak the password as the port.
+            || url.AbsolutePath.Contains('@', StringComparison.Ordinal) // With an unescaped slash, the password would be parsed as the port and leaked.
             || (hostList.Success && !hostList.Value.Split(',').All(host => HostPort.TryParse(host, 5432, out _, out _))))
         {
             return null;

@@ -151,7 +151,7 @@ internal ref struct BitReader
         return _bytes.Slice(start, count);
     }
 
-    // Returns at least the next 57 bits, padded with zeros past the end of the buffer.
+    // Returns the next 57 or more bits without advancing the position. Bits past the end of the buffer are zero.
     private readonly ulong Peek()
     {
         var index = (int)(Position >> 3);

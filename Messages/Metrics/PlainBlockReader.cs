@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Messages.Metrics;
 
 /// <summary>
-/// Reads a version 1 block. If the block has no index, the reader scans the columns sequentially and stores only its position, because a
-/// one-hour query opens hundreds of blocks.
+/// Reads a version 1 block. If the block has no index, the reader scans the columns sequentially and stores only its current position. This
+/// keeps readers small, because a one-hour query opens hundreds of blocks.
 /// </summary>
 internal sealed class PlainBlockReader : SampleBlockReader
 {

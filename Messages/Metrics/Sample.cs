@@ -10,7 +10,9 @@ public enum SampleFlags : byte
     /// <summary>The sample was collected more than 100 ms after its scheduled time.</summary>
     Late = 1,
 
-    /// <summary>The sample is a 10-second mean, produced when the full outbox downsampled its oldest samples.</summary>
+    /// <summary>
+    /// The sample is a 10-second average. The outbox produces these samples by downsampling its oldest data when it is full.
+    /// </summary>
     Thinned = 2,
 }
 

@@ -25,7 +25,7 @@ namespace ClusterMonitor.Messages.Metrics;
 /// </remarks>
 public static class SampleBlock
 {
-    /// <summary>The maximum number of samples in a block, which is more than one day at one sample per second.</summary>
+    /// <summary>The maximum number of samples in a block. At one sample per second, this limit covers more than one day.</summary>
     public const int MaxSamples = 100_000;
 
     /// <summary>The maximum number of values in a block. This limits a fully decoded block to 128 MiB.</summary>
@@ -60,7 +60,9 @@ public static class SampleBlock
 
     /// <summary>Opens a block for reading. Columns are decoded on demand.</summary>
     /// <param name="block">The encoded block.</param>
-    /// <param name="done">An optional reader to reuse. A one-hour query opens hundreds of blocks.</param>
+    /// <param name="done">
+    /// An optional reader to reuse. Reuse reduces allocations, because a one-hour query opens hundreds of blocks.
+    /// </param>
     /// <exception cref="InvalidDataException">
     /// The version is unsupported, the checksum does not match, or the block is malformed.
     /// </exception>

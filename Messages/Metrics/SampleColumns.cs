@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Messages.Metrics;
 
 /// <summary>
-/// Stores samples that share a schema in columnar form, so that they can be stored, merged and rolled up without conversion to rows.
+/// Holds samples that share a schema in columnar form. The samples can be stored, merged and rolled up without being converted to rows.
 /// </summary>
 /// <param name="Times">The timestamps in Unix milliseconds, in ascending order.</param>
 /// <param name="Values">The stored integers, indexed by column and then by sample.</param>

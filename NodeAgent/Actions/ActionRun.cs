@@ -93,7 +93,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
 
             if (IsLog)
             {
-                // Requesting a position acknowledges all earlier lines, so they can be released.
+                // A read request acknowledges all lines before the requested position, so those lines can be released.
                 _lines.DropBefore(after);
             }
 

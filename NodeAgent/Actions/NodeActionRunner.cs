@@ -115,8 +115,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     }
 
     /// <summary>
-    /// Detects a remediation that partitioned seeds both triggered from the same rule. The second seed receives the result of the first
-    /// run.
+    /// Determines whether another seed has already triggered the same remediation from the same rule, which can happen during a network
+    /// partition. The second seed receives the result of the first run.
     /// </summary>
     private bool IsDuplicateRemediation(ActionRun run, DoAction action) =>
         action.Alert.Length > 0 && action.Who.StartsWith("rule ", StringComparison.Ordinal) && run.Action.Who == action.Who
@@ -145,8 +145,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     }
 
     /// <summary>
-    /// Returns a key that identifies the target. <c>nginx</c> and <c>nginx.service</c> map to the same unit, but a command with that name
-    /// does not.
+    /// Returns a key that identifies the action's target. The unit names <c>nginx</c> and <c>nginx.service</c> have the same key, but a
+    /// command named <c>nginx</c> has a different key.
     /// </summary>
     private static string GetTargetKey(DoAction action) =>
         !ActionNames.WorkloadActions.Contains(action.Verb) ? $"{action.Verb} {action.Target}"
@@ -171,7 +171,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     }
 
     /// <summary>
-    /// Drops abandoned output first and then half of the largest buffer, so that one noisy run does not evict the others.
+    /// Drops the output of abandoned runs first, and then halves the largest buffer. This prevents one noisy run from evicting the output
+    /// of other runs.
     /// </summary>
     private void EnforceBufferLimit()
     {

@@ -30,8 +30,8 @@ internal static class Downsampler
     public const int AggregateMergeFactor = 5;
 
     /// <summary>
-    /// Retains the last two of every ten aggregates and sets their gauges to the mean of all ten. Two are retained because rates are only
-    /// computed between samples at most 10 s apart.
+    /// Keeps the last two of every ten aggregates and sets their gauges to the mean of all ten. Two aggregates are needed because rates are
+    /// only computed between samples that are at most 10 seconds apart.
     /// </summary>
     public static List<Sample> DownsampleAggregates(MetricSchema schema, IReadOnlyList<Sample> aggregates)
     {

@@ -7,10 +7,12 @@ namespace ClusterMonitor.NodeAgent.Buffering;
 internal sealed record OutboxLimits(
     int SamplesPerBlock = 10, long MaxBytes = 16L * 1024 * 1024, int DownsampleBlockCount = 36, int DownsampleFactor = 10)
 {
-    /// <summary>The agent's default limits, which retain at least one day of history regardless of the number of metrics.</summary>
+    /// <summary>The agent's default limits, which retain at least one day of samples regardless of the number of metrics.</summary>
     public static OutboxLimits OneDayRetention { get; } = new() { MinRetention = TimeSpan.FromDays(1) };
 
-    /// <summary>Aggregates newer than this duration are downsampled further before any samples are dropped.</summary>
+    /// <summary>
+    /// The minimum retention period. Within this period, aggregates are downsampled further before any samples are dropped.
+    /// </summary>
     public TimeSpan MinRetention { get; init; }
 }
 
@@ -165,8 +167,8 @@ internal sealed class Outbox(OutboxLimits limits)
     }
 
     /// <summary>
-    /// Adds a sample. The pending block is sealed when it is full, the schema changes, or the clock jumps in either direction, so that a
-    /// block's time range does not cover samples of another block.
+    /// Adds a sample. The pending block is sealed when it is full, when the schema changes, or when the clock jumps in either direction.
+    /// Sealing on a clock jump prevents a block's time range from covering the samples of another block.
     /// </summary>
     /// <returns>True if a block was sealed.</returns>
     public bool Add(MetricSchema schema, Sample sample)
@@ -233,7 +235,8 @@ internal sealed class Outbox(OutboxLimits limits)
     }
 
     /// <summary>
-    /// Reuses an existing schema instance, because each block holds a reference to its schema and columns can change repeatedly.
+    /// Reuses an existing schema instance if there is one. Each block holds a reference to its schema, and the columns can change
+    /// repeatedly.
     /// </summary>
     private MetricSchema InternSchema(MetricSchema schema) => Blocks.FindLast(b => b.Schema.Hash == schema.Hash)?.Schema ?? schema;
 

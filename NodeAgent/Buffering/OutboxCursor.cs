@@ -16,7 +16,7 @@ internal readonly record struct OutboxItem(OutboxBlock? Block, long AbandonedAft
             LastMs = block.LastMs,
             Samples = block.Samples,
             SchemaHash = block.Schema.Hash,
-            Block = UnsafeByteOperations.UnsafeWrap(block.Bytes), // Sealed blocks are immutable.
+            Block = UnsafeByteOperations.UnsafeWrap(block.Bytes), // Sealed blocks are immutable, so the bytes do not need to be copied.
         }
         : new BlocksAbandoned
         {

@@ -21,7 +21,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
     private const byte Version = 2;
     private const int HashBytes = 32;
 
-    // Four times the default outbox capacity.
+    // The file size limit is four times the default outbox capacity.
     private const long MaxFileBytes = 64L << 20;
 
     private static readonly byte[] Magic = Encoding.ASCII.GetBytes("CMOUTBOX");

@@ -2,7 +2,7 @@ using ClusterMonitor.NodeAgent.Collectors;
 
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Exposes the latest check results as metrics, so that they support history, charts and alert rules.</summary>
+/// <summary>Exposes the latest check results as metrics so that they can be stored, charted and used in alert rules.</summary>
 internal sealed class CheckCollector(AgentCheckRunner checks) : ICollector
 {
     private ImmutableArray<ScheduledCheck> _assigned = [];

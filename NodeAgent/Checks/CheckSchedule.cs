@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// Computes when checks are due. Each check runs at a fixed offset into intervals aligned to the Unix epoch, so locations are staggered
-/// without coordination.
+/// Computes when checks are due. Intervals are aligned to the Unix epoch, and each check runs at a fixed offset within its interval. This
+/// staggers the probes from different locations without coordination.
 /// </summary>
 internal static class CheckSchedule
 {
@@ -15,7 +15,9 @@ internal static class CheckSchedule
     /// </summary>
     private const int MinBatchedIntervalMs = 5_000;
 
-    /// <summary>Runs that are later than this are skipped, which prevents a burst after a clock change or a system suspend.</summary>
+    /// <summary>
+    /// A run is skipped if it is overdue by more than this limit. This prevents a burst of runs after a clock change or a system suspend.
+    /// </summary>
     private const int MaxLatenessMs = 5_000;
 
     /// <summary>

@@ -3,7 +3,8 @@ using ClusterMonitor.NodeAgent.Collectors;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>
-/// Runs a locally configured command and succeeds if the exit code is 0. As with Nagios plugins, the first line of output is the reason.
+/// Runs a locally configured command. The check succeeds if the exit code is 0. As with Nagios plugins, the first line of output is used as
+/// the status message.
 /// </summary>
 /// <param name="commands">The shell command lines by name.</param>
 internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands, ILocalPrograms programs) : IProber

@@ -13,7 +13,8 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
     private const int MaxRetries = 2;
 
     /// <summary>
-    /// How long to wait for the other address type after one has resolved. Some name servers never respond to AAAA queries (RFC 4074).
+    /// How long to wait for the second address record type (A or AAAA) after the first has resolved. Some name servers never respond to
+    /// AAAA queries (RFC 4074).
     /// </summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
 

@@ -20,7 +20,7 @@ internal static partial class DnsValue
         DsRecord d => $"{d.KeyTag} {(int)d.Algorithm} {d.DigestType} {d.DigestAsString}",
         DnsKeyRecord k => $"{k.Flags} {k.Protocol} {(int)k.Algorithm} {k.PublicKeyAsString}",
 
-        // When an offset is passed, DnsClient separates the name, TTL, class, type and data with tabs.
+        // When ToString is called with an offset, DnsClient separates the name, TTL, class, type and data with tabs.
         _ => TrimTrailingDot(record.ToString(1).Split('\t', 5)[^1].Trim()),
     };
 

@@ -1,6 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Checks;
 
-/// <summary>Redacts request header values from check results, because they can contain credentials that the server echoes back.</summary>
+/// <summary>
+/// Redacts request header values from check results. The headers can contain credentials, and the server may echo them back.
+/// </summary>
 internal static class HeaderSecrets
 {
     private const string Redacted = "***";

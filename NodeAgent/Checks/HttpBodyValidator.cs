@@ -45,8 +45,8 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         && _bytesReceived >= expected.MinBytes && (expected.MaxBytes == 0 || _bytesReceived > expected.MaxBytes) && _captured is null;
 
     /// <summary>
-    /// Gets a value indicating whether the body may be an endless stream, such as audio, video or server-sent events. An HTML or JSON
-    /// response without content expectations must end.
+    /// Gets a value indicating whether the body may be an endless stream, such as audio, video or server-sent events. HTML and JSON
+    /// responses are assumed to be finite unless the check has content expectations.
     /// </summary>
     private bool MayBeUnbounded => !(headers.ContentLength <= MaxBodyBytes)
         && (expected.Text.Length > 0 || _jsonFinder is not null || expected.MinBytes > 0
@@ -161,7 +161,7 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         }
     }
 
-    // Use the raw header, because .NET returns no content type if any part is invalid, such as a duplicate charset.
+    // Use the raw header. .NET returns no content type if any part of the header is invalid, for example if the charset is duplicated.
     private static string? GetCharset(HttpContentHeaders headers) =>
         headers.NonValidated.TryGetValues("Content-Type", out var contentTypes)
             && CharsetRegex().Match(contentTypes.ToString()) is { Success: true } match

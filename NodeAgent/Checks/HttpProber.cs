@@ -204,7 +204,10 @@ internal sealed class HttpProber : IProber
         body.Validate();
     }
 
-    /// <summary>Opens a second connection to test for TLS, because a TLS port responds to plain HTTP with an error or not at all.</summary>
+    /// <summary>
+    /// Opens a second connection to test whether the port uses TLS. A TLS port either returns an error for a plain HTTP request or does not
+    /// respond.
+    /// </summary>
     /// <exception cref="CheckException">The port requires TLS.</exception>
     private async Task ThrowIfTlsRequiredAsync(HttpRequestMessage request, ProbeContext context)
     {

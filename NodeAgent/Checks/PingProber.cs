@@ -64,7 +64,8 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
         BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(4), identifier);
         BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(6), (ushort)sequence);
 
-        // Compute the RFC 1071 checksum. All other words are zero. The kernel overwrites the checksum except on raw IPv4 sockets.
+        // Compute the RFC 1071 checksum. The rest of the packet is zero and does not affect the sum. The kernel overwrites the checksum
+        // except on raw IPv4 sockets.
         var sum = (packet[0] << 8) + identifier + sequence;
         BinaryPrimitives.WriteUInt16BigEndian(packet.AsSpan(2), (ushort)~(sum + (sum >> 16)));
         return packet;
@@ -108,7 +109,7 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
     private static CheckException CreateNoReplyException() => CheckException.Failed($"no reply to {MaxAttempts} pings");
 
     /// <summary>
-    /// Measures the round trip with a TCP connection attempt, which requires no privileges and works even if the connection is refused.
+    /// Measures the round-trip time with a TCP connection attempt. This requires no privileges and works even if the connection is refused.
     /// </summary>
     private static async Task MeasureTcpRoundTripAsync(IPAddress address, ProbeContext context)
     {

@@ -3,7 +3,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Holds the task and the partial result of a running probe.</summary>
 internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, CancellationToken timeoutToken)
 {
-    /// <summary>The step that lasts from sending an HTTP request until the response headers arrive.</summary>
+    /// <summary>The name of the step between sending an HTTP request and receiving the response headers.</summary>
     public const string HttpRequestStep = "HTTP request";
 
     private readonly long _startTimestamp = timeProvider.GetTimestamp();

@@ -22,8 +22,8 @@ internal sealed class ProbeDialer(
     public ProbeTlsClient TlsClient => tlsClient;
 
     /// <summary>
-    /// Connects to the first address of a host that responds. The next attempt starts when one fails or after a short delay, and earlier
-    /// attempts remain active.
+    /// Connects to a host using the first of its addresses that responds. The next attempt starts after a short delay, or as soon as an
+    /// attempt fails. Earlier attempts remain active.
     /// </summary>
     /// <exception cref="CheckException">The egress policy denies the connection.</exception>
     /// <exception cref="SocketException">All connection attempts failed.</exception>
@@ -113,7 +113,9 @@ internal sealed class ProbeDialer(
             : throw CheckException.Skipped(egressPolicy.GetDenialReason(host, resolved[0], port)!);
     }
 
-    /// <summary>Interleaves address families so that a broken family does not delay the connection (RFC 8305, section 4).</summary>
+    /// <summary>
+    /// Interleaves IPv6 and IPv4 addresses so that an unreachable address family does not delay the connection (RFC 8305, section 4).
+    /// </summary>
     private static IPAddress[] InterleaveFamilies(List<IPAddress> addresses) =>
     [
         .. addresses.GroupBy(a => a.AddressFamily)

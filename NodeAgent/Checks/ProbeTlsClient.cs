@@ -169,8 +169,8 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
     }
 
     /// <summary>
-    /// Limits the threshold to one sixth of the certificate lifetime so that automatic renewal happens first. ACME clients renew with at
-    /// least a third remaining, and Caddy renews its intermediate certificate with a fifth remaining.
+    /// Limits the expiry warning threshold to one sixth of the certificate lifetime so that automatic renewal happens before the warning.
+    /// ACME clients renew when at least a third of the lifetime remains. Caddy renews its intermediate certificate when a fifth remains.
     /// </summary>
     private static double GetDefaultThresholdDays(X509Certificate2 certificate, int maxDays) =>
         Math.Min(maxDays, (certificate.NotAfter.ToUniversalTime() - certificate.NotBefore.ToUniversalTime()).TotalDays / 6);

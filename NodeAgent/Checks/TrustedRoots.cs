@@ -16,7 +16,10 @@ internal sealed class TrustedRoots(params string[] bundlePaths)
     private X509ChainPolicy? _policy;
     private FileStamp _loadedStamp;
 
-    /// <summary>Uses OpenSSL's SSL_CERT_FILE override, then the CA bundle paths of Debian and Arch, Fedora, openSUSE and Alpine.</summary>
+    /// <summary>
+    /// Uses OpenSSL's SSL_CERT_FILE variable if it is set, and falls back to the CA bundle paths of Debian, Arch, Fedora, openSUSE and
+    /// Alpine.
+    /// </summary>
     public static TrustedRoots CreateDefault() => new(
     [
         .. Environment.GetEnvironmentVariable("SSL_CERT_FILE") is { Length: > 0 } overridePath ? [overridePath] : Array.Empty<string>(),
@@ -52,7 +55,9 @@ internal sealed class TrustedRoots(params string[] bundlePaths)
         }
     }
 
-    /// <summary>Verifies a chain against all roots after it failed with the cached roots from <see cref="GetChainPolicy"/>.</summary>
+    /// <summary>
+    /// Verifies a chain against all trusted roots. Called when verification fails with the cached roots from <see cref="GetChainPolicy"/>.
+    /// </summary>
     /// <param name="chain">The chain from the handshake. It is rebuilt and then holds the resulting status.</param>
     public bool VerifyWithAllRoots(X509Chain chain, X509Certificate2 certificate)
     {
@@ -95,7 +100,7 @@ internal sealed class TrustedRoots(params string[] bundlePaths)
             alternateChain.ChainPolicy.CustomTrustStore.AddRange(_roots);
         }
 
-        // A longer-lived path cannot contain any certificate that expires this early.
+        // Search for a path that stays valid longer by excluding all certificates that expire no later than the current earliest one.
         while (!earliest.Equals(certificate))
         {
             RemoveExpiringBy(alternateChain.ChainPolicy.CustomTrustStore, earliest.NotAfter);

@@ -77,7 +77,7 @@ internal static class AgentCommand
         var timeProvider = run.Context.Time;
         var jobs = new JobRegistry(null, timeProvider, run.Context.WriteError);
         var machine = CreateLocalMachine(run.Settings, timeProvider, jobs);
-        // The running agent owns the socket.
+        // Do not open the custom metrics socket, because the running agent owns it.
         var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false);
         var collectors = CollectorCatalog.CreateAll(machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider)]);
         await SampleCommand.RunAsync(run.Context, collectors, count, json, stopSource.Token).ConfigureAwait(false);
@@ -166,8 +166,8 @@ internal static class AgentCommand
                 timeProvider);
 
     /// <summary>
-    /// Creates the collectors and the outbox. If a previous process left undelivered blocks, the agent restores that outbox and continues
-    /// that incarnation.
+    /// Creates the collectors and the outbox. If a previous process left undelivered blocks, the agent restores the saved outbox and
+    /// resumes with the same incarnation.
     /// </summary>
     public static AgentState CreateState(
         AgentOptions options, AgentIdentity identity, TimeProvider timeProvider, Action<string> log, SavedOutbox? savedOutbox = null)

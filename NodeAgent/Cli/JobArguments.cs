@@ -67,7 +67,8 @@ internal static class JobArguments
     public static int CountAssignments(string[] command) => command.SkipLast(1).TakeWhile(IsAssignment).Count();
 
     /// <summary>
-    /// Determines whether an argument can start a command line, that is, whether it is an assignment, a path or an executable in PATH.
+    /// Determines whether an argument can start a command line. A command line starts with a variable assignment, a path or an executable
+    /// in PATH.
     /// </summary>
     public static bool StartsCommand(string argument, IReadOnlyDictionary<string, string> environment)
     {

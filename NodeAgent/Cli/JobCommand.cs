@@ -70,7 +70,8 @@ internal sealed class JobCommand(ProgramContext context)
     public static string[] NormalizeArguments(ProgramContext context, string[] args) =>
         JobArguments.Normalize(args, new JobCommand(context).Warn);
 
-    // `job -- NAME COMMAND` is valid, but an empty variable in `job $NAME -- ssh host reboot` must not run `host reboot`.
+    // `job -- NAME COMMAND` is valid syntax. However, if $NAME is empty, `job $NAME -- ssh host reboot` must not use `ssh` as the name and
+    // run `host reboot`.
     private static bool IsNameMissing(ParseResult arguments, string firstArgument, string[] remainingArguments, ProgramContext context) =>
         arguments.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count() > remainingArguments.Length
         && (remainingArguments.Length == 0 || JobArguments.StartsCommand(firstArgument, context.Environment));
@@ -143,7 +144,8 @@ internal sealed class JobCommand(ProgramContext context)
 
     private async Task<ChildExit> RunOnWindowsAsync(string[] command, int assignmentCount, JobOutput stderr)
     {
-        // Windows sends Ctrl+C to every process attached to the console, so this process only needs to outlive the command.
+        // Windows sends Ctrl+C to every process attached to the console, so this process ignores the signal and waits for the command to
+        // exit.
         using var signals = new ProgramSignals(_ => { }, forceExit: _ => { });
         var startInfo = new ProcessStartInfo(command[assignmentCount], command[(assignmentCount + 1)..]) { RedirectStandardError = true };
         foreach (var parts in command.Take(assignmentCount).Select(assignment => assignment.Split('=', 2)))
@@ -180,7 +182,8 @@ internal sealed class JobCommand(ProgramContext context)
 
 #pragma warning disable CA1031 // Monitoring errors must not prevent the command from running or change its exit code.
     /// <summary>
-    /// Locates the local agent, or returns null if reporting is disabled. Each failed attempt is retried with fewer settings.
+    /// Locates the local agent, or returns null if reporting is disabled. If the settings fail to load, the method retries with fewer
+    /// environment variables.
     /// </summary>
     private async Task<(JobReportSocket Reports, string Socket)?> FindAgentAsync(string? configPath)
     {

@@ -3,8 +3,8 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 internal readonly record struct CollectedValues(MetricSchema Schema, long[] Values, ImmutableArray<ProcessSample> Processes);
 
 /// <summary>
-/// Runs the collectors, assigns their columns and isolates their failures. A collector that throws is disabled, logged once and retried
-/// every minute. Its columns report missing values until it recovers.
+/// Runs the collectors, assigns their columns and isolates their failures. If a collector throws, the error is logged once, and the
+/// collector is disabled and retried every minute. Its columns report missing values until it recovers.
 /// </summary>
 /// <param name="collectors">The collectors. This instance takes ownership and disposes them.</param>
 /// <param name="log">Receives one message per state change.</param>

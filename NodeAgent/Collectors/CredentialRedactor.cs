@@ -7,7 +7,8 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 internal static partial class CredentialRedactor
 {
     /// <summary>
-    /// The input limit. It exceeds the reported length so that truncation cannot separate a password from the text that identifies it.
+    /// The maximum input length. It is larger than the length of the reported text, so truncating the input cannot separate a password from
+    /// the text that identifies it.
     /// </summary>
     public const int MaxLength = 8192;
 

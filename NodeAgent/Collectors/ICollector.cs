@@ -6,9 +6,9 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 internal readonly record struct CollectorTick(long Number, TimeSpan Elapsed);
 
 /// <summary>
-/// A source of metrics. Reading is separate from parsing (a static <c>Parse</c> method in each implementation) and from writing, so that
-/// the schema can be updated before the values are copied. A collector throws if its source is missing, and <see cref="CollectorSet"/>
-/// disables it and retries later.
+/// A source of metrics. Reading, parsing and writing are separate steps, so that the schema can be updated before the values are copied.
+/// Each implementation has a static <c>Parse</c> method. If its source is missing, a collector throws, and <see cref="CollectorSet"/>
+/// disables the collector and retries it later.
 /// </summary>
 internal interface ICollector : IDisposable
 {

@@ -23,6 +23,9 @@ internal interface IMachine
     /// <summary>Creates the table of systemd units or Windows services.</summary>
     ILiveTable CreateUnitTable();
 
-    /// <summary>Gets a function that sends one ping and returns whether a reply arrived in time, or null if pings use a socket.</summary>
+    /// <summary>
+    /// Gets a function that sends one ping and returns whether a reply arrived before the timeout. The value is null on platforms that send
+    /// pings through a socket.
+    /// </summary>
     Func<IPAddress, TimeSpan, Task<bool>>? Ping => null;
 }

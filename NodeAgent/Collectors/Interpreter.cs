@@ -87,7 +87,8 @@ internal sealed class Interpreter
         ["luajit"] = Lua,
         ["perl"] = new()
         {
-            // The digits are values of -0 and -l. The -x flag is omitted because the x can also be part of -0xFF.
+            // Digits are included because they are the values of -0 and -l. The -x flag is omitted because an x can also be part of a
+            // value, as in -0xFF.
             FlagOptions = "0123456789acdfglnpsStTuUwWX",
             ValueOptions = "I",
             AttachedValueOptions = "CDFimMV:",
@@ -162,7 +163,8 @@ internal sealed class Interpreter
     // These options take their value from the rest of the argument or from the next argument.
     private string ValueOptions { get; init; } = "";
 
-    // These options take the next argument as their value. Shells differ in how they treat letters that follow them.
+    // These options take the next argument as their value. Shells differ in how they treat additional letters after such an option in the
+    // same argument.
     private string TrailingValueOptions { get; init; } = "";
 
     // These options take an optional value from the rest of the same argument.
@@ -180,7 +182,7 @@ internal sealed class Interpreter
     /// Returns the interpreter for an executable path, ignoring its directory and version suffix, or null if it is not a known interpreter.
     /// </summary>
     public static Interpreter? Find(string command) => command.Contains(' ', StringComparison.Ordinal)
-        ? null // A custom process title.
+        ? null // A space indicates a custom process title.
         : KnownInterpreters.GetValueOrDefault(command[(command.LastIndexOf('/') + 1)..].TrimEnd("0123456789.".ToCharArray()));
 
     /// <summary>Returns the interpreter for a Windows executable, ignoring case.</summary>

@@ -11,7 +11,7 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <param name="BootedMs">The boot time in Unix milliseconds according to the current clock, or 0 if unknown.</param>
 internal sealed record MachineInfo(string Os, string Kernel, int Cores, long MemoryBytes, long BootedMs)
 {
-    // The allowed boot time drift between two readings. Clock slewing moves the time by less than this per minute.
+    // The maximum boot time drift allowed between two readings. Clock slewing adjusts the clock by less than this amount per minute.
     private const long ClockToleranceMs = 2000;
 
     public bool IsEquivalentTo(MachineInfo other) =>

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Parses a process command line to locate the program name, which is the first argument or, for an interpreter, the script. A pager,
-/// editor, <c>sudo</c> or shell that only has a program in its arguments does not match that program.
+/// Parses a process command line to locate the program name. The name is the first argument, or the script name if the process is an
+/// interpreter. A process such as a pager, editor, <c>sudo</c> or shell does not match a program that only appears in its arguments.
 /// </summary>
 internal sealed class ProcessCommandLine
 {

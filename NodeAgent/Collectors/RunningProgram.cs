@@ -65,7 +65,7 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
     /// </summary>
     public async Task<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        // A short read that starts after the exit has consumed all output of the process itself.
+        // If the process exited before the read started, a short read means that all of its output has been consumed.
         var hadExited = exited.IsCompleted;
         var count = await ReadOnceAsync(buffer, cancellationToken).ConfigureAwait(false);
         _isDrained |= hadExited && count < buffer.Length;
@@ -125,7 +125,7 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // On a busy thread pool, the timer can fire before a read that has data completes.
+            // On a busy thread pool, the timer can fire before the read completes, even if data is available.
             var hasData = isReadable?.Invoke()
                 ?? (!_isDrained && await CompletesSoonAsync(readTask, cancellationToken).ConfigureAwait(false));
             return hasData || readTask.IsCompleted ? await readTask.ConfigureAwait(false) : 0;

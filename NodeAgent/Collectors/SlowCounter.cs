@@ -3,7 +3,8 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <summary>Computes the rate between the last two readings of a slow counter, and holds it until the next reading.</summary>
 internal sealed class SlowCounter(MetricDescriptor counter)
 {
-    // Two pushes can arrive just before and just after a tick. A steady source never has readings less than half a tick apart.
+    // Two pushed updates can arrive almost together, one on each side of a tick. Readings from a steady source are always at least half a
+    // tick apart.
     private const long MinIntervalMs = 500;
 
     // A pushed counter without updates is assumed to have stopped increasing. Files are polled every 5 seconds, so an update can be
@@ -23,8 +24,8 @@ internal sealed class SlowCounter(MetricDescriptor counter)
     public MetricDescriptor Rate { get; } = RateColumns.Describe(counter);
 
     /// <summary>
-    /// Returns the value of the rate column. The value is missing until the second reading, and after a counter reset until the next
-    /// reading.
+    /// Returns the value of the rate column. The value is missing until the second reading. After a counter reset, it is missing until the
+    /// next reading.
     /// </summary>
     /// <param name="total">The counter value in this sample, which must not be missing.</param>
     /// <param name="nowMs">The agent's monotonic time.</param>

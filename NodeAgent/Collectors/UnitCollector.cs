@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Collects the number of failed units, one series per unit that failed or crashed repeatedly in the last hour, and the state of the units
-/// referenced by alert rules. A host without units reports no series.
+/// Collects the number of failed units and the state of the units referenced by alert rules. Each unit that failed or crashed repeatedly in
+/// the last hour also gets its own series. A host without units reports no series.
 /// </summary>
 /// <param name="name">The name of the service manager.</param>
 internal sealed class UnitCollector(string name, IUnitSource source, WatchedCommands watchedCommands) : ICollector

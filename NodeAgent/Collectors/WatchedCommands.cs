@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Holds the commands and systemd units referenced by a seed's alert rules. The seed sends them so that adding a rule requires no agent
-/// configuration, and the agent reports only a process count for each command. The uplink writes this state and the sampler reads it.
+/// Holds the commands and systemd units referenced by a seed's alert rules. The seed sends the names, so adding a rule requires no agent
+/// configuration. The agent reports only a process count for each command. The uplink writes this state and the sampler reads it.
 /// </summary>
 internal sealed class WatchedCommands
 {

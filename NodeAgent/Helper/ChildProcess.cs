@@ -68,8 +68,8 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         var child = new ChildProcess(startInfo.NewProcessGroup);
         var started = new TaskCompletionSource();
 
-        // When running as PID 1, the runtime reaps all children on SIGCHLD. Spawning on the waiting thread lets waitpid collect the exit
-        // status first.
+        // When running as PID 1, the .NET runtime reaps all child processes on SIGCHLD. Spawn the child on the thread that waits for it, so
+        // that waitpid gets the exit status before the runtime does.
         new Thread(() => child.SpawnAndWait(startInfo, started), WaiterStackBytes) { IsBackground = true, Name = "Child process" }.Start();
         started.Task.GetAwaiter().GetResult();
         return child;

@@ -46,8 +46,8 @@ internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyLi
     public bool ShellFallback { get; init; }
 
     /// <summary>
-    /// Gets whether ignored and blocked signals are inherited, as <c>nohup</c> requires. SIGPIPE is always reset because the .NET runtime
-    /// ignores it.
+    /// Gets whether the child inherits ignored and blocked signals, which is required for <c>nohup</c>. SIGPIPE is always reset because the
+    /// .NET runtime ignores it.
     /// </summary>
     public bool InheritSignals { get; init; }
 

@@ -13,7 +13,7 @@ internal static class ContainerEngines
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
 
-    // Allows several thousand containers. A limit is required because any user can create a socket under /run/user.
+    // Large enough for several thousand containers. A limit is required because any user can create a socket under /run/user.
     private const int MaxResponseBytes = 16 * 1024 * 1024;
 
     /// <summary>The engine socket paths, relative to /run, or to /run/user/UID for rootless engines.</summary>
@@ -131,8 +131,8 @@ internal static class ContainerEngines
     }
 
     /// <summary>
-    /// Reading the restart count requires one request per container, so after the first poll it is read only for containers that recently
-    /// started or exited.
+    /// Reading the restart count requires one request per container. After the first poll, the count is read only for containers that
+    /// recently started or exited.
     /// </summary>
     private static bool NeedsRestartCount(ContainerInfo container, JsonElement entry, EventWindow window)
     {

@@ -42,8 +42,8 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
     public string ApiPrefix { get; init; } = "";
 
     /// <summary>
-    /// Gets the number of restarts by the restart policy, or null if the count is unavailable or was not queried because it cannot have
-    /// changed.
+    /// Gets the number of restarts triggered by the restart policy. The value is null if the count is unavailable, or if the query was
+    /// skipped because the count cannot have changed.
     /// </summary>
     public long? RestartCount { get; init; }
 

@@ -37,7 +37,7 @@ internal sealed record DiskHealth(string Name, bool? IsHealthy, long? RemainingL
         return new DiskHealth((string?)fields?["name"] ?? "", (bool?)fields?["healthy"], (long?)fields?["left"], (long?)fields?["errors"])
         {
             SerialNumber = (string?)fields?["serial"],
-            IsRemovable = (bool?)fields?["removable"] ?? true, // Omitted by older helpers.
+            IsRemovable = (bool?)fields?["removable"] ?? true, // Older versions of the helper omit this field.
             IsUnresponsive = (bool?)fields?["unresponsive"] ?? false,
         };
     }

@@ -12,8 +12,8 @@ internal static class DisksTask
 
     private const int MaxConcurrency = 8;
 
-    // smartctl(8) exit statuses. By default, both standby and unresponsive disks return 2, so the otherwise unused status 3 is requested
-    // for standby.
+    // smartctl(8) exit codes. By default, smartctl returns 2 for both standby and unresponsive disks. To distinguish them, it is told to
+    // return the otherwise unused code 3 for standby.
     private const int NoResponseExitCode = 2;
     private const int LowPowerExitCode = 3;
 
@@ -143,7 +143,7 @@ internal static class DisksTask
             LowPowerExitCode =>
                 powerModeCheckFailed && !isRemovable ? DiskHealth.CreateUnresponsive(disk) : new DiskHealth(disk, null, null, null),
 
-            // Empty card readers and RAID controller volumes also return this status, but they either use SCSI or cannot be opened.
+            // Empty card readers and RAID controller volumes also produce this exit code, but they either use SCSI or cannot be opened.
             NoResponseExitCode when GetString(root, "device", "protocol") is "ATA" or "NVMe" => DiskHealth.CreateUnresponsive(disk),
             _ => null,
         };
@@ -159,8 +159,8 @@ internal static class DisksTask
             .Select(entry => GetInt64(entry, "value"))
             .FirstOrDefault();
 
-        // Without that statistic, smartctl 7.5 derives endurance_used from a normalized attribute and ignores the vendor quirks handled
-        // below.
+        // If the Percentage Used statistic is missing, smartctl 7.5 derives endurance_used from a normalized attribute and ignores the
+        // vendor quirks handled below.
         var used = GetInt64(root, NvmeHealthLogKey, "percentage_used") ?? statistic
             ?? GetInt64(root, "scsi_percentage_used_endurance_indicator")
                 ?? (attributes.Count == 0 ? GetInt64(root, "endurance_used", "current_percent") : null);
@@ -171,7 +171,8 @@ internal static class DisksTask
 
         var isUnknownModel = FindProperty(root, "in_smartctl_database")?.ValueKind == JsonValueKind.False;
 
-        // The Kingston A400 with firmware 03070009 belongs to this family but reports the remaining life only in the normalized value.
+        // The Kingston A400 with firmware 03070009 belongs to the Phison family but reports the remaining life only in the normalized
+        // value.
         var isPhison = (GetString(root, "model_family")?.StartsWith("Phison", StringComparison.Ordinal) ?? false)
             && GetString(root, "firmware_version") != "03070009";
         var isSbfk = GetString(root, "firmware_version")?.StartsWith("SBFK", StringComparison.Ordinal) ?? false;
@@ -179,8 +180,8 @@ internal static class DisksTask
             .SelectMany(name => attributes.Where(a => GetString(a, "name") == name))
             .Select(a => (GetString(a, "name"), GetInt64(a, "value")) switch
             {
-                // On WD drives (ID 230), this value counts up. For models that are not in the smartctl database, the name is only the
-                // default for ID 233.
+                // On WD drives, this attribute has ID 230 and counts up. For models that are not in the smartctl database, the name is
+                // unreliable because it is just the default name for ID 233.
                 ("Media_Wearout_Indicator", _) when GetInt64(a, "id") != 233 || isUnknownModel => null,
 
                 // Wear_Leveling_Count is the default name of ID 177. SandForce controllers use that ID for a different purpose and report
@@ -208,8 +209,8 @@ internal static class DisksTask
     }
 
     /// <summary>
-    /// Evaluates the NVMe critical warning bits. Temperature warnings are transient and ignored. The reliability warning is ignored for
-    /// error-free disks past their rated endurance, because some models always set it at that point.
+    /// Evaluates the NVMe critical warning bits. Temperature warnings are ignored because they are transient. The reliability warning is
+    /// ignored if the disk has exceeded its rated endurance but has no errors, because some models always set it at that point.
     /// </summary>
     private static bool IsNvmeHealthy(long warnings, long? percentUsed, long? errors)
     {

@@ -4,8 +4,8 @@ namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>
 /// Handles a single agent request with elevated privileges. A request is one line with the task name and arguments, separated by tabs. Each
-/// response line starts with a space, except the final status line: <c>done</c>, <c>refused: REASON</c> or <c>failed: REASON</c>. A
-/// response without a status line is truncated.
+/// response line starts with a space, except the final status line: <c>done</c>, <c>refused: REASON</c> or <c>failed: REASON</c>. A missing
+/// status line indicates a truncated response.
 /// </summary>
 /// <param name="loadConfig">Called after the request is read, so that configuration errors are returned to the agent.</param>
 internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider time, Action<string> log)

@@ -46,7 +46,8 @@ internal static class UpdatesTask
         {
             const int UpdatesAvailableExitCode = 100;
 
-            // In dnf 4, version locks are a plugin. dnf5 can only disable them together with all excludes, which requires a second query.
+            // In dnf 4, version locks are implemented by a plugin. In dnf5, they can be disabled only by disabling all excludes, so a
+            // second query is required.
             var locks = ReadDnf5Locks($"{root}/etc/dnf/versionlock.toml");
             var hasPlugin = locks is null && File.Exists($"{root}/etc/dnf/plugins/versionlock.list");
             var updates = await ListAsync(hasPlugin ? ["--disableplugin=versionlock"] : []).ConfigureAwait(false);

@@ -76,7 +76,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
         }
     }
 
-    /// <summary>Restarts all sessions so that every seed is presented with the renewed certificate.</summary>
+    /// <summary>Restarts all sessions so that they present the renewed certificate to their seeds.</summary>
     private void OnCertificateRenewed()
     {
         foreach (var session in _sessions.Values)

@@ -3,8 +3,9 @@ namespace ClusterMonitor.NodeAgent.Host;
 internal static class LocalAddress
 {
     /// <summary>
-    /// Returns the local address that routes to a seed, or null with the reason in <paramref name="error"/> if no seed is resolvable and
-    /// routable. Connecting a UDP socket queries the routing table without sending packets.
+    /// Returns the local address used to reach a seed. If no seed can be resolved and routed to, returns null and sets
+    /// <paramref name="error"/> to the reason. The address is found by connecting a UDP socket, which queries the routing table without
+    /// sending packets.
     /// </summary>
     public static string? Resolve(IEnumerable<HostPort> seeds, out string error)
     {

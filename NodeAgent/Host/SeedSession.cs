@@ -66,7 +66,8 @@ internal sealed class SeedSession
             }
             catch (Exception e) when (!isFirstAttempt && e is not OperationCanceledException)
             {
-                // After a successful start, errors are treated as transient: the local address can disappear while a cable is unplugged.
+                // Errors after the first successful start are treated as transient. For example, the local address can disappear while a
+                // network cable is unplugged.
                 _environment.LogInfo($"Failed to restart the actor system; retrying: {e.Message}");
             }
             catch (Exception e) when (e is RemoteTransportException or ConfigurationException)
@@ -203,7 +204,7 @@ internal sealed class QuarantineWatcher : ReceiveActor
 
 /// <summary>
 /// Requests a new actor system when the seed terminates or has not responded for one minute. An Akka cluster member cannot join the cluster
-/// of a restarted seed, and after a long outage a new system with a new address is more reliable than recovery.
+/// of a restarted seed. After a long outage, starting a new actor system with a new address is more reliable than recovering the old one.
 /// </summary>
 internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestRestart)
 {

@@ -39,8 +39,8 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     }
 
     /// <summary>
-    /// Returns the node name previously used with this data directory if the host is a recreated container. A container's host name is the
-    /// first 12 digits of its ID and changes on every recreation.
+    /// If the host is a recreated container, returns the node name previously used with this data directory. A container's host name is the
+    /// first 12 digits of its ID, so it changes whenever the container is recreated.
     /// </summary>
     public static string ResolveContainerName(DataFolder data, string hostName)
     {

@@ -84,7 +84,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
 
     /// <summary>
     /// Collects samples until the task completes. Used while no actor system is running, so that a seed outage does not cause gaps in the
-    /// history.
+    /// historical data.
     /// </summary>
     public async Task SampleWhileWaitingAsync(Task task, TimeProvider time)
     {
@@ -150,7 +150,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     }
 
     /// <summary>
-    /// Creates the message that streams a sample immediately. The sample is delivered again in a block for durable storage.
+    /// Creates the message that sends a sample on the live stream. The sample is sent again later in a block for durable storage.
     /// </summary>
     public LiveSample CreateLiveSample(CollectedSample collected, long nowMs)
     {

@@ -6,8 +6,8 @@ using ClusterMonitor.NodeAgent.Sampling;
 namespace ClusterMonitor.NodeAgent.Uplink;
 
 /// <summary>
-/// Manages the connection to a seed. Retries the hello until it is accepted, then streams live samples and sends sealed blocks in order at
-/// a limited rate. The handshake is repeated if the link fails or acknowledgments stop. State changes are reported as
+/// Manages the connection to a seed. Resends the hello message until the seed accepts it, then streams live samples and sends sealed blocks
+/// in order at a limited rate. The handshake is repeated if the link fails or acknowledgments stop. State changes are reported as
 /// <see cref="UplinkReport"/> values.
 /// </summary>
 internal sealed class UplinkActor : ReceiveActor, IWithTimers
@@ -146,13 +146,13 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         if (_seed is not null && !Sender.Equals(_seed))
         {
-            // Multiple hellos can be in flight, so ignore all but the first acceptance.
+            // Multiple hello messages can be in flight, so only the first acceptance is processed.
             return;
         }
 
         if (_seed is not null && accepted.SeedIncarnation == _seedIncarnation)
         {
-            // A repeated acceptance updates the window when the seed pauses or resumes storing blocks.
+            // The seed resends its acceptance to update the send window when it pauses or resumes storing blocks.
             BeginSession(accepted);
             return;
         }

@@ -29,10 +29,10 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     /// <summary>Invoked when the seed redirects the agent to another address.</summary>
     public Action<HostPort> Redirect { get; init; } = _ => { };
 
-    /// <summary>The interval between retries of an unanswered hello.</summary>
+    /// <summary>The retry interval for an unanswered hello message.</summary>
     public TimeSpan HelloInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The number of unanswered hellos after which the next address is tried.</summary>
+    /// <summary>The number of unanswered hello messages after which the next address is tried.</summary>
     public int MaxHellosPerAddress { get; init; } = 3;
 
     public TimeSpan RefusedRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
@@ -49,8 +49,8 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     public TimeSpan BacklogInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Returns the acknowledgment timeout, which is extended after a recent timeout so that retries do not prevent an overloaded seed from
-    /// catching up.
+    /// Returns the acknowledgment timeout. The value is increased if a timeout occurred recently, so that an overloaded seed can catch up
+    /// without being slowed by retries.
     /// </summary>
     /// <param name="sinceLastTimeout">The time since the last timeout, or null if none has occurred.</param>
     public TimeSpan GetAckTimeout(TimeSpan? sinceLastTimeout) => sinceLastTimeout < 12 * AckTimeout ? 4 * AckTimeout : AckTimeout;

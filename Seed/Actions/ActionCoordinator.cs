@@ -13,7 +13,7 @@ internal sealed record ActionDependencies(IActorRef Nodes, ICanTell Fleet, ICanT
 /// </summary>
 internal sealed class ActionCoordinator : ReceiveActor
 {
-    /// <summary>The request timeout, which allows the agent to start its helper process and enumerate the permitted units.</summary>
+    /// <summary>Long enough for the agent to start its helper process and enumerate the allowed units.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>How long a completed action is tracked. Agents retain action results for the same duration.</summary>
@@ -86,7 +86,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     {
         if (!_tickets.TryRedeem(action.Ticket))
         {
-            // A link or proxy may repeat a request. A duplicate receives the output of the original action.
+            // A link or proxy may resend a request. For a duplicate request, return the output of the original action.
             return _trackedActions.ContainsKey(action.Ticket)
                 ? new ActionOutput { Id = action.Ticket }
                 : CreateRejection("the request expired and was not executed; try again");
@@ -101,7 +101,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         {
             if (action.Verb == "log")
             {
-                return await DispatchAsync(node.NodeId, action).ConfigureAwait(false); // Read-only, so not audited.
+                return await DispatchAsync(node.NodeId, action).ConfigureAwait(false); // Read-only actions are not recorded in the audit log.
             }
 
             var auditEntry = new MachineAction
@@ -157,7 +157,7 @@ internal sealed class ActionCoordinator : ReceiveActor
         var begin = new ActionBegin { Ticket = ticket, Action = action };
         response = await SendToAgentAsync(nodeId, new ActionAsked { Begin = begin }).ConfigureAwait(false);
         return response is QueryRefused { Reason: QueryRefusal.NoAgent }
-            ? new ActionOutput { Id = action.Ticket } // The action may have started.
+            ? new ActionOutput { Id = action.Ticket } // The action may have started before the agent disconnected.
             : response;
     }
 

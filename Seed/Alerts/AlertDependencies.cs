@@ -2,8 +2,8 @@ using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <param name="Membership">Republishes all node statuses on request.</param>
-/// <param name="History">The history used to backfill trends, or null to disable backfilling.</param>
+/// <param name="Membership">The actor that republishes all node statuses on request.</param>
+/// <param name="History">The historical data used to backfill trends, or null to disable backfilling.</param>
 /// <param name="GetDiskUsage">Returns the used fraction of the seed's data disk, from 0 to 1, or NaN if unknown.</param>
 internal sealed record AlertDependencies(
     ICanTell Membership,
@@ -26,6 +26,6 @@ internal sealed record AlertDependencies(
     /// <summary>The actor that runs actions on nodes.</summary>
     public required ICanTell Actions { get; init; }
 
-    /// <summary>Republishes the status of all checks on request.</summary>
+    /// <summary>The actor that republishes the status of all checks on request.</summary>
     public required ICanTell Checks { get; init; }
 }

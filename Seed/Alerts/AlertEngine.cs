@@ -6,9 +6,9 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// The alerting core, independent of clocks, files and actors. Converts node and receiver updates into events, including notifications,
-/// that are applied to the state immediately and must then be journaled. Composed of <see cref="Evaluation.Evaluator"/>,
-/// <see cref="AlertLifecycle"/> and <see cref="NotificationPlanner"/>.
+/// Implements the core alerting logic without depending on clocks, files or actors. Converts node and receiver updates into events,
+/// including notifications. The events are applied to the state immediately and must then be written to the journal. The engine consists of
+/// <see cref="Evaluation.Evaluator"/>, <see cref="AlertLifecycle"/> and <see cref="NotificationPlanner"/>.
 /// </summary>
 internal sealed class AlertEngine
 {
@@ -124,7 +124,7 @@ internal sealed class AlertEngine
     {
         Evaluator.EvaluateSeedSample(SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _lagMs, isDatabaseUp), now);
         _lagMs = 0;
-        _hasChanges |= Evaluator.HasActiveMaintenance; // Maintenance may have expired.
+        _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.
     }
 
     public void PlanReports(ClockReading now) => ReportPlanner.Plan(State, Lifecycle, Evaluator.Rules, now);

@@ -100,7 +100,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     /// <summary>Rejects or stashes messages until the alert state has been recovered.</summary>
     private void HandleWhileLoading(object message)
     {
-        // Samples can be dropped because new ones arrive every second. Other messages are not repeated.
+        // Samples can be dropped because new ones arrive every second. Other messages are sent only once.
         if (message is AlertsPull or AlertsQuery or AckAlert or SetSilence or EndSilence or CanNotifyQuery or MaintenanceQuery
             or MachineAction)
         {
@@ -121,7 +121,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     /// <summary>
     /// Imports notifications left undelivered by release 0.1.0. They are sent after the legacy journal is deleted, so that a crash cannot
-    /// cause duplicates, or after a timeout if the migration cannot be persisted.
+    /// cause duplicates. If the migration cannot be persisted, they are sent after a timeout.
     /// </summary>
     private void MigrateLegacyNotifications(LegacyNotificationsLoaded legacy, IActorRef journal)
     {
@@ -269,7 +269,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
                 _unmatchedNames.Check(_engine.Evaluator, Now);
             },
             timer => timer == TimerKind.Refresh);
-        ReceiveAny(_ => { }); // Ignore fleet-only updates.
+        ReceiveAny(_ => { }); // Ignore updates that are relevant only to the fleet actor.
     }
 
     /// <summary>Converts the evaluation results since the last tick into events and notifications in one batch.</summary>
@@ -283,8 +283,8 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _engine.PlanNotifications(now);
             UpdateView(now);
 
-            // Planning is expensive with 10,000 alerts, so limit it to about 10% of wall-clock time. The delay is capped so that a
-            // suspended host does not postpone notifications further.
+            // Planning notifications is expensive with 10,000 alerts, so limit it to about 10% of wall-clock time. The delay is capped so
+            // that suspending the host during planning does not cause an additional long delay.
             var end = Now.MonoMs;
             _throttledUntilMs = end + Math.Min(8 * (end - now.MonoMs), MaxThrottleMs);
         }

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Defers callbacks, such as notifications and command responses, until their events are persisted. Callbacks run in order, and run without
-/// a commit if the write fails or times out.
+/// Defers callbacks, such as notifications and command responses, until their events are persisted. Callbacks run in order. If the write
+/// fails or times out, they run anyway.
 /// </summary>
 internal sealed class PostCommitQueue(long timeoutMs)
 {

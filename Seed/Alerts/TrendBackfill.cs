@@ -12,17 +12,17 @@ internal sealed record TrendHistory(
     string? Error);
 
 /// <summary>
-/// Backfills trends from history, so that multi-hour trends are available soon after a restart. Nodes are read one at a time to limit CPU
-/// load during startup.
+/// Backfills trends from historical data, so that multi-hour trends are available soon after a restart. Nodes are read one at a time to
+/// limit CPU load during startup.
 /// </summary>
-/// <param name="history">The node history, or null to disable backfilling.</param>
+/// <param name="history">The source of historical data, or null to disable backfilling.</param>
 internal sealed class TrendBackfill(INodeHistory? history)
 {
     private const long StepMs = 60_000;
 
     /// <summary>
-    /// The delay between nodes. Each read takes 5 ms and allocates 1 MB, so 1,000 nodes are backfilled in seven minutes without slowing
-    /// history queries.
+    /// The delay between backfill reads, one per node. Each read takes 5 ms and allocates 1 MB. At this rate, 1,000 nodes are backfilled in
+    /// seven minutes without slowing down history queries.
     /// </summary>
     private const long ReadIntervalMs = 400;
 

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Api;
 /// </summary>
 internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 {
-    /// <summary>The estimated size of the summary and the one minute of CPU history that are added to each node.</summary>
+    /// <summary>The estimated number of bytes that the summary and one minute of CPU history add to each node.</summary>
     private const int HistoryBytesPerNode = 200;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
@@ -92,7 +92,9 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             Sender, Self, failure: e => CreateRejection(QueryRefusal.Unspecified, $"failed to read the fleet history: {e.Message}"));
     }
 
-    /// <param name="maxPageBytes">The maximum size of the nodes in one page, for clients that support paging.</param>
+    /// <param name="maxPageBytes">
+    /// The maximum total size of the node entries in a page. Applies only to clients that support paging.
+    /// </param>
     private async Task<IMessage> GetFleetAtAsync(FleetAtQuery query, int maxPageBytes)
     {
         var now = NowMs;

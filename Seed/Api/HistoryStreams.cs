@@ -39,8 +39,8 @@ internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<Hi
     }
 
     /// <summary>
-    /// Closes the stream. A read in progress is canceled at its next block, after which <see cref="Close"/> must be called again to release
-    /// resources.
+    /// Closes the stream. If a read is in progress, it is canceled at the next block. Call <see cref="Close"/> again after that read ends
+    /// to release resources.
     /// </summary>
     public void Close()
     {

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Api;
 /// <summary>Returns the current processes of a node, or its busiest processes at a past point in time.</summary>
 internal sealed class ProcessQueryHandler : ReceiveActor
 {
-    /// <summary>The request timeout, which allows the agent to take two samples 500 ms apart on the first request.</summary>
+    /// <summary>The timeout must be long enough for the first request, for which the agent takes two samples 500 ms apart.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
     public ProcessQueryHandler(IActorRef nodes, INodeHistory history) => Receive<ProcessesQuery>(query =>

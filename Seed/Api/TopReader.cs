@@ -102,7 +102,8 @@ internal sealed class TopReader(INodeHistory history)
     };
 
     /// <summary>
-    /// Rereads the step that contains the maximum at a finer resolution, because a step can start up to an hour before the maximum.
+    /// Refines the timestamp of the maximum by rereading its step at a finer resolution. The start of a step can be up to an hour earlier
+    /// than the maximum.
     /// </summary>
     private async ValueTask RefineMaxTimeAsync(TopEntry entry, TopQuery query, long step, CancellationToken cancellationToken)
     {

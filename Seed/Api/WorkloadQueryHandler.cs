@@ -8,7 +8,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     /// <summary>Limits the response to about 1 MB. Failed and unhealthy workloads are kept first, followed by the busiest.</summary>
     private const int MaxWorkloads = 5000;
 
-    /// <summary>The request timeout, which allows the agent to take two samples 500 ms apart on the first request.</summary>
+    /// <summary>The timeout must be long enough for the first request, for which the agent takes two samples 500 ms apart.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
     private readonly IActorRef _nodes;

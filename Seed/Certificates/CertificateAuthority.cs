@@ -5,7 +5,7 @@ using ClusterMonitor.Hosting.Enrollment;
 namespace ClusterMonitor.Seed.Certificates;
 
 /// <summary>
-/// The private CA of the cluster. Only peers with a certificate from this CA can connect, in the role specified by the certificate. All
+/// The private CA of the cluster. Only peers with a certificate from this CA can connect, and the certificate determines their role. All
 /// keys use ECDSA P-256, and subjects have the form <c>CN=name, OU=role, O=ClusterMonitor</c>.
 /// </summary>
 /// <param name="certificate">The CA certificate, including its private key.</param>

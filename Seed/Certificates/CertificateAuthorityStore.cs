@@ -4,8 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterMonitor.Seed.Certificates;
 
 /// <summary>
-/// Stores the CA in <c>DATA/ca</c> as <c>ca.key</c> (PKCS #8 PEM, mode 0600) and <c>ca.crt</c> (PEM). The key is written first and a
-/// missing certificate is created on the next start, so a crash between the two writes is recoverable.
+/// Stores the CA in <c>DATA/ca</c> as <c>ca.key</c> (PKCS #8 PEM, mode 0600) and <c>ca.crt</c> (PEM). The key is written first. If the
+/// process crashes between the two writes, the missing certificate is created on the next start.
 /// </summary>
 internal static class CertificateAuthorityStore
 {

@@ -6,7 +6,8 @@ namespace ClusterMonitor.Seed.Certificates;
 /// <summary>Reads and writes key and certificate files, and converts failures to actionable error messages.</summary>
 internal static class KeyFiles
 {
-    // The password is empty and file permissions protect the key, so a single iteration is used to keep startup fast.
+    // Uses a single key derivation iteration to keep startup fast. The password is empty, and the key is protected by file permissions
+    // instead.
     private static readonly PbeParameters EmptyPasswordParameters = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
 
     public static T Read<T>(string path, string recoveryHint, Func<string, T> read)

@@ -123,9 +123,8 @@ internal static class LocalCertificates
         Action<string> Log,
         Func<string, bool> IsRevoked)
     {
-        /// <summary>
-        /// Creates the program's directory, updates its CA file, and returns true if the program needs a new certificate.
-        /// </summary>
+        /// <summary>Creates the program's directory and updates its CA file.</summary>
+        /// <returns>True if the program needs a new certificate.</returns>
         public bool PrepareAndCheckRenewal(LocalProgram program)
         {
             Folder.Create(program.Folder);

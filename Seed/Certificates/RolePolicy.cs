@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Certificates;
 /// </summary>
 internal static class RolePolicy
 {
-    /// <summary>Returns null if the message is allowed, or the denial otherwise.</summary>
+    /// <summary>Returns null if the message is allowed; otherwise, an <see cref="AccessDenied"/> response.</summary>
     /// <param name="recipient">The recipient path, or null if the message is not addressed to a single actor by a literal path.</param>
     public static AccessDenied? Authorize(PeerIdentity peer, ActorPath? recipient, object message)
     {

@@ -8,7 +8,10 @@ internal sealed partial class SeedTrust : ICanTell
 {
     private const int BatchSize = 2_000;
 
-    /// <summary>Returns the certificates of all other seeds whose certificates have all been revoked.</summary>
+    /// <summary>
+    /// Returns the certificates of the other seeds that are revoked. A seed is considered revoked when all of its certificates have been
+    /// revoked.
+    /// </summary>
     public IReadOnlyList<CertificateEntry> GetRevokedSeedCertificates()
     {
         var registry = _registry;

@@ -98,7 +98,7 @@ internal sealed partial class SeedTrust : IDisposable
     public void Dispose()
     {
         _pollTimer.Cancel();
-        _renewalTimer.DisposeAsync().AsTask().Wait(); // Waits for a running callback.
+        _renewalTimer.DisposeAsync().AsTask().Wait(); // Blocks until any running timer callback completes.
         _authority?.Dispose();
     }
 

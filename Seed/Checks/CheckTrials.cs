@@ -20,7 +20,7 @@ internal sealed class CheckTrials
 
     public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTried> onCompleted, ClockReading now)
     {
-        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastTrialId}", Once = true }; // '?' is invalid in check names.
+        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastTrialId}", Once = true }; // Check names cannot contain '?', so this name is unique.
         _trials.Add(task.Check, new Trial(task, locations, onCompleted, now.MonoMs + task.TimeoutMs + RoundTripAllowanceMs));
     }
 

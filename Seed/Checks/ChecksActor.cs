@@ -61,7 +61,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
     protected override void OnJournalStatusChanged(string? error)
     {
-        // Nothing is written when no checks are configured, and other actors already report journal errors.
+        // Skip the warning if no checks are configured. Nothing is written in that case, and other actors already report journal errors.
         if (_engine.Services.Count > 0 || error is null)
         {
             _dependencies.Fleet.Tell(
@@ -226,7 +226,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         var events = _engine.DrainEvents();
         if (events.Count > 0)
         {
-            // Record liveness soon after a transition so that the outage has a nonzero duration even if this seed crashes.
+            // Persist seed liveness soon after a state transition. Otherwise, a seed crash could leave the outage with a duration of zero.
             Timers.StartSingleTimer(nameof(PublishChanges), TimerEvent.RecordLiveness, _settings.LivenessDelayAfterChange);
         }
 

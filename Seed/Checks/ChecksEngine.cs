@@ -28,8 +28,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private Dictionary<string, ImmutableArray<ProbeLocation>> _assignments = new(StringComparer.Ordinal);
     private bool _needsReassignment;
     private bool _needsMeshUpdate;
-    private long _nextMeshUpdateMs = long.MinValue; // Monotonic clock.
-    private long _lastRemovalVersion = 1; // Version of the last check removal.
+    private long _nextMeshUpdateMs = long.MinValue; // Based on the monotonic clock.
+    private long _lastRemovalVersion = 1;
 
     public IReadOnlyDictionary<string, MonitoredService> Services => _services;
 
@@ -39,7 +39,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
     public ulong Hash { get; private set; } = ComputeHash([]);
 
-    /// <summary>Called after recovery. Marks all active checks as unknown from the last time that a seed was running.</summary>
+    /// <summary>Called after recovery. Marks all active checks as unknown, backdated to the last time that a seed was running.</summary>
     public void Start(ClockReading now)
     {
         foreach (var (name, _) in state.Services
@@ -176,7 +176,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             Reassign(now);
         }
 
-        // Results are evaluated on arrival, so only reassignment and maintenance windows require evaluation here.
+        // Results are evaluated on arrival. Reevaluate here only after a reassignment or if the check has maintenance windows.
         foreach (var service in _services.Values.Where(s => shouldReassign || s.History.Maintenance.Count > 0))
         {
             Evaluate(service, now);

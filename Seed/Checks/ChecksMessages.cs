@@ -18,7 +18,7 @@ internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, st
     public TimeSpan ReloadInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The interval at which seed liveness is persisted. This value bounds the error in the recorded start of a seed outage.
+    /// The interval at which seed liveness is persisted. The recorded start of a seed outage is accurate to within this interval.
     /// </summary>
     public TimeSpan LivenessInterval { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -162,7 +162,7 @@ internal static class DatabaseCommands
             throw new UserError($"cannot read {database}: {DatabaseErrors.Describe(e)}", e);
         }
 
-        // Write the report in one call so that a pipe closed early cannot mask a failure exit code.
+        // Write the report in a single call. Otherwise, a pipe that closes early could mask a failure exit code.
         run.Context.Out.WriteLine(string.Join(
             '\n',
             [

@@ -7,8 +7,8 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Cli;
 
 /// <summary>
-/// Implements <c>Seed join HOST:PORT --token TOKEN</c>, which adds this host to a cluster as an additional seed. Keys are generated locally
-/// and certified by the first seed. After joining, the seed starts with <c>Seed</c> alone.
+/// Implements <c>Seed join HOST:PORT --token TOKEN</c>, which adds this host to a cluster as an additional seed. Keys are generated
+/// locally, and the first seed issues the certificates. After joining, the seed can be started by running <c>Seed</c> without arguments.
 /// </summary>
 internal static class JoinSeedCommand
 {

@@ -93,7 +93,7 @@ internal static class SeedRun
             SeedRejected rejected => throw new UserError(rejected.Message) { ExitCode = rejected.ExitCode },
             null or SeedDrained => ExitCodes.Success,
 
-            // An unrequested shutdown returns a failure code so that Restart=on-failure restarts the seed.
+            // Return a failure code after an unexpected shutdown so that Restart=on-failure restarts the seed.
             _ => signalReceived.Task.IsCompleted ? ExitCodes.Success : ExitCodes.Failure,
         };
     }
@@ -112,7 +112,7 @@ internal static class SeedRun
         }
     }
 
-    /// <summary>Returns the confirmation prompt, or null if the requesting user is the only connected peer.</summary>
+    /// <summary>Returns the prompt that asks the user to confirm quitting, or null if that user is the only connected peer.</summary>
     private static async Task<string?> GetQuitPromptAsync(SeedHost host, string userName)
     {
         try

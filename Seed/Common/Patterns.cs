@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <summary>
-/// A list of glob patterns, where <c>*</c> matches any sequence, <c>?</c> matches one character, and a leading <c>!</c> excludes. A value
-/// matches if no pattern excludes it and at least one include pattern, if any exist, matches it. A missing value is treated as an empty
-/// string.
+/// A list of glob patterns, where <c>*</c> matches any sequence, <c>?</c> matches one character, and a leading <c>!</c> marks an exclude
+/// pattern. A value must not match any exclude pattern. If there are include patterns, the value must also match at least one of them. A
+/// missing value is treated as an empty string.
 /// </summary>
 internal sealed class Patterns
 {
@@ -33,7 +33,9 @@ internal sealed class Patterns
         !_excluded.Any(p => _matcher(p, text)) && (Included.IsEmpty || Included.Any(p => _matcher(p, text)));
 }
 
-/// <summary>A set of pattern lists indexed by key. The values of all keys must match.</summary>
+/// <summary>
+/// A set of pattern lists indexed by key. The set matches only if the value of every key matches the patterns for that key.
+/// </summary>
 internal sealed class KeyedPatterns(IEnumerable<KeyValuePair<string, Patterns>> patterns)
 {
     private readonly ImmutableArray<KeyValuePair<string, Patterns>> _patterns = [.. patterns];

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Common;
 internal interface IPeerEvidence
 {
     /// <summary>
-    /// Gets a value indicating whether another seed has recently been unresponsive, so reconnecting agents need more time.
+    /// Gets a value indicating whether agents need more time to reconnect because another seed was recently unresponsive.
     /// </summary>
     bool AreAgentsDelayed => false;
 

@@ -32,8 +32,8 @@ internal sealed record NodeSampled(string NodeId, ulong Incarnation, MetricSchem
 }
 
 /// <summary>
-/// Requests that an agent's admission be repeated. Sent when membership receives samples from an agent whose hello message it has lost, for
-/// example after an actor restart.
+/// Requests that an agent's admission be resent. Sent when the membership actor receives samples from an agent but has lost the agent's
+/// hello message, for example after an actor restart.
 /// </summary>
 internal sealed record ResendAdmission(string NodeId, ulong Incarnation);
 
@@ -47,7 +47,7 @@ internal sealed record AgentTerminated(string NodeId, ulong Incarnation);
 
 /// <summary>
 /// Indicates that the connection to an agent was lost. The latest live samples are sealed immediately so that they survive a seed shutdown.
-/// If the agent reconnects, its own blocks replace them.
+/// If the agent reconnects, the blocks that it sends replace the sealed samples.
 /// </summary>
 internal sealed record AgentDisconnected(string NodeId, ulong Incarnation);
 
@@ -67,7 +67,8 @@ internal sealed record NodeRemoved(string NodeId);
 internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, NodeStanding? Status)
 {
     /// <summary>
-    /// True if the node left before the seed was upgraded to a release that alerts on departures, and the node has not reconnected since.
+    /// True if the node left before the seed was upgraded and has not reconnected since. Releases before that upgrade did not alert on
+    /// departures.
     /// </summary>
     public bool LeftBeforeUpgrade { get; init; }
 }
@@ -150,8 +151,8 @@ internal sealed record MaintenanceDue(
     private const string ScheduleUserPrefix = "maintenance.";
 
     /// <summary>
-    /// True if the window has not started yet. An upcoming window only extends maintenance that lasts until its start, which prevents a gap
-    /// between the two.
+    /// True if the window has not started yet. An upcoming window is applied only to extend maintenance that lasts until the window starts.
+    /// This prevents a gap between consecutive windows.
     /// </summary>
     public bool IsUpcoming { get; init; }
 
@@ -176,7 +177,9 @@ internal sealed record ChecksConfigured(IReadOnlyCollection<string> Names);
 /// <param name="HostNodeId">The ID of the node that hosts the target, or empty if unknown.</param>
 internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<string, string> Labels, string HostNodeId, NodeStanding Status)
 {
-    /// <summary>The check's current warning, an empty warning if there is none, or null if unknown.</summary>
+    /// <summary>
+    /// The check's current warning. The value is empty if the check has no warning, and null if the warning status is unknown.
+    /// </summary>
     public CheckWarning? Warning { get; init; }
 }
 

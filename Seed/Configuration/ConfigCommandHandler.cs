@@ -15,7 +15,9 @@ internal sealed record ConfigCommandDependencies(
     public required ICanTell Peers { get; init; }
 }
 
-/// <summary>Applies configuration changes from dashboards to the same files that are edited manually and by CLI commands.</summary>
+/// <summary>
+/// Applies configuration changes from dashboards. Changes are written to the same files that users edit manually or through CLI commands.
+/// </summary>
 internal sealed class ConfigCommandHandler : ReceiveActor
 {
     private static readonly TimeSpan MaxTokenLifetime = TimeSpan.FromDays(30);
@@ -48,7 +50,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
     {
         InvokeAsync().PipeTo(Sender, Self, text => new OperatorDone { Text = text }, e => new QueryRefused { Text = FormatError(e) });
 
-        async Task<string> InvokeAsync() => await action().ConfigureAwait(false); // Captures synchronous exceptions.
+        async Task<string> InvokeAsync() => await action().ConfigureAwait(false); // Converts synchronous exceptions to a faulted task.
     }
 
     private static string FormatError(Exception e) => e switch

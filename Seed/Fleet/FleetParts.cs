@@ -4,13 +4,14 @@ namespace ClusterMonitor.Seed.Fleet;
 internal static class FleetParts
 {
     /// <summary>
-    /// Returns the maximum size of the nodes in one page. Half of the frame size is reserved for seed information and cluster members.
+    /// Returns the maximum total size of the node entries in a page. Half of the frame size is reserved for seed information and cluster
+    /// members.
     /// </summary>
     public static int GetMaxPageBytes(Config config) => config.GetInt(LinkSettings.Section + ".maximum-frame-size", 4 << 20) / 2;
 
     /// <summary>Returns the next page, or the whole frame if it fits.</summary>
     /// <param name="afterNodeId">The ID of the last node on the previous page, or empty for the first page.</param>
-    /// <param name="maxBytes">The maximum size of the nodes in bytes. A page always contains at least one node.</param>
+    /// <param name="maxBytes">The maximum total size of the node entries, in bytes. A page always contains at least one node.</param>
     public static FleetFrame GetPage(FleetFrame frame, string afterNodeId, int maxBytes)
     {
         if (afterNodeId.Length == 0 && frame.CalculateSize() <= maxBytes)

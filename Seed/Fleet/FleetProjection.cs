@@ -7,7 +7,9 @@ namespace ClusterMonitor.Seed.Fleet;
 /// <summary>Maintains the read model for node lists and serves its changes through long polling.</summary>
 internal sealed class FleetProjection : ReceiveActor, IWithTimers
 {
-    /// <summary>Journals are recovered sequentially at startup, so this delay batches the CPU history reads of many nodes.</summary>
+    /// <summary>
+    /// The delay used to batch the CPU history reads of multiple nodes, whose journals are recovered sequentially at startup.
+    /// </summary>
     private static readonly TimeSpan TrailBatchDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly SeedIdentity _seed;

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Fleet;
 
 /// <summary>
-/// Filters the updates of a large fleet by the viewer's viewport, so that 10,000 nodes cost no more than 1,000. Name and state changes are
-/// always included.
+/// Filters the updates of a large fleet by the viewer's viewport. With filtering, updating 10,000 nodes is no more expensive than updating
+/// 1,000. Name and state changes are always included.
 /// </summary>
 internal static class FleetWindow
 {

@@ -96,7 +96,7 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
     /// <summary>Leap days can be up to eight years apart.</summary>
     private const int MaxLookaheadDays = 366 * 8;
 
-    /// <summary>Limits merging when windows are contiguous indefinitely.</summary>
+    /// <summary>Bounds the merge for schedules whose windows follow each other without a gap.</summary>
     private const long MaxMergeMs = 366L * 86_400_000;
 
     /// <summary>The window length in local time, or null to use <see cref="To"/>. The length can exceed one day.</summary>

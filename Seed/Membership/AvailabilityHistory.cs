@@ -1,9 +1,11 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>The time in milliseconds that a node spent in each uptime category during a window.</summary>
-/// <param name="Available">The time spent up or suspect.</param>
+/// <param name="Available">The time spent in the <c>Up</c> or <c>Suspect</c> state.</param>
 /// <param name="Unavailable">The time spent in outages.</param>
-/// <param name="Excluded">The time spent left, expected-off or unknown, which does not count toward availability.</param>
+/// <param name="Excluded">
+/// The time spent in the <c>Left</c>, <c>ExpectedOff</c> or <c>Unknown</c> state. This time does not count toward availability.
+/// </param>
 internal readonly record struct UptimeTotals(long Available, long Unavailable, long Excluded)
 {
     /// <summary>The availability from 0 to 1, or NaN if all time in the window is excluded.</summary>
@@ -67,7 +69,7 @@ internal sealed class AvailabilityHistory
             }
         }
 
-        // Recurring maintenance adds transitions, so the first departure may have been compacted away.
+        // The original departure may have been removed by compaction, because recurring maintenance keeps adding transitions.
         return leftAtMs is not null
             && _transitions[0].From is AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff ? 0 : leftAtMs;
     }
@@ -147,8 +149,8 @@ internal sealed class AvailabilityHistory
     }
 
     /// <summary>
-    /// Returns the availability for one of the <see cref="WindowsMs"/>. The result is rounded to five decimal places, which resolves one
-    /// second per day.
+    /// Returns the availability for one of the windows in <see cref="WindowsMs"/>. The result is rounded to five decimal places, which is
+    /// precise enough to show one second of downtime per day.
     /// </summary>
     public double GetAvailability(int windowIndex, long nowMs) => Math.Round(GetTotals(WindowsMs[windowIndex], nowMs).Availability, 5);
 
@@ -204,7 +206,7 @@ internal sealed class AvailabilityHistory
     }
 
     /// <summary>
-    /// Returns the state intervals for a report. Time for which transitions are no longer retained is reported as unknown.
+    /// Returns the state intervals for a report. Periods whose transitions are no longer retained are reported as unknown.
     /// </summary>
     /// <param name="firstSeenMs">The time at which the node was first seen, or 0 if unknown.</param>
     public IEnumerable<StateInterval> GetReportIntervals(long firstSeenMs, long fromMs, long toMs)

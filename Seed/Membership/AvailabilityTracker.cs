@@ -31,7 +31,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     public MembershipState State => state;
 
     /// <summary>
-    /// Called after recovery. Marks the time since a seed was last active as unknown, unless this seed is taking over from a peer.
+    /// Called after recovery. Records the state as unknown for the period since a seed was last active, unless this seed is taking over
+    /// from a peer.
     /// </summary>
     /// <param name="activeSinceMs">
     /// The wall-clock time since which this seed has been active alongside other seeds, or null for a standalone seed.
@@ -188,7 +189,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
-    /// <summary>Starts maintenance on an operator's request. A duration of 0 ends the current maintenance.</summary>
+    /// <summary>Starts maintenance in response to an operator request. A duration of 0 ends the current maintenance.</summary>
     public MembershipEffects HandleMaintenance(NodeRecord node, SetMaintenance request, ClockReading now)
     {
         var effects = BeginUpdate(now);
@@ -219,7 +220,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
-    /// <summary>Removes a node and all of its data on an operator's request.</summary>
+    /// <summary>Removes a node and all of its data in response to an operator request.</summary>
     public MembershipEffects RemoveNode(NodeRecord node, string user, ClockReading now)
     {
         var effects = BeginUpdate(now);
@@ -239,8 +240,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     }
 
     /// <summary>
-    /// Removes the schema, which the aggregate stores, and the fields that change with every hello message, so that hello messages can be
-    /// compared.
+    /// Normalizes a hello message for comparison by clearing the fields that change with every message. The schema is also removed, because
+    /// the node aggregate stores it.
     /// </summary>
     private static NodeHello NormalizeHello(NodeHello hello, Address address)
     {
@@ -332,7 +333,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         if (previousHello.Address != hello.Address && previousAddress is { } oldAddress && _members.IsAgent(oldAddress)
             && _members.GetNodeId(oldAddress) == hello.NodeId)
         {
-            // The old process will not reconnect, and its member would block the cluster until it is removed.
+            // The old process will not reconnect, and its stale member entry would block the cluster until the entry is removed.
             effects.AddMemberToDown(oldAddress);
         }
     }

@@ -46,7 +46,7 @@ internal sealed partial class MembershipActor
         };
         State.Apply(heartbeat);
 
-        // Skip the event while the journal is unavailable, so that redundant heartbeats do not accumulate.
+        // Do not persist the heartbeat while the journal is unavailable. Otherwise, redundant heartbeats would accumulate.
         if (HasWriter)
         {
             Commit([heartbeat], onCommitted);

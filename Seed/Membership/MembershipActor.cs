@@ -12,7 +12,8 @@ internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// The interval at which the seed records that it is running. This bounds the error in the recorded duration of a seed outage.
+    /// The interval at which the seed records that it is running. The recorded duration of a seed outage is accurate to within this
+    /// interval.
     /// </summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -136,7 +137,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         {
             if (!_tracker.IsRegistered(sample.NodeId, sample.Incarnation))
             {
-                // This actor restarted before the handshake was persisted, and the agent will not repeat the handshake unprompted.
+                // This actor restarted before the handshake was persisted, and the agent does not repeat the handshake on its own.
                 _dependencies.Nodes.Tell(new ResendAdmission(sample.NodeId, sample.Incarnation), Self);
             }
 
@@ -233,8 +234,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             _log.Warning("Rejected node {Node} at {Address}: {Reason}", request.Hello.Name, request.Agent.Path.Address, rejection.Text);
         }
 
-        // There is no need to wait for the commit: the agent repeats the handshake after a crash, and the node's events are written after
-        // this event.
+        // Do not wait for the commit. The agent repeats the handshake after a crash, and the node's events are written after this event.
         ApplyEffects(effects, announceNodes: true);
         Sender.Tell(rejection is null ? new AgentAdmitted(request.Hello, request.Agent) : new AgentRefused(rejection, request.Agent));
     }

@@ -26,8 +26,8 @@ internal sealed class MembershipState : IEventSourcedState
     private readonly List<NodeForgotten> _removedNodes = [];
 
     /// <summary>
-    /// Copies of node records taken before a removal, rename or label change, oldest first. They keep the status page history stable across
-    /// those changes.
+    /// Copies of node records taken before a removal, rename or label change, oldest first. The copies keep those changes from altering the
+    /// historical data on the status page.
     /// </summary>
     private readonly List<NodeRecord> _retiredRecords = [];
 

@@ -36,8 +36,8 @@ internal sealed record NodeObservations
     public bool HasLeft { get; init; }
 
     /// <summary>
-    /// Whether the agent left a peer seed while it was not connected to this seed. Any direct contact resets the flag, because the agent
-    /// may have left only that peer.
+    /// Whether the agent left a peer seed while the agent was not connected to this seed. Any direct contact resets the flag, because the
+    /// agent may have left only that peer.
     /// </summary>
     public bool HasLeftPeerSeed { get; init; }
 
@@ -70,10 +70,10 @@ internal sealed record NodeObservations
     /// <summary>The peer seed that receives the node's live samples, or null if there is none.</summary>
     public string? ObservingSeed { get; init; }
 
-    /// <summary>Whether a sample has been received since the agent connected. Distinguishes the up state from the joining state.</summary>
+    /// <summary>Whether a sample has been received since the agent connected. Distinguishes <c>Up</c> from <c>Joining</c>.</summary>
     public bool IsConfirmed { get; init; }
 
-    /// <summary>Whether the next transition to up or joining should report an agent restart as its reason.</summary>
+    /// <summary>Whether the next transition to <c>Up</c> or <c>Joining</c> should report an agent restart as its reason.</summary>
     public bool HasRestarted { get; init; }
 
     /// <summary>
@@ -102,8 +102,8 @@ internal sealed record NodeObservations
     public long InactiveSinceMonoMs => Math.Max(LastContactMonoMs, MonitoredSinceMonoMs);
 
     /// <summary>
-    /// Whether contact has been uninterrupted, so that traffic from the node's address must come from the process that completed the
-    /// handshake. After a disconnect or a seed outage, only a handshake or a sample identifies the process.
+    /// Whether traffic from the node's address is known to come from the process that completed the handshake. This holds as long as
+    /// contact is uninterrupted. After a disconnect or a seed outage, only a handshake or a sample identifies the process.
     /// </summary>
     public bool IsSameProcess => !IsAwaitingContact && LastContactMonoMs != Never && DisconnectedMonoMs == Never;
 

@@ -12,8 +12,8 @@ internal readonly record struct NodeTransition(NodeObservations Observations, St
 internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timing)
 {
     /// <summary>
-    /// A sample may still be queued in a mailbox when its link closes, so samples within this window after a disconnect do not count as
-    /// contact. A new link raises a separate event.
+    /// The period after a disconnect during which samples do not count as contact. A sample may still be queued in a mailbox when its link
+    /// closes. A new link is reported by a separate event.
     /// </summary>
     private const long StaleSampleWindowMs = 500;
 
@@ -58,7 +58,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         var (displayState, displayReason) = StateRules.GetDisplayState(updated, now);
         if (input is NodeInput.Maintenance && displayState == updated.State && displayState == AvailabilityState.AvailabilityExpectedOff)
         {
-            // The reason includes the maintenance end time, which has changed.
+            // Update the reason because it includes the maintenance end time, which has changed.
             updated = updated with { Reason = displayReason };
         }
 

@@ -54,7 +54,7 @@ internal static class StateRules
             : EvaluateUnavailable(node, now, timing);
     }
 
-    /// <summary>Returns the state to display. An unavailable node is shown as expected-off during maintenance.</summary>
+    /// <summary>Returns the state to display. An unavailable node is shown as <c>ExpectedOff</c> during maintenance.</summary>
     public static (AvailabilityState State, string Reason) GetDisplayState(NodeObservations node, ClockReading now)
     {
         var isUnavailable = node.EvaluatedState is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft

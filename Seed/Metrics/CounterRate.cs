@@ -60,7 +60,7 @@ internal struct GaugeSum
     private int _count;
     private MetricDescriptor? _firstMetric;
 
-    /// <summary>The current sum. A sum of ratios is capped at 1, because individually rounded ratios can exceed it.</summary>
+    /// <summary>The current sum. A sum of ratios is capped at 1, because individually rounded ratios can add up to more than 1.</summary>
     public readonly double Value
     {
         get

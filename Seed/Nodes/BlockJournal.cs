@@ -41,8 +41,8 @@ internal sealed record SaveNodeSnapshot(NodeSnapshot State);
 internal sealed record DeleteJournalEvents(long SequenceNr);
 
 /// <summary>
-/// Reads and writes the journal of a single node. A persistent actor stops on failure, so this work is isolated from
-/// <see cref="NodeAggregate"/>, which continues to serve live data and starts a replacement.
+/// Reads and writes the journal of a single node. This actor is separate from <see cref="NodeAggregate"/> because a persistent actor stops
+/// on failure. After a failure, the aggregate continues to serve live data and starts a new journal actor.
 /// </summary>
 internal sealed class BlockJournal : ReceivePersistentActor
 {

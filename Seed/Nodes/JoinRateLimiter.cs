@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// Staggers cluster joins when many agents reconnect at once, because each joining agent receives the full cluster state. Samples are
-/// processed before an agent has joined and take priority for CPU time.
+/// Staggers cluster joins when many agents reconnect at once. A join is expensive because the agent receives the full cluster state. Sample
+/// processing starts before an agent has joined and takes priority for CPU time.
 /// </summary>
 internal sealed class JoinRateLimiter
 {

@@ -4,15 +4,15 @@ using ClusterMonitor.Seed.Metrics;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// Buffers the live samples of a node: the latest sample, its predecessor for rate calculation, and the tail that is not yet stored in a
-/// block. Agents normally send one sample per second; excess samples are dropped before processing so that other nodes are not affected.
+/// Buffers the live samples of a node: the latest sample, the previous sample for rate calculation, and the samples not yet stored in a
+/// block. Agents normally send one sample per second. Excess samples are dropped before processing so that other nodes are not affected.
 /// </summary>
 internal sealed class LiveSampleBuffer
 {
     /// <summary>The capacity of the token bucket.</summary>
     public const int BurstSize = 10;
 
-    /// <summary>The sustained rate limit.</summary>
+    /// <summary>The maximum sustained sample rate, which is the refill rate of the token bucket.</summary>
     public const int MaxSamplesPerSecond = 4;
 
     private double _tokens = BurstSize;

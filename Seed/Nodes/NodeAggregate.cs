@@ -119,7 +119,9 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         Receive<SaveSnapshotFailure>(_store.OnSnapshotFailed);
     }
 
-    /// <summary>Sends the updated block window to the agent and resumes stashed history queries after the journal opens or stops.</summary>
+    /// <summary>
+    /// Called after the journal opens or stops. Sends the updated block window to the agent and resumes stashed history queries.
+    /// </summary>
     private void OnJournalChanged()
     {
         _stream.SendHelloAccepted();

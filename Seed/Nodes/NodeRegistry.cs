@@ -211,7 +211,8 @@ internal sealed class NodeRegistry : ReceiveActor
             _storageStatus = writable;
             foreach (var node in _nodes.Values)
             {
-                // Another writer succeeded, so a successful read is enough for nodes that have nothing to write.
+                // Another writer has confirmed that the storage is writable. Nodes with nothing to write can now clear their error with a
+                // successful read.
                 node.HasWriteFailure &= !writable.IsWritable;
                 node.Aggregate?.Tell(writable, Self);
             }
@@ -256,8 +257,8 @@ internal sealed class NodeRegistry : ReceiveActor
     }
 
     /// <summary>
-    /// Sends the assigned checks when they change, and after every handshake because the agent may still have assignments from before a
-    /// seed restart.
+    /// Sends the check assignments to the agent when they change. They are also sent after every handshake, because the agent may still
+    /// have assignments from before a seed restart.
     /// </summary>
     private void SendCheckAssignments(string nodeId, NodeEntry node, bool isNewConnection)
     {
@@ -333,7 +334,7 @@ internal sealed class NodeRegistry : ReceiveActor
         }
     }
 
-    /// <summary>A known node, whose aggregate may not be running.</summary>
+    /// <summary>The state of a registered node. Its aggregate actor may not be running.</summary>
     private sealed class NodeEntry
     {
         public string Name { get; set; } = "";

@@ -284,7 +284,7 @@ internal sealed class NodeStore(
     {
         _compactor = compactor;
 
-        // A block far in the future comes from an incorrect clock and does not belong to the current hour.
+        // A block with a timestamp far in the future is caused by an incorrect clock and does not belong to the current hour.
         var hasOnlyCurrentHour = Index.FirstMs >= boundaryMs && (Index.BlockCount == 0 || Index.FirstMs < NowMs + ArchiveTimes.HourMs);
         if (!IsOpen || hasOnlyCurrentHour || _snapshotPolicy.IsArchived(boundaryMs))
         {
@@ -374,7 +374,7 @@ internal sealed class NodeStore(
     }
 
     /// <summary>
-    /// Saves a snapshot if one is due and no writes are pending, because a snapshot must cover every event sent to the journal before it.
+    /// Saves a snapshot if one is due and no writes are pending. A snapshot must cover every event that was previously sent to the journal.
     /// </summary>
     private void SaveSnapshotIfDue()
     {

@@ -238,7 +238,7 @@ internal sealed class NodeStream(
     }
 
     /// <summary>
-    /// Stores the remaining live samples as blocks, because they are the only record of the last seconds before a disconnect.
+    /// Stores the remaining live samples as blocks. These samples are the only record of the last seconds before a disconnect.
     /// </summary>
     public void SealTail(ulong incarnation)
     {

@@ -17,8 +17,8 @@ internal sealed record NodesSettings(string SeedName, ulong SeedIncarnation)
     public Func<TimeSpan>? SharedRawRetention { get; init; }
 
     /// <summary>
-    /// The grace period after which expired blocks are deleted even if they have not been archived, so that an archive failure cannot fill
-    /// the disk.
+    /// The grace period after which expired blocks are deleted even if they have not been archived. This prevents an archive failure from
+    /// filling the disk.
     /// </summary>
     public TimeSpan MaxArchiveLag { get; init; } = TimeSpan.Zero;
 

@@ -10,7 +10,7 @@ internal sealed record AgentHandshakeCompleted(IActorRef Agent);
 /// <param name="clock">The time provider. Only monotonic time is used.</param>
 internal sealed class PendingHandshakes(TimeProvider clock)
 {
-    /// <summary>After this timeout, the response is considered lost and the next handshake is accepted.</summary>
+    /// <summary>The time after which a handshake response is considered lost and a new handshake is accepted.</summary>
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Bounds the memory used by agents that disconnect before their handshake completes.</summary>

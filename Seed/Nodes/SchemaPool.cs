@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// Deduplicates schemas across nodes, because similar hosts share a schema and each one takes about 50 KB. The pool is thread-safe and
-/// holds weak references, so unused schemas are collected.
+/// Deduplicates schemas across nodes. Similar hosts have the same schema, and each schema uses about 50 KB. The pool is thread-safe and
+/// holds weak references, so unused schemas are garbage collected.
 /// </summary>
 internal sealed class SchemaPool
 {

@@ -6,8 +6,8 @@ namespace ClusterMonitor.Seed.Nodes;
 internal sealed class SchemaRegistry
 {
     /// <summary>
-    /// The number of schemas above which the least recently used one is evicted. Even a host with frequent device changes produces only a
-    /// few dozen schemas per day, so the affected blocks have already been archived.
+    /// The maximum number of schemas. When the limit is exceeded, the least recently used schema is evicted. Even a host with frequent
+    /// device changes produces only a few dozen schemas per day, so the blocks of an evicted schema have already been archived.
     /// </summary>
     public const int MaxSchemas = 512;
 

@@ -68,7 +68,9 @@ internal sealed class SequenceWatermarks(int window)
         return true;
     }
 
-    /// <summary>Acknowledges all blocks up to the specified sequence number, which are either stored or permanently lost.</summary>
+    /// <summary>
+    /// Acknowledges all blocks up to the specified sequence number. Each of these blocks is either stored or permanently lost.
+    /// </summary>
     public void Abandon(ulong incarnation, long upToSequence)
     {
         var watermark = GetOrAdd(incarnation);

@@ -15,7 +15,9 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     /// <summary>The message ID assigned by the service, used to thread replies. Empty if the service returns none.</summary>
     public string MessageId { get; init; } = "";
 
-    /// <summary>Whether a retry is unlikely to succeed, in which case the receiver is reported as failed immediately.</summary>
+    /// <summary>
+    /// Whether the failure is a configuration error. A retry is unlikely to succeed, so the receiver is reported as failed immediately.
+    /// </summary>
     public bool IsConfigError { get; init; }
 
     public static DeliveryResult Delivered(string details = "") => new(DeliveryOutcome.Delivered, details);

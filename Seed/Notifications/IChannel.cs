@@ -15,7 +15,7 @@ internal interface IChannel
     /// </summary>
     string Destination { get; }
 
-    /// <summary>The destination text in message IDs stored by earlier releases, or null if there is no such text to accept.</summary>
+    /// <summary>The destination text that earlier releases used in stored message IDs, or null if there is no legacy format.</summary>
     string? LegacyDestination => null;
 
     /// <summary>Whether the channel applies <c>timeout</c> to each step itself, in which case no overall timeout is enforced.</summary>
@@ -33,7 +33,7 @@ internal interface IChannel
 /// <param name="GetEnvironmentVariable">Resolves <c>env:NAME</c> secret references.</param>
 internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, string?> GetEnvironmentVariable)
 {
-    /// <summary>The egress policy for restricted receivers, which is the same as the policy for checks that run on this host.</summary>
+    /// <summary>The egress policy for restricted receivers. The same policy applies to checks that run on this host.</summary>
     public EgressPolicy RestrictedEgressPolicy { get; init; } = EgressPolicy.AllowAll;
 
     /// <summary>The egress policy for the current receiver, or null if it is unrestricted.</summary>

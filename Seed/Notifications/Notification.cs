@@ -35,7 +35,7 @@ internal sealed record Notification(
     DateTimeOffset Timestamp)
 {
     /// <summary>
-    /// The maximum number of alerts in a notification. Additional alerts are only counted, because no channel lists more.
+    /// The maximum number of alerts in a notification. No channel displays more than this, so additional alerts are only counted.
     /// </summary>
     public const int MaxAlerts = 500;
 
@@ -56,7 +56,7 @@ internal sealed record Notification(
     /// <summary>The report that is sent instead of alerts. Only supported by email receivers.</summary>
     public RenderedReport? Report { get; init; }
 
-    /// <summary>Whether delivery was delayed, so that the arrival time does not reflect the event time.</summary>
+    /// <summary>Whether delivery was delayed. If true, the arrival time does not reflect the time of the event.</summary>
     public bool IsLate { get; init; }
 
     /// <summary>A URL-safe ID shared by all notifications to this receiver about the same alert group.</summary>

@@ -68,7 +68,7 @@ internal sealed class ReceiverFields(string name, HoconObject block, string? pat
             ? scalar.Text
             : throw CreateError(key, value, $"must be a non-empty single-line string; got {value.Kind}");
 
-    /// <summary>Removes the path and query, because a mistyped URL may still contain a token.</summary>
+    /// <summary>Removes the path and query string from a URL. Even an invalid URL may contain a token.</summary>
     private static string RedactPath(string url)
     {
         url = HiddenLogin.In(url);

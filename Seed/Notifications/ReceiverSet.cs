@@ -29,7 +29,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
     /// <exception cref="HoconException">A receiver is invalid. The message includes the location, the key and a suggested fix.</exception>
     public static ReceiverSet Read(HoconValue? receivers, ChannelDependencies dependencies) =>
         new((receivers as HoconObject ?? HoconObject.Empty).Fields
-            .Where(f => f.Value is not HoconScalar { IsNull: true }) // null removes an inherited receiver.
+            .Where(f => f.Value is not HoconScalar { IsNull: true }) // A null value removes an inherited receiver.
             .ToImmutableSortedDictionary(f => f.Key, f => ReadReceiver(f.Key, f.Value, dependencies), StringComparer.Ordinal));
 
     private static Receiver ReadReceiver(string name, HoconValue value, ChannelDependencies dependencies)
@@ -57,7 +57,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         var isRestricted = fields.GetBoolean(RestrictedKey, defaultValue: false);
         var channel = channelType.Read(
             fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
-        _ = fields.Contains(QuietKey) | fields.Contains(ZoneKey); // Parsed by RuleSetReader.
+        _ = fields.Contains(QuietKey) | fields.Contains(ZoneKey); // Mark these keys as used. They are parsed by RuleSetReader.
         if (fields.Contains(ReportKey) && channel is not EmailChannel)
         {
             throw fields.CreateError(ReportKey, "is only supported for email receivers");

@@ -8,7 +8,8 @@ internal sealed partial class SecretRedactor(Func<string, string?> getEnvironmen
     private const string Mask = "***";
 
     /// <summary>
-    /// The minimum length of a redacted part of a secret. Shorter parts, such as the scheme <c>Bearer</c>, would match unrelated text.
+    /// The minimum length that part of a secret must have to be redacted. Shorter parts, such as the scheme <c>Bearer</c>, would match
+    /// unrelated text.
     /// </summary>
     private const int MinPartLength = 8;
 
@@ -59,7 +60,7 @@ internal sealed partial class SecretRedactor(Func<string, string?> getEnvironmen
     public string Scrub(string text) => HiddenLogin.In(_secrets.OrderByDescending(s => s.Length).Aggregate(text, Redact));
 
     /// <summary>
-    /// Masks a secret in the text, including its encoded forms. The text is only returned decoded if decoding exposes the secret.
+    /// Masks a secret in the text, including its encoded forms. The decoded text is returned only if decoding reveals the secret.
     /// </summary>
     private static string Redact(string text, string secret) => Decoders.Aggregate(
         text.Replace(secret, Mask, StringComparison.Ordinal),

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Outbound;
 
 /// <summary>
-/// Uses the default .NET proxy from <c>http_proxy</c>, <c>https_proxy</c> and <c>all_proxy</c>, but evaluates <c>no_proxy</c> like curl and
-/// Go, because .NET does not support CIDR ranges or <c>*</c> in that variable.
+/// Uses the default .NET proxy from <c>http_proxy</c>, <c>https_proxy</c> and <c>all_proxy</c>, but evaluates <c>no_proxy</c> the same way
+/// as curl and Go. The .NET implementation does not support CIDR ranges or <c>*</c> in that variable.
 /// </summary>
 internal sealed class WebProxies(Func<string, string?> getEnvironmentVariable) : IWebProxy
 {

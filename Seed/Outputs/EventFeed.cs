@@ -18,7 +18,7 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
     /// <summary>Recently resolved alerts are read again in case the wall clock was set back.</summary>
     private const long AlertOverlapMs = 60_000;
 
-    /// <summary>The state and its start time as of the last history query, keyed by subject.</summary>
+    /// <summary>The state of each subject and the time at which that state began, as of the last history query.</summary>
     private readonly Dictionary<string, (long SinceMs, AvailabilityState State)> _lastSeenStatus = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
     private long _alertsFromMs = progress.AlertsMs;
@@ -37,7 +37,7 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
         }
         catch (AskTimeoutException)
         {
-            // A busy seed is not an output failure. The next call reads everything again.
+            // Do not report an output failure when the seed is busy. The next call reads all unconfirmed events again.
             Reset();
             return [];
         }

@@ -128,7 +128,8 @@ internal sealed class OutputRunner
     }
 
     /// <summary>
-    /// Persists the progress. If saving fails, delivery continues, and events since the last save are resent after a restart.
+    /// Persists the delivery progress. Delivery continues even if saving fails. In that case, the events sent since the last successful
+    /// save are resent after a restart.
     /// </summary>
     public void SaveProgress()
     {

@@ -28,7 +28,8 @@ internal static class ComponentUptime
         {
             if (component.Check.Length > 0)
             {
-                // Exclude periods during which the check was absent from the checks file. These are recorded with the left state.
+                // Exclude periods during which the check was absent from the checks file. These periods are recorded with the
+                // AvailabilityLeft state.
                 return checks.Where(c => c.Name == component.Check).SelectMany(c => c.Spans)
                     .Where(s => s.State != AvailabilityState.AvailabilityLeft);
             }
@@ -52,7 +53,7 @@ internal static class ComponentUptime
             .Order()
             .ToList();
 
-        // Until the component first reaches min-up nodes, it is considered up if all of its existing nodes are up.
+        // Until the node count first reaches min-up, the component is considered up if all of its existing nodes are up.
         var nodeCount = 0;
         var minUpReachedMs = changes.Find(c => (nodeCount += c.Nodes) >= minUp).TimeMs;
         ServicePast? history = null;

@@ -12,7 +12,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     private const string NetworkIoMetric = "system.network.io";
     private const string MountpointAttribute = "mountpoint";
 
-    /// <summary>The forecast horizon. Disks that would fill up later are not given a date.</summary>
+    /// <summary>The forecast horizon. No date is reported for disks that are projected to fill up after this period.</summary>
     private const long MaxForecastMs = 366L * 24 * ArchiveTimes.HourMs;
 
     /// <summary>The minimum amount of history required to calculate a trend.</summary>
@@ -62,9 +62,9 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     }
 
     /// <summary>
-    /// Calculates the increase of a counter from its last value in each hour, which includes increases during gaps in sampling. After a
-    /// reset, the counter is assumed to start at 0, and the hour's rates account for the increase before the reset. Partial hours are
-    /// prorated.
+    /// Calculates the increase of a counter from its last value in each hour. This accounts for increases during gaps in sampling. After a
+    /// reset, the counter is assumed to start at 0, and the increase before the reset is estimated from the rates for that hour. Partial
+    /// hours are prorated.
     /// </summary>
     /// <returns>The increase, or NaN if there is no data.</returns>
     public static double CalculateIncrease(IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)

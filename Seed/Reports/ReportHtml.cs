@@ -3,8 +3,8 @@ using System.Web;
 namespace ClusterMonitor.Seed.Reports;
 
 /// <summary>
-/// Renders a report as HTML for email clients, browsers and print. Uses tables and inline styles because many email clients support nothing
-/// else. Charts are drawn with colored cells, without scripts or images, and all text is HTML-encoded.
+/// Renders a report as HTML for email clients, browsers and printing. The output uses tables and inline styles because many email clients
+/// support nothing else. Charts are drawn with colored cells, without scripts or images. All text is HTML-encoded.
 /// </summary>
 /// <param name="maxRows">The maximum number of rows per table.</param>
 /// <param name="navigationHtml">The HTML for the navigation links shown above the report in a browser.</param>

@@ -22,7 +22,7 @@ internal static class ReportMail
             new ReportCsvWriter(report, period.Zone, decimalComma).CreateAttachments());
     }
 
-    /// <summary>Renders the report for browsers and print, with a higher row limit than email.</summary>
+    /// <summary>Renders the report for browsers and printing. The row limit is higher than for email.</summary>
     /// <param name="navigationHtml">The HTML for the navigation links shown above the report.</param>
     public static string RenderHtml(ReportAnswer report, TimeZoneInfo localZone, string navigationHtml = "") =>
         new ReportHtml(report, ParsePeriod(report, localZone), MaxHtmlRows, navigationHtml).Render();

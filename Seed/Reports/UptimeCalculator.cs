@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Reports;
 /// <summary>Aggregates the availability history of a node or check into uptime totals and outages.</summary>
 internal sealed class UptimeCalculator
 {
-    /// <summary>The longest monitoring gap, such as a seed restart, that does not split an outage in two.</summary>
+    /// <summary>The maximum duration of a monitoring gap within a single outage. Such a gap can be caused by a seed restart.</summary>
     private const long MaxGapMs = 3_600_000;
 
     private readonly List<ReportedOutage> _outages = [];

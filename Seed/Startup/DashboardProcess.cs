@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Startup;
 /// </summary>
 /// <remarks>
 /// The child receives the seed address once the seed is listening. Before stopping the seed, the child sends the viewer name and receives
-/// the confirmation prompt, each as one line.
+/// the confirmation prompt. Each message is a single line.
 /// </remarks>
 internal sealed class DashboardProcess : IDisposable
 {
@@ -58,7 +58,7 @@ internal sealed class DashboardProcess : IDisposable
     /// <summary>Stops the process and waits for it to restore the terminal.</summary>
     public void Stop()
     {
-        // The dashboard exits when this pipe closes, which also covers a seed crash.
+        // Closing this pipe causes the dashboard to exit. The pipe also closes if the seed crashes.
         _responsePipe.Dispose();
         if (!_process.WaitForExit(ExitTimeout))
         {

@@ -11,8 +11,8 @@ internal static class OutageMonitor
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Reports a startup failure as an outage, but only if the seed has used the database before, so that initial setup errors do not
-    /// trigger notifications.
+    /// Reports a startup failure as an outage if the seed has used the database before. Errors during initial setup do not trigger
+    /// notifications.
     /// </summary>
     public static Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger) =>
         error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile)

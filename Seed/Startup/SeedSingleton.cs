@@ -177,8 +177,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             Others = { addresses.Select(p => new SeedPlace { Name = _name, Address = p }) },
             Revoked = { revoked },
 
-            // Agents may still list a standby seed from before the database migration. The group name is excluded because it stays in use
-            // after that seed is revoked.
+            // Agents may still list a standby seed that was used before the database migration. The group name is excluded because it
+            // remains in use even after the seed with that name is revoked.
             Gone = { roster.Removed.Select(s => s.Name).Where(name => name != _name) },
         };
         if (!knownSeeds.Equals(_knownSeeds))

@@ -156,7 +156,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             dependencies.Retention.Publish(self.Name, options.Retention);
             if (folder.HasCaKey)
             {
-                // The retention must be stored first, because other seeds apply the defaults to unset values once the issuer is recorded.
+                // Store the retention settings before the issuer. Once the issuer is recorded, other seeds use the defaults for any unset
+                // values.
                 metadata.Set(StoreMetadata.IssuerKey, self.Name);
             }
 
@@ -212,7 +213,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             "nodes",
             id => Props.Create(() => new ShardedNode(id, nodeDependencies, history)),
             shardingSettings,
-            HashCodeMessageExtractor.Create(ShardCount, _ => null, message => message), // Unwraps ShardingEnvelope.
+            HashCodeMessageExtractor.Create(ShardCount, _ => null, message => message), // The extractor only needs to unwrap ShardingEnvelope messages.
             new SingletonAwareAllocationStrategy(sharding.DefaultShardAllocationStrategy(shardingSettings), SingletonShardWeight),
             PoisonPill.Instance).ConfigureAwait(false);
     }

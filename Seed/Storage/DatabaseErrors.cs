@@ -40,7 +40,7 @@ internal static class DatabaseErrors
         return e;
     }
 
-    // https://www.sqlite.org/rescode.html
+    // For the result codes, see https://www.sqlite.org/rescode.html.
     private static string Describe(SqliteException e) => e.SqliteErrorCode switch
     {
         SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another process; stop that process",

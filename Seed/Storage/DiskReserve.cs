@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace ClusterMonitor.Seed.Storage;
 
 /// <summary>
-/// Reserves disk space for writes that must succeed on a full disk, such as the access token list and SQLite's shared-memory file, which is
-/// required to read the database. All operations are best effort.
+/// Reserves disk space for writes that must succeed on a full disk. Examples are the access token list and SQLite's shared-memory file,
+/// which is required to read the database. All operations are best effort.
 /// </summary>
 /// <param name="directory">The directory that contains the files that need the space.</param>
 internal sealed class DiskReserve(string directory)
@@ -13,7 +13,7 @@ internal sealed class DiskReserve(string directory)
 
     private const int ReserveBytes = 1 << 20;
 
-    // Covers the 32 KiB shared-memory file and file system metadata with a margin.
+    // Enough space for the 32 KiB shared-memory file and file system metadata, plus a safety margin.
     private const int HeadroomBytes = 128 << 10;
     private const int BlockSize = 4096;
 

@@ -24,8 +24,8 @@ internal sealed class HistoryDatabase
         """,
     ];
 
-    // Lists tables and views, excluding those owned by extensions such as pg_stat_statements and PostGIS. The public schema implies the
-    // whole database; any other schema is assumed to be dedicated to this application.
+    // Lists tables and views, excluding those owned by extensions such as pg_stat_statements and PostGIS. If the public schema is used, the
+    // query covers the whole database. Any other schema is assumed to be dedicated to this application.
     private const string ListPostgresTablesSql =
         """
         SELECT CASE WHEN n.nspname = current_schema() THEN '' ELSE n.nspname || '.' END || c.relname
@@ -177,8 +177,8 @@ internal sealed class HistoryDatabase
     }
 
     /// <summary>
-    /// Creates or migrates the archive tables in a single transaction. Returns false if the journal table does not exist yet, because a
-    /// database with other tables but no journal is treated as belonging to another application.
+    /// Creates or migrates the archive tables in a single transaction. Returns false if the journal table does not exist yet. The journal
+    /// must be created first, because a database that has tables but no journal is assumed to belong to another application.
     /// </summary>
     /// <exception cref="InvalidDataException">The schema is newer than this version supports. No changes were made.</exception>
     public bool EnsureArchiveSchema(DbConnection connection)

@@ -63,7 +63,8 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
         {
             using var fileLock = AcquireLock();
 
-            // Bypass the cache, because two writes of equal length within the file system's timestamp resolution have the same stamp.
+            // Bypass the cache. Two writes of equal length have the same file stamp if they occur within the file system's timestamp
+            // resolution.
             var current = Load();
             var (document, result) = update(current);
             if (!document.Equals(current))

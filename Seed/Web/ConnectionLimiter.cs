@@ -7,7 +7,7 @@ internal sealed class ConnectionLimiter(int maxConnections)
 {
     private readonly Lock _lock = new();
 
-    /// <summary>The idle slots, least recently active first. Busy slots are not included.</summary>
+    /// <summary>The idle slots, ordered from least to most recently active.</summary>
     private readonly List<Slot> _idleSlots = [];
     private int _count;
 

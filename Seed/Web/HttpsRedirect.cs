@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Web;
 /// </summary>
 internal static partial class HttpsRedirect
 {
-    private const byte TlsHandshakeRecordType = 22; // RFC 8446, section 5.1
+    private const byte TlsHandshakeRecordType = 22; // Defined in RFC 8446, section 5.1.
     private const int MaxRequestBytes = 4 << 10;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 

@@ -104,6 +104,6 @@ internal static partial class WebAssets
 /// <summary>Marks an endpoint that does not require authentication.</summary>
 internal sealed record AllowAnonymousMetadata
 {
-    /// <summary>Gets a value indicating whether any client can access the endpoint without TLS.</summary>
+    /// <summary>Gets a value indicating whether the endpoint accepts requests without TLS from any client.</summary>
     public bool AllowInsecure { get; init; }
 }

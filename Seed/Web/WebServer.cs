@@ -24,7 +24,7 @@ internal sealed class WebServer : IAsyncDisposable
     private const int MaxConnections = 1_000;
     private const int MaxWebSockets = 500;
 
-    /// <summary>The idle time before a WebSocket is pinged, and also the time allowed for the pong.</summary>
+    /// <summary>The idle time before a WebSocket ping is sent. Also used as the timeout for the pong response.</summary>
     private static readonly TimeSpan s_keepAliveInterval = TimeSpan.FromSeconds(10);
 
     private const string ContentSecurityPolicy =
@@ -51,8 +51,8 @@ internal sealed class WebServer : IAsyncDisposable
         _authenticator = new SessionAuthenticator(settings.PublicUrl, userStore, time);
         _certificate = settings.Certificate is { } files ? ReloadingCertificate.Open(files.Certificate, files.Key) : null;
 
-        // The empty builder ignores configuration from the working directory and ASPNETCORE_ variables, and adds no console logging that
-        // would corrupt the terminal dashboard.
+        // Use the empty builder so that configuration files in the working directory and ASPNETCORE_ variables are ignored. It also omits
+        // console logging, which would corrupt the terminal dashboard.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, NoopHostLifetime>();
         builder.WebHost.UseKestrelCore().ConfigureKestrel(ConfigureKestrel);

@@ -17,7 +17,9 @@ internal sealed record WebSettings(
     /// </summary>
     public string BasePath => PublicUrl?.AbsolutePath.TrimEnd('/') ?? "";
 
-    /// <summary>Returns true if the address can connect without TLS and its forwarded host and scheme are trusted.</summary>
+    /// <summary>
+    /// Returns true if the address belongs to a trusted proxy. A trusted proxy can connect without TLS and can forward the host and scheme.
+    /// </summary>
     public bool IsTrustedProxy(IPAddress remoteAddress) =>
         (remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress) is var address
             && (IPAddress.IsLoopback(address) || TrustedProxies.Contains(address));

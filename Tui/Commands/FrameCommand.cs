@@ -86,8 +86,8 @@ internal static class FrameCommand
     }
 
     /// <summary>
-    /// Applies responses until the view is fully loaded or the timeout elapses. The view is redrawn after each response because drawing
-    /// determines its requests.
+    /// Applies responses until the view is fully loaded or the timeout elapses. The view is redrawn after each response, because the view
+    /// determines which data to request while drawing.
     /// </summary>
     internal static async Task LoadViewDataAsync(
         AppState state,

@@ -12,8 +12,8 @@ internal static class OperatorCommandRunner
     }
 
     /// <summary>
-    /// Returns the seed's local operator certificate if the current user can read it. Otherwise, returns null so that the dashboard
-    /// certificate is used, which has the role that the user joined with.
+    /// Returns the seed's local operator certificate, or null if the current user cannot read it. If null, the dashboard certificate is
+    /// used instead, with the role that was assigned when the user joined.
     /// </summary>
     public static CertificateFiles? TryGetOperatorCertificate(ProgramRun run)
     {

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Tui.Connection;
 
 /// <summary>
-/// Polls the seed with the active requests. If the seed stops responding, the poller retries the handshake indefinitely, failing over to
-/// other seeds if there are any.
+/// Polls the seed by sending the dashboard's active requests. If the seed stops responding, the poller retries the handshake indefinitely
+/// and fails over to other seeds if there are any.
 /// </summary>
 internal sealed class SeedPoller : ReceiveActor, IWithTimers
 {
@@ -23,7 +23,8 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     private static readonly TimeSpan FrameInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Frames do not arrive exactly one second apart, so a request becomes due this much early to avoid being sent a second late.
+    /// The amount of time by which a request may be sent early. Frames do not arrive exactly one second apart, so a request could otherwise
+    /// be delayed by a full second.
     /// </summary>
     private static readonly TimeSpan JitterAllowance = TimeSpan.FromMilliseconds(200);
 
@@ -49,7 +50,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         Receive<ActiveRequests>(OnActiveRequests);
         Receive<SeedRequest>(oneOffRequest => Send(oneOffRequest, null));
         Receive<ResponseReceived>(OnResponseReceived);
-        Receive<Action>(callback => callback()); // Timer callback.
+        Receive<Action>(callback => callback()); // Timers deliver their callbacks as Action messages.
         Receive<HandshakeCompleted>(OnHandshakeCompleted);
         Receive<ConnectionError>(error => _linkError = error.Text);
     }

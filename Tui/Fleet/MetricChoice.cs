@@ -19,7 +19,7 @@ internal sealed record MetricChoice(string Text, string Title, SummaryColumn? Co
         try
         {
             _ = MetricSelectors.Parse(text, []);
-            error = text.AsSpan().ContainsAny('.', '_') // Built-in or custom metric name.
+            error = text.AsSpan().ContainsAny('.', '_') // A name that contains a dot or an underscore is treated as a built-in or custom metric.
                 ? ""
                 : $"unknown column \"{text}\"; specify a column name or a metric such as system.disk.io{{direction=read}}";
         }

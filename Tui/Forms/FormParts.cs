@@ -30,7 +30,7 @@ internal sealed class FormTextField : TextField
 
     protected override bool OnKeyDown(Key key)
     {
-        SetNeedsDraw(); // The cursor may move.
+        SetNeedsDraw(); // Redraw because the cursor may move.
         if (key != Key.Enter)
         {
             return base.OnKeyDown(key);

@@ -3,7 +3,7 @@ using Terminal.Gui.Views;
 
 namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>Displays a form. Terminal.Gui handles fields, buttons, focus and mouse input, and drawing uses the dashboard theme.</summary>
+/// <summary>Displays a form using the dashboard theme. Terminal.Gui handles fields, buttons, focus and mouse input.</summary>
 internal sealed class FormView : View
 {
     private const int DefaultWidth = 92;

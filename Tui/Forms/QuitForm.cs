@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>Asks for confirmation before quitting when that would also stop a process that other users depend on.</summary>
+/// <summary>Asks for confirmation if quitting would also stop a process that other users depend on.</summary>
 internal sealed class QuitForm : Form
 {
     public QuitForm(string prompt) => Message = new FormMessage(prompt);

@@ -76,7 +76,7 @@ internal sealed class RuleForm : Form
     {
         if (_isSaved || CreateDraft(out _)?.ToHocon() != rule)
         {
-            return; // Stale response.
+            return; // Ignore a stale response.
         }
 
         Message = response switch

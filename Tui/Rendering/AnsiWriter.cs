@@ -7,9 +7,9 @@ namespace ClusterMonitor.Tui.Rendering;
 /// caller sends <see cref="Bytes"/> to the terminal in a single write.
 /// </summary>
 /// <remarks>
-/// Terminal.Gui would send every drawn cell, whether or not it changed. This writer rewrites short gaps in the current style, which costs
-/// less than a cursor move, and compares colors after reducing them to the terminal's color depth. Each frame is wrapped in synchronized
-/// output (private mode 2026), which terminals without support ignore.
+/// Terminal.Gui would send every drawn cell, whether or not it changed. This writer rewrites short gaps between changes in the current
+/// style, which takes fewer bytes than moving the cursor. Colors are compared after they are reduced to the terminal's color depth. Each
+/// frame is wrapped in synchronized output sequences (private mode 2026), which are ignored by terminals that do not support them.
 /// </remarks>
 internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
 {
@@ -151,7 +151,8 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
         WriteGlyph(next[x].Grapheme);
         _cursorX += isWide ? 2 : 1;
 
-        // Terminals differ on the width of these glyphs and on the cursor position at the right edge, so force an absolute move next time.
+        // Force an absolute cursor move for the next cell. Terminals differ in the width of these glyphs and in the cursor position at the
+        // right edge.
         if (isWide || DisplayWidth.HasAmbiguousWidth(next[x].Grapheme) || _cursorX >= next.Length)
         {
             _cursorX = UnknownColumn;

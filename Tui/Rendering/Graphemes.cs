@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Tui.Rendering;
 
 /// <summary>Interns the strings stored in screen cells, so that drawing a frame does not allocate.</summary>
-/// <remarks>The text is untrusted, so a cluster that is too long or exceeds the cache limit is drawn as U+FFFD.</remarks>
+/// <remarks>The text is untrusted. A grapheme cluster is drawn as U+FFFD if it is too long or if the cache is full.</remarks>
 internal static class Graphemes
 {
     /// <summary>Replaces characters that are unsafe to send to a terminal.</summary>

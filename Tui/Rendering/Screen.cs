@@ -6,11 +6,12 @@ using Attribute = Terminal.Gui.Drawing.Attribute;
 namespace ClusterMonitor.Tui.Rendering;
 
 /// <summary>
-/// Draws into the Terminal.Gui cell buffer with clipping. Control characters are replaced with U+FFFD, because node, process and mount
-/// names are untrusted.
+/// Draws directly into the Terminal.Gui cell buffer, with clipping. Control characters are replaced with U+FFFD, because node, process and
+/// mount names are untrusted.
 /// </summary>
 /// <remarks>
-/// The Terminal.Gui text API takes about one microsecond and allocates about 1 KB per cell, and a frame has thousands of cells.
+/// The Terminal.Gui text API is not used because it takes about one microsecond and allocates about 1 KB per cell. A frame has thousands of
+/// cells.
 /// </remarks>
 internal sealed class Screen
 {
@@ -171,7 +172,7 @@ internal sealed class Screen
         Rune.DecodeFromUtf16(cluster, out _, out var charsConsumed);
         var grapheme = columns < 0 || !IsPrintable(cluster[charsConsumed..]) ? Graphemes.Replacement : Graphemes.Intern(cluster);
 
-        // Skip clusters that start to the left of the screen.
+        // Skip grapheme clusters that start before the left edge of the screen.
         if (x < 0)
         {
             return;
@@ -188,7 +189,7 @@ internal sealed class Screen
     {
         foreach (var rune in rest.EnumerateRunes())
         {
-            // Tag characters, used in regional flags, are format characters but are safe inside a cluster.
+            // Allow tag characters, which are used in regional flags. They are format characters but are safe inside a grapheme cluster.
             if (Client.Tables.DisplayWidth.GetRuneWidth(rune) < 0 && rune.Value is not (>= 0xE0020 and <= 0xE007F))
             {
                 return false;

@@ -141,7 +141,7 @@ internal sealed record Theme : ThemeColors
             return ColorDepth.TrueColor;
         }
 
-        // sshd does not forward COLORTERM, so assume 256 colors, which all modern terminals except consoles support.
+        // Assume 256 colors because sshd does not forward COLORTERM. All modern terminals except consoles support 256 colors.
         return term is "linux" or "xterm-color" or "ansi" or "screen" or "cygwin" ? ColorDepth.Ansi16 : ColorDepth.Xterm256;
     }
 

@@ -71,7 +71,8 @@ internal sealed class ThemeCatalog
         name == LegacyColorBlind && !themes.ContainsKey(name) ? ColorBlind : name;
 
     /// <summary>
-    /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c> with the background last. Colors 7 and 15 are white.
+    /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c>. The last field is the background color. Colors 7 and 15
+    /// are white.
     /// </summary>
     private static bool IsLightBackground(string? colors) => colors?.Split(';')[^1] is "7" or "15";
 

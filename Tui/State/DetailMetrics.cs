@@ -39,7 +39,7 @@ internal sealed class DetailMetrics
     public IReadOnlyList<WorkloadUsage> Units { get; }
     public IReadOnlyList<HardwarePart> Hardware { get; }
 
-    /// <summary>The user-defined metrics, which are identified by having no dot in their name.</summary>
+    /// <summary>The user-defined metrics. A metric is user-defined if its name contains no dot.</summary>
     public IReadOnlyList<CustomMetric> CustomMetrics { get; }
 
     /// <summary>A summary of pending updates and required reboots, or an empty string if there are none.</summary>

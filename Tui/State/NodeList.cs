@@ -4,8 +4,8 @@ namespace ClusterMonitor.Tui.State;
 
 /// <summary>A sorted, filtered and selectable list of nodes.</summary>
 /// <remarks>
-/// The first row stays selected until the user moves the selection, and again after Home is pressed; otherwise the selection follows its
-/// node. A list sorted by a changing value therefore neither scrolls nor loses the selection. Incoming frames reorder the rows at most once
+/// The first row stays selected until the user moves the selection. After that, the selection follows its node until Home is pressed. This
+/// prevents a list that is sorted by a changing value from scrolling or losing the selection. Incoming frames reorder the rows at most once
 /// per second to keep them readable.
 /// </remarks>
 internal sealed class NodeList : RowList<FleetRow>

@@ -3,8 +3,8 @@ using System.Collections;
 namespace ClusterMonitor.Tui.State;
 
 /// <summary>
-/// Keeps rows sorted by a numeric key and then by name. Only changed rows are re-evaluated and merged with the rest, because a large fleet
-/// updates only a few hundred nodes per second.
+/// Keeps rows sorted by a numeric key and then by name. Only changed rows are re-evaluated and merged with the unchanged rows. Even in a
+/// large fleet, only a few hundred nodes are updated per second.
 /// </summary>
 internal sealed class RowOrder : IReadOnlyList<FleetRow>
 {

@@ -24,7 +24,9 @@ internal sealed class TimeTravelState(Clock clock)
 
     public string Error { get; private set; } = "";
 
-    /// <summary>Selects a point in time. A time in or after the seed's current second returns to live data.</summary>
+    /// <summary>
+    /// Selects a point in time. Switches back to live data if the time is at or after the start of the seed's current second.
+    /// </summary>
     public void SeekTo(long timeMs)
     {
         if (timeMs / 1000 >= clock.SeedNowMs / 1000)
@@ -69,7 +71,7 @@ internal sealed class TimeTravelState(Clock clock)
                 }
             })
         {
-            // Requests share a queue, so holding down an arrow key requests only the latest selected time.
+            // These requests share a queue, so only the most recently selected time is requested while an arrow key is held down.
             Timeout = RequestTimeout,
             QueueName = "past",
         };

@@ -45,7 +45,8 @@ internal sealed class TopViewState
     public TopSelection GetSelection(long? atMs) => new(Metric, Range, Aggregation, LowestFirst, atMs);
 
     /// <summary>
-    /// Creates the ranking request. A changed selection is requested immediately, because the seed discards the superseded query.
+    /// Creates the ranking request. When the selection changes, the new request is sent immediately, because the seed discards the
+    /// superseded query.
     /// </summary>
     public SeedRequest CreateRequest(long? atMs, long nowMs)
     {

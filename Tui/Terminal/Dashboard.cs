@@ -45,8 +45,8 @@ internal static class Dashboard
     /// Runs the dashboard until the user quits, the terminal disconnects or the token is canceled, and then restores the terminal.
     /// </summary>
     /// <param name="linkTask">
-    /// The pending connection to the seed, which is disposed on exit. The connection and the terminal start concurrently because they take
-    /// a similar amount of time.
+    /// The pending connection to the seed, which is disposed on exit. Connecting and initializing the terminal take a similar amount of
+    /// time, so they run concurrently.
     /// </param>
     /// <exception cref="Hosting.UserError">The seed cannot be reached.</exception>
     public static async Task<ExitReason> RunAsync(Task<SeedLink> linkTask, DashboardOptions options, CancellationToken cancellationToken)
@@ -72,7 +72,7 @@ internal static class Dashboard
         using var signals = new TerminalSignals(loop, port, options.AllowSuspend);
         using var registration = cancellationToken.Register(() =>
         {
-            port.Abandon(); // A write may be blocked.
+            port.Abandon(); // Release any write that is blocked on the terminal.
             loop.RequestExit(ExitReason.Terminated);
         });
         var pollerChannel = new SeedPollerChannel();
@@ -85,11 +85,11 @@ internal static class Dashboard
         };
         using var window = new DashboardWindow(state, callbacks);
         var connectTask = ConnectAsync();
-        UnhandledExceptionEventHandler restoreTerminal = (_, _) => guard.Restore(); // Runs before the exception is printed.
+        UnhandledExceptionEventHandler restoreTerminal = (_, _) => guard.Restore(); // Restore the terminal before the exception is printed.
         AppDomain.CurrentDomain.UnhandledException += restoreTerminal;
         try
         {
-            // Starting a shell takes longer than drawing the first frame, so start it in parallel.
+            // Start the guard in the background, because launching its shell takes longer than drawing the first frame.
             _ = Task.Run(() => guard.Start(port.Attributes), CancellationToken.None);
             var exitReason = await Task.Factory.StartNew(
                 () =>

@@ -63,7 +63,7 @@ internal sealed class DashboardWindow : Runnable
     /// <summary>Called when the latest frame has been sent to the terminal, which allows the next fleet frame to be requested.</summary>
     public void OnFrameSent()
     {
-        // The active requests also depend on which panels fit on the screen.
+        // Publish the active requests again, because they also depend on which panels fit on the screen.
         _state.IsFramePending = false;
         _requestsPublished = false;
     }
@@ -125,7 +125,7 @@ internal sealed class DashboardWindow : Runnable
     {
         if (_form is not null)
         {
-            return; // The focused field handles it.
+            return; // The focused form field handles the paste event.
         }
 
         Input.OnPaste(_state, e.Text);
@@ -153,7 +153,7 @@ internal sealed class DashboardWindow : Runnable
         {
             _form = null;
             Remove(previous);
-            App?.Invoke(previous.Dispose); // A key handler may still be running.
+            App?.Invoke(previous.Dispose); // Defer disposal because a key handler may still be running.
         }
 
         if (_state.Form is { } form && _form is null)

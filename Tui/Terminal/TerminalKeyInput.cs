@@ -36,7 +36,7 @@ internal sealed class TerminalKeyInput : AnsiInput, IInput<char>
         var canceled = new TaskCompletionSource();
         using (runCancellationToken.Register(canceled.SetResult))
         {
-            // Block on a task so that the thread pool detects the blocked thread and adds another.
+            // Block on a task so that the thread pool detects the blocked thread and starts an additional worker.
             canceled.Task.Wait(CancellationToken.None);
         }
     }

@@ -22,8 +22,8 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
     private const int ShortPollIntervalMs = 4;
 
     /// <summary>
-    /// The offset into each second by which that second's samples have normally arrived. If none arrive, the displayed times are refreshed
-    /// at this offset.
+    /// Samples normally arrive within this many milliseconds after the start of each second. If none arrive, the displayed times are
+    /// refreshed at this offset.
     /// </summary>
     private const int TickOffsetMs = 100;
 
@@ -113,7 +113,7 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
         _window.DrawComplete += (_, _) =>
         {
             _frameSender.OnDrawComplete();
-            driver.SetCursorNeedsUpdate(false); // The cursor is drawn as a cell.
+            driver.SetCursorNeedsUpdate(false); // The terminal cursor is not used, because the dashboard draws its own cursor.
         };
         _app.TimedEvents!.Added += (_, _) => port.Wake();
         _app.Iteration += (_, _) => OnIteration();

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Tui.Terminal;
 
 /// <summary>
-/// Handles POSIX signals, which Terminal.Gui ignores and which would otherwise leave the alternate screen and mouse reporting enabled.
+/// Handles POSIX signals. Terminal.Gui does not handle them, so a signal would leave the alternate screen and mouse reporting enabled.
 /// Dispose this object only after the loop has ended, because the terminal can disconnect during shutdown.
 /// </summary>
 internal sealed class TerminalSignals : IDisposable

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Tui.TimeTravel;
 
 /// <summary>
-/// Handles the history navigation keys shared by all time-based views. Each bracket pair moves by a larger step, as do the arrow keys with
-/// Shift, Ctrl and Alt on terminals that report modifiers.
+/// Handles the history navigation keys shared by all time-based views. Each pair of bracket keys moves by a successively larger step. On
+/// terminals that report modifiers, Shift, Ctrl and Alt also increase the step of the arrow keys.
 /// </summary>
 internal static class TimeKeys
 {

@@ -38,7 +38,8 @@ internal static class CommonKeys
     });
 
     /// <summary>
-    /// Shows the containers of the open node when pressed in the node view, or of all nodes otherwise. The letter stands for Docker.
+    /// Opens the containers view. In the node view, only the containers of the open node are shown; otherwise, all nodes are included. The
+    /// key is <c>d</c> for Docker.
     /// </summary>
     public static readonly ViewKey Containers = new('d', "containers", 0, static state =>
     {

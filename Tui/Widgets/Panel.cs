@@ -59,7 +59,7 @@ internal static class Panel
         var maxTitleWidth = area.Width - 6 - (noteWidth > 0 ? noteWidth + 3 : 0);
         if (maxTitleWidth < Math.Min(6, DisplayWidth.GetTextWidth(title)))
         {
-            // The panel is too narrow for both, so omit the note and keep the title.
+            // The panel is too narrow for both the title and the note, so omit the note.
             noteWidth = 0;
             maxTitleWidth = area.Width - 4;
         }

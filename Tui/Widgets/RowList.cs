@@ -5,8 +5,8 @@ using Terminal.Gui.Views;
 namespace ClusterMonitor.Tui.Widgets;
 
 /// <summary>
-/// A list of rows with a single selection. The Terminal.Gui table handles selection and scrolling, while <see cref="TableColumns"/> draws
-/// the rows about 20 times faster.
+/// A list of rows with a single selection. The Terminal.Gui table handles selection and scrolling. Rows are drawn by
+/// <see cref="TableColumns"/>, which is about 20 times faster.
 /// </summary>
 internal class RowList<T> : TableView, ITableSource
     where T : class
@@ -22,7 +22,7 @@ internal class RowList<T> : TableView, ITableSource
     public RowList(Func<T, T, bool> isSame)
     {
         _isSame = isSame;
-        CollectionNavigator = null; // Letters are view shortcuts.
+        CollectionNavigator = null; // Disable type-ahead search, because letter keys are used as view shortcuts.
         FullRowSelect = true;
         MultiSelect = false;
         Style.ShowHeaders = false;

@@ -5,7 +5,7 @@ internal static class Sparkline
 {
     /// <summary>
     /// Draws the maximum of each bucket of <paramref name="secondsPerCell"/> seconds. Buckets are aligned to multiples of their length, so
-    /// values stay stable and the row shifts only once per bucket, which reduces output on slow connections.
+    /// values stay stable and the row shifts only once per bucket. This reduces output on slow connections.
     /// </summary>
     public static void Draw(TableCell tableCell, CpuTrail trail, long lastSecond, int secondsPerCell, bool isStale)
     {

@@ -42,7 +42,7 @@ internal static class StateStrip
         var worst = AvailabilityUnspecified;
         foreach (var transition in detail.Transitions)
         {
-            // The current value of `state` applies from this transition onward.
+            // At this point, `state` holds the state that began with this transition.
             if (transition.TimeMs <= toMs)
             {
                 worst = MaxBySeverity(worst, state);

@@ -160,7 +160,10 @@ internal sealed class FieldNode(string key)
     public int FirstActiveIndex => _isJoined ? _layers.FindIndex(l => l.State is { ActiveLevel: > 0 }) is var i and >= 0 ? i : _layers.Count
         : Math.Min(ActiveIndex, _layers.Count);
 
-    /// <summary>The index of the layer that is being resolved. If several are, this is the innermost, which is also the oldest.</summary>
+    /// <summary>
+    /// The index of the layer that is being resolved. If several layers are being resolved, this is the index of the innermost (oldest)
+    /// one.
+    /// </summary>
     public int ActiveIndex { get; set; } = int.MaxValue;
 
     /// <summary>The cached value, which is set only if the result does not depend on the resolution context.</summary>

@@ -54,7 +54,7 @@ internal sealed class HoconResolver(ObjectNode root, Func<string, string?> envir
     }
 
     /// <summary>
-    /// Returns a cache entry for the value, or null if the value depends on a layer that an enclosing self-reference has hidden.
+    /// Returns a cache entry for the value. Returns null if the value depends on a layer that is hidden by an enclosing self-reference.
     /// </summary>
     private ResolvedValue? CreateCacheEntry(HoconValue? value, int outerHiddenLevel)
     {

@@ -24,7 +24,7 @@ internal sealed partial class HoconScanner
 
     public HoconScanner(string text, string source)
     {
-        // Avoid the regex if possible. Settings are read on every startup, and the first use of a regex takes longer than parsing them.
+        // Avoid the regex if possible. Settings are read on every startup, and initializing a regex takes longer than parsing the settings.
         _text = text.Contains('\r', StringComparison.Ordinal) ? BareCarriageReturnRegex().Replace(text, "\n") : text;
         _source = source;
         if (text.Length > HoconLimits.MaxTextLength)
@@ -191,7 +191,7 @@ internal sealed partial class HoconScanner
     }
 
     /// <summary>
-    /// Throws if a key or value starts with a quote character that HOCON does not support, because the quote would become part of the
+    /// Throws if a key or value starts with a quote character that HOCON does not support. Otherwise, the quote would become part of the
     /// string.
     /// </summary>
     public void ThrowIfUnsupportedQuote()

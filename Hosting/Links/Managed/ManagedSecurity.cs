@@ -31,8 +31,8 @@ internal sealed class ManagedSecurity : LinkSecurity
     public override bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate) => IsSignedBy(certificate, caCertificate);
 
     /// <summary>
-    /// Verifies the signature without X509Chain, because Wine's implementation rejects about 1% of signatures (those with a leading zero in
-    /// one component).
+    /// Verifies the signature without using X509Chain. Wine's X509Chain implementation rejects signatures that have a leading zero in one
+    /// component, which affects about 1% of signatures.
     /// </summary>
     internal static bool IsSignedBy(X509Certificate2 certificate, X509Certificate2 caCertificate)
     {

@@ -34,7 +34,7 @@ internal static class DenseColumn
     public const int HasCompanion = 8;
     public const int HasTerms = 16;
 
-    /// <summary>The largest valid base, given that a magnitude has at most 64 bits.</summary>
+    /// <summary>The maximum number of base bits. The limit follows from the 64-bit maximum length of a residual's magnitude.</summary>
     public const int MaxBaseBits = 49;
 }
 
@@ -51,7 +51,7 @@ internal sealed class DenseColumnWriter
     private long[] _residuals = [];
 
     /// <summary>
-    /// Gets the writer for the current thread. Writers are reused because their tables are large and are reset for each column.
+    /// Gets the writer for the current thread. Writers are reused because their tables are large. The tables are reset for each column.
     /// </summary>
     public static DenseColumnWriter ThreadInstance => _threadInstance ??= new DenseColumnWriter();
 
@@ -207,7 +207,7 @@ internal sealed class DenseColumnWriter
         return divisor;
     }
 
-    /// <summary>Returns the base that minimizes the encoded size of the residuals.</summary>
+    /// <summary>Returns the number of base bits that minimizes the encoded size of the residuals.</summary>
     private static int SelectBaseBits(ReadOnlySpan<long> residuals, out bool isSigned)
     {
         Span<int> lengthCounts = stackalloc int[65];
@@ -222,7 +222,7 @@ internal sealed class DenseColumnWriter
             combinedBits |= magnitude;
         }
 
-        // A base larger than the longest magnitude can only increase the encoded size.
+        // Using more base bits than the bit length of the largest residual can only increase the encoded size.
         lengthCounts = lengthCounts[..(ResidualModel.GetBitLength(combinedBits) + 1)];
         var bestBaseBits = 0;
         var minBits = long.MaxValue;

@@ -97,7 +97,7 @@ internal readonly struct DenseColumnHeader
     /// <summary>Gets the common divisor of the residuals.</summary>
     public ulong Divisor { get; }
 
-    /// <summary>Gets the number of residual bits that are not modeled.</summary>
+    /// <summary>Gets the number of residual bits that are stored without entropy coding.</summary>
     public int BaseBits { get; }
 
     /// <summary>Gets the number of present values in a column that has missing values.</summary>

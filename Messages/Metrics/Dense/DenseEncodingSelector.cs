@@ -23,13 +23,14 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
     private const double MinSavedBitsPerRow = 0.3;
 
     /// <summary>
-    /// The maximum ratio of the residual class cost with a companion to the cost without one. The margin is needed because the column's own
-    /// history already predicts many of the classes.
+    /// A companion column is used only if it reduces the cost of the residual classes to at most this fraction. The margin is needed
+    /// because the column's own previous rows already predict many of the classes.
     /// </summary>
     private const double MaxCompanionCostRatio = 0.8;
 
     /// <summary>
-    /// A lookup table for n * log2(n). The Shannon entropy of n symbols is this value minus the sum of the entries for each symbol's count.
+    /// A lookup table for n * log2(n). The Shannon entropy of n symbols is the entry for n minus the sum of the entries for each symbol's
+    /// count.
     /// </summary>
     private static readonly double[] NLogN = [0, .. Enumerable.Range(1, MaxSampledRows).Select(n => n * Math.Log2(n))];
 
@@ -272,7 +273,7 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
         }
     }
 
-    /// <summary>Selects windows of rows across the whole column, because behavior can change within an hour.</summary>
+    /// <summary>Selects windows of rows from across the whole column, because a metric's behavior can change within an hour.</summary>
     private static int[] SelectSampleRows(int rowCount)
     {
         // Each sampled row needs two preceding rows.
@@ -287,6 +288,6 @@ internal sealed class DenseEncodingSelector(int rowCount, int searchDistance)
             .Select(i => 2 + ((availableRows - WindowSize) * (i / WindowSize) / (WindowCount - 1)) + (i % WindowSize))];
     }
 
-    /// <summary>A preceding column, restricted to the sampled rows.</summary>
+    /// <summary>The sampled rows of a preceding column that the current column can reference.</summary>
     private sealed record Candidate(long[] Deltas, byte[] Trace, HashSet<int> Dependencies);
 }

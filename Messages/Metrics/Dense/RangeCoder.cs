@@ -140,7 +140,7 @@ internal ref struct RangeDecoder : ISymbolCoder
     }
 
     /// <summary>
-    /// Gets a value indicating whether the decoder has read too far past the end of the input, which indicates corrupt data.
+    /// Gets a value indicating whether the decoder has read too far past the end of the input. If so, the data is corrupt.
     /// </summary>
     public readonly bool IsExhausted => _offset > _source.Length + MaxOverreadBytes;
 

@@ -9,8 +9,8 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
     private const string AgeMetricName = "own_metrics_age_seconds";
     private const int MaxErrors = 20;
 
-    // Opening the socket is retried every minute. The periodic refresh updates file ages and creates delayed series even when no source has
-    // changed.
+    // If the socket cannot be opened, the collector retries every minute. The periodic refresh updates file ages and creates pending series
+    // even if no source has changed.
     private const int ListenRetryIntervalTicks = 60;
     private const int RefreshIntervalTicks = 5;
 
@@ -85,7 +85,10 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
         _isInUse = sources.Count > 0 || !Descriptors.IsEmpty;
     }
 
-    /// <summary>Adds the file age, rounded down to whole minutes. The series is inserted first so that it survives trimming.</summary>
+    /// <summary>
+    /// Adds a series for the file age, rounded down to whole minutes. The series is inserted first so that it is not dropped when the
+    /// source is trimmed.
+    /// </summary>
     private CustomMetricSource AddAgeMetric(CustomMetricSource source)
     {
         if (source.LastWriteTime is not { } lastWriteTime)

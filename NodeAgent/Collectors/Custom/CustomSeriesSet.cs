@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 
 /// <summary>
-/// Maintains the set of custom metric series. Each distinct set is persisted, so churn is limited: a series is retained for an hour without
-/// values, and changes are rate-limited per source and globally.
+/// Maintains the set of custom metric series. Churn is limited because each distinct set is persisted. A series is retained for an hour
+/// after its last value, and changes are rate-limited per source and globally.
 /// </summary>
 internal sealed class CustomSeriesSet
 {
@@ -119,7 +119,8 @@ internal sealed class CustomSeriesSet
         tick - _lastChangeTick >= CleanupIntervalTicks && _orderedSeries.Exists(c => tick - c.LastSeenTick > RetentionTicks);
 
     /// <summary>
-    /// Consumes a token from every waiting source, so that frequently changing sources share one update instead of alternating.
+    /// Consumes a token from every waiting source. Sources that change frequently then share one update instead of triggering updates in
+    /// turn.
     /// </summary>
     private void ConsumeTokens(long tick, List<CustomMetricSource> waitingSources)
     {

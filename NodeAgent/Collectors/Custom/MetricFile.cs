@@ -50,15 +50,15 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
         {
             _lastStamp = null;
             var error = e is NotSupportedException ? "not a regular file"
-                : !File.Exists(path) ? null // Deleted after enumeration.
+                : !File.Exists(path) ? null // The file was deleted after the directory was listed.
                 : FileStamp.FromPath(path) == default ? "the symbolic link target is missing or inaccessible"
                 : "cannot read the file; check that the agent user has read permission";
             return new CustomMetricSource(name, [], error);
         }
     }
 
-    // Errors quote only world-readable files, because a user with write access to the directory could link to a secret that the agent can
-    // read, such as a receiver token.
+    // Error messages include file contents only if the file is world-readable. A user with write access to the directory could otherwise
+    // expose a secret that the agent can read, such as a receiver token, by linking to it.
     private bool IsWorldReadable(SafeFileHandle file) => new FileInfo(path).LinkTarget is null
         && (OperatingSystem.IsWindows() || File.GetUnixFileMode(file).HasFlag(UnixFileMode.OtherRead));
 

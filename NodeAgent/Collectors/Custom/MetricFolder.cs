@@ -58,7 +58,7 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
         }
         catch (TimeoutException)
         {
-            return; // Poll reports the timeout.
+            return; // The Poll method reports the timeout.
         }
 
         await Task.WhenAll(_programs.Values.Select(program => program.CurrentRun)).ConfigureAwait(false);

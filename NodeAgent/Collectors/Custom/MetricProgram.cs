@@ -66,7 +66,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         }
         catch (Win32Exception e)
         {
-            // Retry early so that a fix takes effect without waiting for a long interval.
+            // Retry early so that a fixed program runs again without waiting for the full interval.
             DueTick = tick + (long)MinInterval.TotalSeconds;
             publish(new CustomMetricSource(_name, [], $"failed to start: {FormatStartError(e)}"));
         }
@@ -119,7 +119,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         }
         catch (Exception e)
         {
-            // The task is otherwise unobserved, and an error must be published to clear the previous values.
+            // Catch all exceptions because nothing else observes this task. An error must be published to clear the previous values.
             result = new CustomMetricSource(_name, [], Sanitize(e.Message));
         }
 

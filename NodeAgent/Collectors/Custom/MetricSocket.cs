@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 
 /// <summary>
-/// Receives text-format metrics from local programs over a datagram socket that is open to all users. A value is retained until it is
-/// replaced, for up to one day. Each user is a separate source with its own error and share of the series limit.
+/// Receives text-format metrics from local programs over a datagram socket that is open to all users. A value is retained for up to one day
+/// unless it is replaced. Each user is a separate source with its own error status and its own share of the series limit.
 /// </summary>
 internal sealed class MetricSocket : IDisposable
 {
@@ -160,8 +160,8 @@ internal sealed class MetricSocket : IDisposable
         public (string Text, long At)? Error { get; set; }
 
         /// <summary>
-        /// Gets the dropped series count as of the first drop or the last sweep. Updates are throttled because every change to an error
-        /// message is logged.
+        /// Gets the reported number of dropped series, which is updated on the first drop and on each sweep. Updates are throttled because
+        /// every change to an error message is logged.
         /// </summary>
         public int ReportedDroppedCount { get; private set; }
 

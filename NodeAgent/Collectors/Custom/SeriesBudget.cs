@@ -34,8 +34,8 @@ internal static class SeriesBudget
     private static readonly SeriesSize SocketReserve = new(Max.SeriesCount / 5, Max.Bytes / 5);
 
     /// <summary>
-    /// Trims all sources to fit within <see cref="Max"/>. Any local user can write to the socket, so directories take priority beyond the
-    /// socket's reserved share.
+    /// Trims all sources to fit within <see cref="Max"/>. A share of the limit is reserved for the socket. Directories have priority for
+    /// the rest, because any local user can write to the socket.
     /// </summary>
     public static IReadOnlyList<CustomMetricSource> Enforce(
         IReadOnlyList<CustomMetricSource> directorySources, IReadOnlyList<CustomMetricSource> socketSources)

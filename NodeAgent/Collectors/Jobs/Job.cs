@@ -39,7 +39,7 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     private const int MinRunsForBaseline = 3;
     private const long LearningPeriodMs = 72 * 3_600_000;
 
-    // The duration of shorter jobs varies too much for the ratio to be meaningful.
+    // The duration of shorter jobs varies too much for a comparison with the baseline to be meaningful.
     private const long MinBaselineDurationMs = 30_000;
 
     // This tolerance is added to the timer's AccuracySec= because timers are polled only once a minute.
@@ -57,7 +57,7 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     /// </summary>
     public long ExpectedIntervalMs { get; init; }
 
-    /// <summary>Gets the latest start time, adjusted for subsequent wall clock steps.</summary>
+    /// <summary>Gets the latest start time, adjusted for any later wall clock jumps.</summary>
     public long? LastStartMs { get; init; }
 
     public JobSource Source { get; init; }
@@ -95,7 +95,8 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
         var otherRuns = Runs.RemoveAll(r => r.StartedMs == run.StartedMs || (r.EndedMs == 0 && run.EndedMs > 0));
         var intervalMs = LastStartMs is { } last ? Math.Max(0, run.StartedMs - last) : 0;
 
-        // A long run can end after a later run has started. If the last start is after this run's end, the clock was set back.
+        // A long run can end after a later run has started. However, if the latest start time is after this run's end time, the clock was
+        // set back.
         var overlaps = LastStartMs > run.StartedMs && LastStartMs <= run.EndedMs;
         return this with
         {
@@ -123,7 +124,7 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
         return run == Timer?.LastRun ? job : job.With(wasReset ? run with { EndedMs = run.StartedMs } : run);
     }
 
-    /// <summary>Shifts the timestamps used for deadlines so that a wall clock step does not count as elapsed time.</summary>
+    /// <summary>Shifts the timestamps used for deadlines so that a wall clock jump does not count as elapsed time.</summary>
     public Job AdjustForClockStep(long stepMs) => this with
     {
         FirstStartMs = FirstStartMs == 0 ? 0 : Math.Max(1, FirstStartMs + stepMs),
@@ -139,7 +140,8 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     {
         if (HasTimer)
         {
-            // A run can outlast the timer's interval. It is considered hung once it also takes twice as long as any recent successful run.
+            // A run can take longer than the timer's interval. It is considered hung only if it also takes twice as long as the longest
+            // recent successful run.
             var hangDeadlineMs = LastRun is { EndedMs: 0 } ? LastStartMs + (2 * Runs.Max(r => r.ExitCode == 0 ? r.DurationMs : 0)) : null;
             return Timer is { DueMs: > 0 } ? Math.Max(0, nowMs - Math.Max(Timer.DueMs, hangDeadlineMs ?? 0) - TimerToleranceMs) : null;
         }

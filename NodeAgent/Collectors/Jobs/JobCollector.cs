@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 
 /// <summary>
-/// Collects the last run of each reported job, and of each timer job that failed, is late or finished unusually early. Most timers are
-/// healthy system timers, so they appear only in the live job list.
+/// Collects the last run of each reported job. Timer jobs are included only if they failed, are late or finished unusually early. Most
+/// timers are healthy system timers and appear only in the live job list.
 /// </summary>
 internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) : ICollector
 {
@@ -59,7 +59,7 @@ internal sealed class JobCollector(JobRegistry jobs, TimeProvider timeProvider) 
 
     private static long[] GetValues(Job job, long nowMs) =>
     [
-        // Report the exit code as unsigned, as Windows defines it, because rules treat values above 0 as failures.
+        // Alert rules treat values above 0 as failures, so report the exit code as unsigned. Windows also defines exit codes as unsigned.
         job.LastCompletedRun is { } last ? unchecked((uint)last.ExitCode) : MetricValue.Missing,
         job.LastCompletedRun?.DurationMs ?? MetricValue.Missing,
         job.GetOverdueMs(nowMs) / 1000 ?? (job.Timer is null ? MetricValue.Missing : 0),

@@ -48,8 +48,8 @@ internal sealed unsafe partial class JobProcess : IDisposable
             ForwardSignal(number);
         }))];
 
-        // Restore the default SIGCHLD disposition. If the signal is ignored, the kernel discards the exit status, and as PID 1 the
-        // runtime's handler would reap the child.
+        // Restore the default SIGCHLD disposition. If the signal is ignored, the kernel discards the exit status. If this process is PID 1,
+        // the runtime's handler would reap the child.
         _ = signal(SigChld, 0);
     }
 
@@ -171,7 +171,8 @@ internal sealed unsafe partial class JobProcess : IDisposable
     }
 
     /// <summary>
-    /// Writes to standard error and discards data on failure, such as a full disk, so that the command's result is still reported.
+    /// Writes to standard error. If the write fails, for example because the disk is full, the data is discarded so that the command's
+    /// result is still reported.
     /// </summary>
     private static void WriteStandardError(byte* bytes, nint length)
     {
@@ -256,8 +257,8 @@ internal sealed unsafe partial class JobProcess : IDisposable
             }
             else if (signalNumber is not (SigInt or SigQuit) || !IsInForeground())
             {
-                // Do not forward terminal signals. The terminal already sends Ctrl+C to the whole group, and many programs skip cleanup on
-                // a second one.
+                // Signals from the terminal are not forwarded. The terminal already sends Ctrl+C to the whole process group, and many
+                // programs skip cleanup if they receive it twice.
                 _child.SendSignal(signalNumber);
             }
         }

@@ -134,7 +134,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
         return error;
     }
 
-    /// <summary>Compensates for wall clock steps, removes expired jobs and returns the current time in Unix milliseconds.</summary>
+    /// <summary>Compensates for wall clock jumps, removes expired jobs and returns the current time in Unix milliseconds.</summary>
     private long Refresh()
     {
         var now = timeProvider.GetUtcNow().ToUnixTimeMilliseconds();

@@ -14,7 +14,7 @@ internal sealed class JobReportSocket(ILocalPrograms programs, string socketPath
     private const int MaxMessageBytes = 4096;
 
     /// <summary>
-    /// Starts listening for reports. Returns null if the socket cannot be created or is in use, in which case jobs can be reported only
+    /// Starts listening for reports. Returns null if the socket cannot be created or is in use. In that case, jobs can be reported only
     /// over HTTP.
     /// </summary>
     public IDisposable? Listen(JobRegistry jobs, Action<string> log)

@@ -64,8 +64,8 @@ internal sealed class DiskstatsCollector(string procPath, string sysPath)
 
     protected override bool Parse(ReadOnlySpan<byte> text, DeviceTable devices) => Parse(text, _diskFilter, devices);
 
-    // nvme0c1n2 is a multipath path to nvme0n2. Since about Linux 6.2, the disk includes the I/O of its paths. Older kernels count it only
-    // on the paths.
+    // With NVMe multipath, nvme0c1n2 is one path to the disk nvme0n2. Since about Linux 6.2, the disk's counters include the I/O of its
+    // paths. Older kernels count the I/O only on the paths.
     private static bool IsDuplicateNvmePath(ReadOnlySpan<byte> name, ReadOnlySpan<byte> text)
     {
         var controllerIndex = name.StartsWith("nvme"u8) ? name.IndexOf((byte)'c') : -1;

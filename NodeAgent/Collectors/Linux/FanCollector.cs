@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <summary>
-/// Collects fan speeds from /sys/class/hwmon/hwmon*/fan*_input (see the kernel's hwmon/sysfs-interface). Many fans stop in normal
-/// operation, so a fan is reported as failed only if the chip raises an alarm and the fan has previously run without one.
+/// Collects fan speeds from /sys/class/hwmon/hwmon*/fan*_input (see the kernel's hwmon/sysfs-interface). Many fans stop during normal
+/// operation. A fan is therefore reported as failed only if the chip raises an alarm and the fan has previously run without an alarm.
 /// </summary>
 internal sealed class FanCollector(string sysPath, HardwareInventory inventory) : LowFrequencyCollector("fan", 30)
 {

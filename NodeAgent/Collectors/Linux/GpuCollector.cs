@@ -32,7 +32,7 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
             var vendor = KernelFile.ReadTextOrNull($"{device}/vendor");
             if (vendor is not (AmdVendorId or IntelVendorId))
             {
-                continue; // NVIDIA uses NVML; others are display-only.
+                continue; // NVIDIA GPUs are read through NVML. Devices from other vendors are display-only.
             }
 
             var name = SafeName.MakeUnique(
@@ -57,7 +57,8 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
         _presence.AddMissing(readings, gpus, tick);
     }
 
-    // A device that fell off the bus keeps its sysfs files, but its PCI vendor ID reads as ffff. SR-IOV virtual functions also report ffff.
+    // A device that has fallen off the PCI bus keeps its sysfs files, but its vendor ID reads as ffff. SR-IOV virtual functions also report
+    // ffff.
     private static bool IsOffBus(string device)
     {
         try
@@ -117,7 +118,7 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
             .Select(ms => 10_000 - Math.Clamp((long)(10_000 * ms!.Value / elapsed.TotalMilliseconds), 0, 10_000))
             .DefaultIfEmpty(MetricValue.Missing)
             .Max();
-        var energy = ReadCounterDelta($"{hwmonPath}/energy1_input", elapsed); // µJ
+        var energy = ReadCounterDelta($"{hwmonPath}/energy1_input", elapsed); // In microjoules.
         return new GpuReading(name)
         {
             Utilization = maxUtilization,

@@ -19,7 +19,7 @@ internal sealed class HardwareInventory(string? path = null)
 {
     public const string FileName = "hardware";
 
-    // Limits the file size if names change on every reading.
+    // Limits the size of the inventory file in case part names change on every reading.
     private const int MaxParts = 1000;
 
     private readonly Dictionary<(string Type, string Id), (long Best, string? Name)> _parts = [];
@@ -71,8 +71,8 @@ internal sealed class HardwareInventory(string? path = null)
                 continue;
             }
 
-            // A new part replaces a missing part that has the same name, or one that was identified only by its name and may have been
-            // renamed.
+            // A new part replaces a missing part with the same name. Otherwise, it replaces a missing part that was identified only by its
+            // name, because that part may have been renamed.
             if (existing.Name is null && (missing.Find(m => m.Name == part.Name) ?? missing.Find(m => m.Id == m.Name)) is { } replaced)
             {
                 missing.Remove(replaced);

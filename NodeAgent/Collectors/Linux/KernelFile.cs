@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <summary>Reads a procfs or sysfs file repeatedly. The handle and the buffer are reused to avoid allocating on every tick.</summary>
 internal sealed class KernelFile(string path) : IDisposable
 {
-    // Exceeds the largest legitimate file: a command line can be up to 6 MiB. See execve(2).
+    // The limit is above the size of the largest expected file, which is a command line of up to 6 MiB. See execve(2).
     private const int MaxBytes = 8 * 1024 * 1024;
 
     private SafeFileHandle? _handle;

@@ -29,8 +29,8 @@ internal sealed partial class LinuxProgramRunner(string root) : ILocalPrograms
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            // Pipes, sockets, unreadable files and files renamed since the directory was listed also throw, so check explicitly for a
-            // broken symbolic link.
+            // Check explicitly for a broken symbolic link. These exceptions are also thrown for pipes, sockets, unreadable files and files
+            // that were renamed after the directory was listed.
             return new FileInfo(path).LinkTarget is not null && FileStamp.FromPath(path) == default;
         }
     }
@@ -74,7 +74,8 @@ internal sealed partial class LinuxProgramRunner(string root) : ILocalPrograms
     private static async Task<int> GetExitCodeAsync(ChildProcess child) => (await child.Exited.ConfigureAwait(false)).Code;
 
     /// <summary>
-    /// Kills both the process tree and the process group, because timeout(1) leaves the group and orphaned processes leave the tree.
+    /// Kills both the process tree and the process group. Both are needed because timeout(1) moves to another process group, and orphaned
+    /// processes are no longer in the tree.
     /// </summary>
     private static void Kill(ChildProcess child)
     {

@@ -79,7 +79,7 @@ internal sealed partial class MessageSocket : IDisposable
         {
             try
             {
-                // The Socket API does not expose the sender's credentials, so peek to wait for a message and then read it with recvmsg.
+                // The Socket API does not expose the sender's credentials. Wait for a message by peeking, and then read it with recvmsg.
                 await _socket.ReceiveAsync(buffer.AsMemory(0, 1), SocketFlags.Peek).ConfigureAwait(false);
                 if (Receive(buffer, out var senderUid) is >= 0 and var length)
                 {
@@ -94,8 +94,8 @@ internal sealed partial class MessageSocket : IDisposable
     }
 
     /// <summary>
-    /// Returns the message length, or -1 on error. The control buffer only fits the credentials, so the kernel closes any file descriptors
-    /// passed with the message. See unix(7).
+    /// Returns the message length, or -1 on error. The control buffer has room only for the credentials, so the kernel closes any file
+    /// descriptors passed with the message. See unix(7).
     /// </summary>
     private unsafe int Receive(byte[] buffer, out uint? senderUid)
     {

@@ -93,7 +93,8 @@ internal static class MountTable
                 CanHang = type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
             };
 
-            // Among bind mounts, prefer the shortest root because it exposes the most, then the shortest mount point.
+            // Among bind mounts, prefer the one with the shortest root because it exposes the largest part of the file system. Break ties
+            // by the shortest mount point.
             if (!mountsByDevice.TryGetValue(deviceNumber, out var existing) || depth < existing.Depth
                 || (depth == existing.Depth && path.Length < existing.Mount.Path.Length))
             {

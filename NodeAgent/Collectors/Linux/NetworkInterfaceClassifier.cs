@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed class NetworkInterfaceClassifier
 {
-    /// <summary>The rank of interfaces that are never counted: loopback and stacked interfaces.</summary>
+    /// <summary>The rank of loopback and stacked interfaces, which are never counted.</summary>
     public const int ExcludedRank = 3;
 
     // ARPHRD_ETHER from linux/if_arp.h.

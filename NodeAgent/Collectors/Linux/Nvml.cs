@@ -48,7 +48,9 @@ internal sealed unsafe class Nvml : IDisposable
         return code == 0 ? nvml : throw new IOException($"nvmlInit failed: {nvml.GetErrorString(code)} (error {code}){hint}");
     }
 
-    /// <summary>Returns true if the error can indicate a healthy GPU that this process cannot access, for example in a container.</summary>
+    /// <summary>
+    /// Returns true if the error may mean that the GPU is healthy but inaccessible to this process, for example in a container.
+    /// </summary>
     public static bool IsAccessError(int error) => error is InvalidArgument or NotSupported or NoPermission or NotFound or FunctionNotFound;
 
     /// <summary>Queries a GPU, which resumes the GPU if it is suspended.</summary>
@@ -105,7 +107,7 @@ internal sealed unsafe class Nvml : IDisposable
     private (long Used, long Limit) GetMemoryUsage(nint device)
     {
         const ulong Version = 40 | (2UL << 24); // Struct size in bytes and version number.
-        var fields = stackalloc ulong[5]; // version, total, reserved, free, used
+        var fields = stackalloc ulong[5]; // The fields are version, total, reserved, free and used.
         fields[0] = Version;
         var getMemoryInfoV2 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo_v2");
         if (getMemoryInfoV2 != null && getMemoryInfoV2(device, fields) == 0)
@@ -113,7 +115,7 @@ internal sealed unsafe class Nvml : IDisposable
             return ((long)fields[4], (long)fields[1]);
         }
 
-        var getMemoryInfoV1 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo"); // total, free, used
+        var getMemoryInfoV1 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo"); // The v1 struct has the fields total, free and used.
         return getMemoryInfoV1 != null && getMemoryInfoV1(device, fields) == 0
             ? ((long)fields[2], (long)fields[0])
             : (MetricValue.Missing, MetricValue.Missing);

@@ -26,7 +26,7 @@ internal sealed class PhysicalDiskFilter(string sysPath, string subdirectory = "
     {
         if (!Directory.Exists(directory))
         {
-            return true; // Assume a disk if sysfs is unavailable.
+            return true; // If sysfs is unavailable, assume that the device is a physical disk.
         }
 
         // sysfs lists cciss/c0d0 as cciss!c0d0. A name that is not listed is a partition.

@@ -79,7 +79,8 @@ internal sealed class PoolCollector(string procPath, string sysPath, HelperClien
             }
         }
 
-        // A pool that loses its disks remains listed as SUSPENDED, so a pool that disappears while the agent is running was exported.
+        // A pool that disappears while the agent is running must have been exported. A pool that loses its disks remains listed as
+        // SUSPENDED.
         foreach (var exported in _importedPools.Except(pools.Select(p => p.Name)).ToList())
         {
             _importedPools.Remove(exported);

@@ -10,10 +10,12 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
 
     private static readonly int PageSizeBytes = Environment.SystemPageSize;
 
-    // A native executable inherits the shell's open file limit, often 1024, and also needs descriptors for network connections.
+    // Limits the files kept open for scanning. A native executable inherits the shell's open file limit, which is often 1024, and also
+    // needs file descriptors for network connections.
     private const int MaxOpenFiles = 2048;
 
-    // A scan takes several milliseconds per thousand processes, so the interval grows by one second for each multiple of this count.
+    // The scan interval increases by one second for each multiple of this process count. A scan takes several milliseconds per thousand
+    // processes.
     private const int ProcessesPerExtraTick = 10_000;
 
     private readonly ProcessScanner _scanner = new(procPath, Math.Min(MaxOpenFiles, NativeMethods.GetMaxOpenFiles() / 2));

@@ -83,7 +83,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
         _loadavg.Dispose();
     }
 
-    // No process has started since the last scan, so the directory does not need to be enumerated.
+    // Used when no process has started since the last scan, in which case /proc does not need to be enumerated.
     private void RefreshKnownProcesses()
     {
         var liveCount = 0;

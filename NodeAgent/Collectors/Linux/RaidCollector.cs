@@ -41,7 +41,7 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             var level = KernelFile.ReadTextOrNull($"{array}/level");
             if (level is null or "container" || Sysfs.ReadNumber($"{array}/raid_disks") is not (> 0 and var totalDisks))
             {
-                continue; // Skip containers and unstarted arrays.
+                continue; // Skip RAID containers and arrays that have not been started.
             }
 
             var missingDisks = Math.Max(0, Sysfs.ReadNumber($"{array}/degraded"));

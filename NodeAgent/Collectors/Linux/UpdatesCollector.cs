@@ -9,7 +9,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
 internal sealed class UpdatesCollector(string root, HelperClient helper, TimeProvider time) : LowFrequencyCollector("updates", 60)
 {
-    // One tick is one second.
+    // Intervals are in collector ticks (one per second).
     private const int MinIntervalTicks = 600;
     private const int RetryIntervalTicks = 3600;
     private const int MaxIntervalTicks = 86_400;
@@ -28,8 +28,8 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         "/var/lib/apt/lists", "/var/lib/apt/lists/partial", "/var/lib/apt/periodic/update-success-stamp", "/var/cache/apk",
     ];
 
-    // Only REPO/repodata indicates a refresh. dnf 4 creates a lock file in the cache root on every run, and dnf5 does not modify the cache
-    // root.
+    // Only a change to REPO/repodata indicates an index refresh. The cache root is unreliable: dnf 4 creates a lock file there on every
+    // run, and dnf5 does not modify it.
     private static readonly string[] DnfCaches = ["/var/cache/dnf", "/var/cache/libdnf5"];
 
     private HelperReading<UpdateStatus>? _reading;
@@ -46,7 +46,7 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     {
         if (File.Exists($"{root}/run/systemd/container"))
         {
-            return; // Containers are updated through their image.
+            return; // Skip the check inside a container, which is updated by replacing its image.
         }
 
         if (IsRebootRequired() is { } isRequired)
@@ -104,7 +104,8 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         _status = (response is { Items: [var status] } ? status : _directReader?.GetLatest(tick)) ?? _status;
     }
 
-    // Alpine has no systemd to start the helper, but apk needs no privileges and little memory, so the agent runs it directly.
+    // Runs apk directly from the agent, which is possible because apk requires no privileges and uses little memory. Alpine does not have
+    // systemd to start the helper.
     private static BackgroundReader<UpdateStatus?> CreateAlpineReader() => new(
         "apk",
         () => UpdatesTask.CountAsync("", CancellationToken.None).GetAwaiter().GetResult(),
@@ -127,8 +128,8 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
             }
             catch (Exception e) when (e is DirectoryNotFoundException or UnauthorizedAccessException)
             {
-                // dnf is replacing the directory or created it with a restrictive umask. The directory timestamp still reflects the last
-                // download.
+                // The directory cannot be read because dnf is replacing it or created it with a restrictive umask. Its timestamp still
+                // reflects the last download.
                 files.Add(repodata);
             }
         }

@@ -14,8 +14,8 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
     // A full variable listing for one UPS is typically about 60 lines.
     private const int MaxResponseLines = 1000;
 
-    // The grace period allows for a server restart. A test flag that outlasts the maximum duration is considered stale. One tick is one
-    // second.
+    // Durations are in collector ticks (one per second). The grace period gives the NUT server time to restart. A test flag is considered
+    // stale after the maximum test duration.
     private const int MissingGracePeriodTicks = 120;
     private const int MaxTestDurationTicks = 2 * 3600;
 
@@ -35,8 +35,8 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
             var line = reader.ReadLine() ?? throw new IOException("the UPS server closed the connection");
             if (line.StartsWith("ERR ", StringComparison.Ordinal))
             {
-                // These errors mean that the driver lost the UPS or is still starting. They describe the device state and are not protocol
-                // failures.
+                // These errors mean that the driver has lost its connection to the UPS or is still starting. They describe the device state
+                // and are not protocol failures.
                 return line is "ERR DATA-STALE" or "ERR DRIVER-NOT-CONNECTED"
                     ? results
                     : throw new IOException($"the UPS server returned {SafeName.Sanitize(Encoding.UTF8.GetBytes(line), 100)}");
@@ -133,8 +133,8 @@ internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, strin
     private string[]? Status => Variables.GetValueOrDefault("ups.status")?.Split(' ');
 
     /// <summary>
-    /// Gets whether the load remains protected in BYPASS state. This is true in ECO mode and for line-interactive units, which have no
-    /// bypass but for which the Megatec drivers infer one from equal input and output voltages.
+    /// Gets whether the load remains protected in the BYPASS state. This is true in ECO mode and for line-interactive units. Those units
+    /// have no bypass, but the Megatec drivers report one when the input and output voltages are equal.
     /// </summary>
     private bool IsBypassNormal => (Status?.Contains("ECO") ?? false)
         || EcoModes.Any(mode => GetString("experimental.ups.mode.buzzwords").Contains(mode, StringComparison.Ordinal))
@@ -142,8 +142,8 @@ internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, strin
 
     /// <summary>
     /// Adds the UPS metrics based on the ups.status flags: OL (online), OB (on battery), LB (low battery), RB (replace battery), OVER
-    /// (overload), OFF (load unpowered) and BYPASS (load usually unprotected). LB is ignored while online, because units report it while
-    /// charging or spuriously.
+    /// (overload), OFF (load unpowered) and BYPASS (load usually unprotected). LB is ignored while the UPS is online, because units can
+    /// report it spuriously or while charging.
     /// </summary>
     public void AddTo(Readings readings)
     {

@@ -2,7 +2,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Collects page file usage, page-outs and page faults.</summary>
 /// <remarks>
-/// Page-ins are not reported because Windows includes reads from all mapped files, so starting a program would appear as swapping.
+/// Page-ins are not reported because the Windows counter includes reads from all mapped files. Starting a program would otherwise look like
+/// swapping.
 /// </remarks>
 internal sealed class PagingCollector(IWindows windows) : ICollector
 {

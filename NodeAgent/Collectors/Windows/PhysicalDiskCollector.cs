@@ -29,7 +29,10 @@ internal sealed class PhysicalDiskCollector(IWindows windows) : ICollector
 
     public IReadOnlyList<string> Errors { get; private set; } = [];
 
-    /// <summary>Parses the counters of a disk. The busy time has an arbitrary origin, so only differences are meaningful.</summary>
+    /// <summary>
+    /// Parses the counters of a disk. The busy time starts from an arbitrary value, so only the difference between two readings is
+    /// meaningful.
+    /// </summary>
     public static void Parse(in WindowsInfoBuffer info, Span<long> row)
     {
         (row[0], row[1]) = (info.Read<long>(BytesReadOffset), info.Read<long>(BytesWrittenOffset));

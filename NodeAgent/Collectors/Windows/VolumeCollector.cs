@@ -57,7 +57,7 @@ internal sealed class VolumeCollector(IWindows windows) : ICollector
                     MetricKind.Gauge,
                     scale,
                     [
-                        ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"), // Matches File Explorer.
+                        ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"), // Use the same default label as File Explorer.
                         ("mountpoint", SafeName.Sanitize(volume.Mountpoint)),
                         ("type", volume.Type.ToLowerInvariant()),
                         .. extraAttributes,

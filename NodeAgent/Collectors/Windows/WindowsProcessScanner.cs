@@ -60,8 +60,8 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
                 || CouldRunScript(file));
     }
 
-    // A name without an extension is treated as an executable. Otherwise, any running interpreter would mask an outage of a program such as
-    // nginx.
+    // A name without an extension is assumed to be an executable, not a script. Otherwise, any running interpreter would be a possible
+    // match and would hide an outage of a program such as nginx.
     private bool CouldRunScript(string script)
     {
         var program = Path.GetFileNameWithoutExtension(name).ToLowerInvariant();
@@ -123,8 +123,8 @@ internal sealed class WindowsProcessScanner(IWindows windows)
     public void Refresh() => ApplySnapshot(windows.Query(WindowsInfoClass.Processes, ref _buffer));
 
     /// <summary>
-    /// Returns the number of matching processes, or null if there are none but a process with an unreadable command line could match.
-    /// Without SeDebugPrivilege, the command lines of most other accounts are unreadable.
+    /// Returns the number of matching processes. Returns null if no process matches but a process with an unreadable command line might.
+    /// Without SeDebugPrivilege, the command lines of most processes owned by other accounts cannot be read.
     /// </summary>
     public int? CountMatches(string pattern)
     {
@@ -142,7 +142,7 @@ internal sealed class WindowsProcessScanner(IWindows windows)
             var id = info.Read<int>(offset + ProcessIdOffset);
             if (id == 0)
             {
-                continue; // System Idle Process
+                continue; // Skip the System Idle Process.
             }
 
             var creationTime = info.Read<long>(offset + CreateTimeOffset);

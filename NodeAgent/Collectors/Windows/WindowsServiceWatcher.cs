@@ -26,7 +26,7 @@ internal sealed class WindowsServiceWatcher(IWindows windows) : IUnitSource
     /// <summary>Allows time for services to start after boot or to be restarted.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(2);
 
-    private readonly Dictionary<string, TimeSpan> _stoppedAt = []; // Values are system uptime.
+    private readonly Dictionary<string, TimeSpan> _stoppedAt = []; // The system uptime at which each service stopped.
     private byte[] _buffer = [];
 
     public IReadOnlyList<ServiceUnit> Units { get; private set; } = [];

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
 /// <summary>
-/// Runs a configured command as a transient unit with systemd-run(1). The unit has its own user, timeout and memory accounting, and
-/// prevents concurrent runs even across agent restarts.
+/// Runs a configured command as a transient unit with systemd-run(1). The unit has its own user, timeout and memory accounting. Using a
+/// unit also prevents concurrent runs, even across agent restarts.
 /// </summary>
 internal static class CommandActions
 {

@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Helper.Actions;
 
 /// <summary>
-/// Lists the allowed actions, one per line, as tab-separated action, target and state. A line with an empty action contains an error
-/// message instead of the state.
+/// Lists the allowed actions, one per line. Each line has three tab-separated fields: action, target and state. If the action field is
+/// empty, the state field contains an error message.
 /// </summary>
 internal static class ListActionsTask
 {

@@ -13,8 +13,8 @@ internal static partial class ProcessTerminator
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The allowed difference between the expected and actual process start time. Large enough for clock adjustments, but too short for
-    /// PIDs to wrap around.
+    /// The maximum difference between the expected and actual process start time. The value is large enough to tolerate clock adjustments,
+    /// but too small for PIDs to wrap around in that time.
     /// </summary>
     private const long MaxClockSkewMs = 1_000;
 
@@ -75,7 +75,7 @@ internal static partial class ProcessTerminator
     {
         var stat = File.ReadAllText($"{request.Root}/proc/{pid}/stat");
         var nameEnd = stat.LastIndexOf(')');
-        var fields = stat[(nameEnd + 2)..].Split(' '); // Starts at field 3 of proc_pid_stat(5).
+        var fields = stat[(nameEnd + 2)..].Split(' '); // The array starts at field 3 of /proc/PID/stat. See proc_pid_stat(5).
         var flags = ParseInt64(fields[9 - 3]);
         var startTicks = ParseInt64(fields[22 - 3]);
         var name = $"{ControlCharEscaper.Escape(stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..nameEnd])} ({pid})";

@@ -38,8 +38,8 @@ internal static partial class UnitActions
         var unit = await GetAuthorizedUnitAsync(actionRequest, request, systemctl).ConfigureAwait(false);
         if (actionRequest.Action != ActionNames.Stop && await GetStateAsync().ConfigureAwait(false) == Systemctl.FailedState)
         {
-            // Reset the failed state, or systemd refuses to start a unit that has reached its start limit. See StartLimitBurst in
-            // systemd.unit(5).
+            // Reset the failed state first. Otherwise, systemd refuses to start a unit that has reached its start limit. See
+            // StartLimitBurst in systemd.unit(5).
             await RunSystemctlAsync("reset-failed").ConfigureAwait(false);
         }
 

@@ -3,8 +3,8 @@ using ClusterMonitor.Seed.Metrics.Query;
 namespace ClusterMonitor.Seed.Alerts.Backtesting;
 
 /// <summary>
-/// Reads history for absence conditions. Produces one point for each step in which the node reported any data, with NaN if the series was
-/// absent and 0 if it was present. If the series was present for only part of a step, the minimum is NaN and the maximum is 0.
+/// Reads historical data for absence conditions. Produces one point for each step in which the node reported any data, with NaN if the
+/// series was absent and 0 if it was present. If the series was present for only part of a step, the minimum is NaN and the maximum is 0.
 /// </summary>
 internal static class AbsenceHistory
 {

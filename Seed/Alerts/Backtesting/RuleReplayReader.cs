@@ -37,7 +37,7 @@ internal sealed class RuleReplayReader(INodeHistory history)
         var matchingNodes = GetMatchingNodes(rule, nodes);
         var rules = matchingNodes.ToDictionary(n => n.NodeId, n => ResolveRule(rule, n)!, StringComparer.Ordinal);
 
-        // Align to the hour because whole hours are the fastest to read.
+        // Align the start to an hour boundary because full hours of data are the fastest to read.
         var fromMs = ArchiveTimes.Floor(query.FromMs, ArchiveTimes.HourMs);
         var firingsByNode = await history.ReadManyAsync(
             [.. matchingNodes.Select(n => n.NodeId)],

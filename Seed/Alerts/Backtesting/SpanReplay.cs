@@ -10,7 +10,8 @@ internal delegate IReadOnlyList<HistoryPoint> SpanReader(long fromMs, long toMs,
 
 /// <summary>
 /// Replays a rule over a long time range without reading every sample. If the condition gives the same result for the minimum and maximum
-/// of an hour, that result applies to the whole hour. Otherwise the hour is read by minute, and undecided minutes are read by second.
+/// values within an hour, that result applies to the whole hour. Otherwise, the data is read at one-minute resolution, and then at
+/// one-second resolution where the result is still ambiguous.
 /// </summary>
 /// <param name="read">Reads a time range. Finer resolutions are slower.</param>
 internal sealed class SpanReplay(Rule rule, SpanReader read)

@@ -31,7 +31,7 @@ internal static class ConditionCatalog
 
     private static Condition ReadMetric(ConfigBlock fields)
     {
-        SeriesCondition.ReadSeriesSelector(fields); // Registers keys for suggestions.
+        SeriesCondition.ReadSeriesSelector(fields); // Read the selector so that its keys are registered for spelling suggestions.
         return SelectReader(fields, MetricConditionReaders, "missing metric comparison", "conflicting metric comparisons")(fields);
     }
 

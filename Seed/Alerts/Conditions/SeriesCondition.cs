@@ -28,7 +28,7 @@ internal abstract record SeriesCondition(string Metric, KeyedPatterns Attributes
 
     /// <summary>
     /// Returns the result of the condition, or null if unknown. A condition that is true for two values must be true for all values between
-    /// them, which allows history replay to skip most samples.
+    /// them. This allows backtesting to skip most samples.
     /// </summary>
     public abstract bool? Evaluate(in SeriesReading reading);
 

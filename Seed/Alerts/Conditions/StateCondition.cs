@@ -38,10 +38,10 @@ internal record StateCondition(ImmutableArray<AvailabilityState> States) : Condi
     {
         AvailabilityExpectedOff => false,
 
-        // Up and suspect both count as available in the availability history.
+        // The <c>Up</c> and <c>Suspect</c> states both count as available in the availability history.
         AvailabilityUp or AvailabilitySuspect => true,
 
-        // A check is in the left state only after it has been removed.
+        // A check is in the <c>Left</c> state only after it has been removed.
         AvailabilityLeft when AppliesToChecks => true,
         _ => States.Contains(AvailabilityUp),
     };

@@ -38,8 +38,8 @@ internal record ThresholdCondition(string Metric, KeyedPatterns Attributes, bool
         this with { Threshold = threshold, ClearThreshold = clear ?? GetClearThreshold(threshold) };
 
     /// <summary>
-    /// Returns the value of <see cref="ClearThreshold"/> for a different threshold. The margin is preserved, but scaled down for smaller
-    /// thresholds so that the result cannot cross zero and prevent the alert from resolving.
+    /// Returns the value of <see cref="ClearThreshold"/> for a different threshold. The hysteresis margin is preserved, except that it is
+    /// scaled down for smaller thresholds. Otherwise, the clear threshold could cross zero and the alert would never resolve.
     /// </summary>
     public double GetClearThreshold(double threshold)
     {

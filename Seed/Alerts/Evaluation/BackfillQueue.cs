@@ -12,7 +12,7 @@ internal sealed class BackfillQueue
 
     public void Enqueue(string nodeId, MetricSchema schema, RuleInstance instance)
     {
-        // No history is stored for sums or for the seed's own metrics.
+        // No historical data is stored for summed series or for the seed's own metrics.
         if (instance.Target.Columns is not [var column] || nodeId == AlertKey.SeedNode)
         {
             return;

@@ -66,7 +66,9 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
     /// <summary>Whether the alert is firing but its node has stopped reporting.</summary>
     public bool IsUnknown { get; private set; }
 
-    /// <summary>How long a flapping condition must stay false before resolving, if longer than the rule's own delay.</summary>
+    /// <summary>
+    /// How long a flapping condition must stay false before the alert resolves. Applies only if it exceeds the rule's resolve delay.
+    /// </summary>
     public long StableForMs { get; set; }
 
     /// <summary>Whether the evaluator is tracking this condition's deadline.</summary>
@@ -76,8 +78,8 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
     public double Value { get; set; } = double.NaN;
 
     /// <summary>
-    /// Whether the condition counts as true for hysteresis. A changed threshold must be crossed again, so raising it above the current
-    /// value resolves the alert.
+    /// Whether the condition counts as true for hysteresis. Hysteresis is reset when the threshold changes, so raising the threshold above
+    /// the current value resolves the alert.
     /// </summary>
     public bool IsTrue => Phase != ConditionPhase.Clear && !_hasNewThreshold;
 

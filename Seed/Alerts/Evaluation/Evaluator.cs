@@ -92,7 +92,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         foreach (var node in _nodes.Values)
         {
             Recompile(node, now);
-            EvaluateStateRules(node, now); // States are only sent on change.
+            EvaluateStateRules(node, now); // Re-evaluate the state rules now, because node states are sent only when they change.
         }
     }
 

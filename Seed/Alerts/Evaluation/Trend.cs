@@ -2,15 +2,16 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 
 /// <summary>
 /// Estimates a slope by least-squares regression over up to <see cref="MaxBuckets"/> bucket averages. Buckets are merged in pairs until
-/// they cover the window, so a trend is available within a minute and memory use is constant. The smaller of the overall slope and the
-/// slope of the last third is used, so a single step change is not a trend.
+/// they cover the window, so a trend is available within a minute and memory use is constant. The result is the smaller of the overall
+/// slope and the slope of the last third of the data. This prevents a single step change from being reported as a trend.
 /// </summary>
 internal sealed class Trend(long windowMs)
 {
     public const int MaxBuckets = 48;
     private const long InitialBucketMs = 5_000;
 
-    // Smaller slopes, in units per second, are treated as flat. At this rate a change of 1 takes more than three years.
+    // The minimum slope, in units per second. Smaller slopes are treated as flat. At this rate, the value takes more than three years to
+    // change by one unit.
     private const double MinSlope = 1e-8;
 
     private readonly float[] _means = new float[MaxBuckets];

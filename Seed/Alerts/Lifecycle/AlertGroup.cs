@@ -52,7 +52,8 @@ internal sealed class AlertGroup
 
     /// <summary>
     /// Returns a unique key for the next notification to a receiver, such as <c>i12-18bcfe56800/ops/3</c>. The key includes a timestamp
-    /// because group IDs restart with a new data directory, while receivers may still deduplicate on old keys.
+    /// because group IDs are reused after switching to a new data directory. Receivers might otherwise discard new notifications as
+    /// duplicates.
     /// </summary>
     public string GetNextNotificationKey(string receiver) =>
         $"{Id}-{OpenedMs:x}/{receiver}/{(_lastNotifications.GetValueOrDefault(receiver)?.Count ?? 0) + 1}";
@@ -127,7 +128,7 @@ internal sealed class AlertGroup
 
 /// <param name="Alerts">The IDs of all alerts sent to the receiver so far.</param>
 /// <param name="FirstMessageId">The ID that the receiver's service assigned to the first message, or an empty string.</param>
-/// <param name="Severities">The severity of the first notification and of each later notification that raised it.</param>
+/// <param name="Severities">The severity of the first notification and of each later notification that increased the severity.</param>
 internal sealed record LastNotification(
     long TimeMs,
     long MonoMs,

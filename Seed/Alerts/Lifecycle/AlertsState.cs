@@ -297,7 +297,10 @@ internal sealed class AlertsState : IEventSourcedState
         IndexGroup(alertGroup, joined.Alerts);
     }
 
-    /// <summary>Completes a notification and threads already queued follow-ups under its message ID.</summary>
+    /// <summary>
+    /// Marks a notification as completed and assigns its message ID to queued follow-up notifications, so that they are posted in the same
+    /// thread.
+    /// </summary>
     private void CompleteNotification(PageTaken completed)
     {
         if (!_notifications.Remove(completed.Key, out var notification) || completed.MessageId.Length == 0)

@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Lifecycle;
 
 /// <summary>
-/// Decides when a rule runs its remediation. The action runs once per alert, and notifications are delayed while it runs and for the
-/// configured wait afterward. Decisions depend only on replicated state, so a failover does not repeat an action.
+/// Decides when a rule runs its remediation. The action runs once per alert. Notifications are delayed until the action has finished and
+/// the configured wait time has elapsed. Decisions depend only on replicated state, so an action is not repeated after a failover.
 /// </summary>
 internal static class AutoRemediation
 {
@@ -88,7 +88,8 @@ internal static class AutoRemediation
             return ruleAction;
         }
 
-        // A remediation whose alert has resolved is complete, so a new failure triggers a new remediation, up to the hourly limit.
+        // A remediation is considered complete once its alert resolves. A subsequent failure triggers a new remediation, subject to the
+        // hourly limit.
         if (FindLastAction(alert, config, suppressions.State) is { } last && IsEquivalent(last.Verb) && IsRecent(last)
             && !HasResolvedAlert(last))
         {

@@ -14,7 +14,7 @@ internal sealed class FlapDetector
         {
             if (_fireTimes.Count >= MaxKeys)
             {
-                // Evict the least recently fired quarter of the keys.
+                // Evict the 25% of keys that fired least recently.
                 foreach (var evictedKey in _fireTimes.OrderBy(t => t.Value[^1]).Take(MaxKeys / 4).Select(t => t.Key).ToList())
                 {
                     _fireTimes.Remove(evictedKey);

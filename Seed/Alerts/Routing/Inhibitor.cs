@@ -36,9 +36,10 @@ internal sealed class Inhibitor
         }
     }
 
-    /// <summary>
-    /// Returns the ID of the inhibiting alert, its rule name if that alert is still pending, or an empty string if there is none.
-    /// </summary>
+    /// <summary>Finds the alert that inhibits the specified alert.</summary>
+    /// <returns>
+    /// The ID of the inhibiting alert if it is firing, its rule name if it is pending, or an empty string if there is no inhibiting alert.
+    /// </returns>
     public string FindInhibitingAlert(AlertInfo alert)
     {
         if (_sources.Count == 0)
@@ -65,7 +66,8 @@ internal sealed class Inhibitor
     }
 
     /// <summary>
-    /// If two rules inhibit each other, the more severe rule wins and ties are broken by name, so that one alert is always sent.
+    /// If two rules inhibit each other, the more severe rule wins, with ties broken by name. This ensures that one of the alerts is always
+    /// sent.
     /// </summary>
     private bool LosesMutualInhibition(Rule source, AlertInfo alert) =>
         _rules.Find(alert.Rule) is { } other

@@ -109,7 +109,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     }
 
     /// <summary>
-    /// Returns the time at which a group is flushed, allowing for pending alerts of the same group that are about to fire.
+    /// Returns the time at which a group is flushed. The flush is delayed if pending alerts in the same group are about to fire.
     /// </summary>
     private static long GetFlushTimeMs(string groupKey, long waitStartMs, AlertSuppressions suppressions)
     {
@@ -130,8 +130,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     }
 
     /// <summary>
-    /// Returns the ID of the newest alert group with this key that has not been notified yet or was notified within the group interval, or
-    /// null if there is none.
+    /// Returns the ID of the newest joinable alert group with this key, or null if there is none. A group is joinable if it has sent no
+    /// notification yet or sent one within the group interval.
     /// </summary>
     private string? FindJoinableGroup(string groupKey, AlertSuppressions suppressions, ClockReading now) => state.Groups.Values
         .Where(i =>

@@ -56,8 +56,8 @@ internal static class DefaultRules
 
     private static HoconScalar? GetAdjustedClear(HoconObject block)
     {
-        // Merging and substitution preserve the identity of the default value, so reference equality also detects rules copied with
-        // ${rules.NAME}.
+        // Compare by reference to also detect rules copied with ${rules.NAME}. Merging and substitution preserve the identity of the
+        // default value.
         if (block.Find(["clear"]) is not { } clear
             || Set.Rules.FirstOrDefault(r => ReferenceEquals(File.Find(["rules", r.Name, "clear"]), clear))?.Condition
                 is not ThresholdCondition inherited)

@@ -70,7 +70,7 @@ internal static class RuleLinter
     {
         if (!condition.Metric.Contains('.', StringComparison.Ordinal))
         {
-            yield break; // Only custom metric names have no dot.
+            yield break; // A name without a dot refers to a custom metric.
         }
 
         if (!KnownMetric.All.TryGetValue(condition.Metric, out var metric))

@@ -23,7 +23,8 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
     public Severity? Severity { get; init; }
 
     /// <summary>
-    /// Reads the overrides of a rule in application order. Labels and patterns come first in file order, followed by exact node names.
+    /// Reads the overrides of a rule in the order in which they are applied. Labels and patterns come first in file order, followed by
+    /// exact node names.
     /// </summary>
     /// <exception cref="HoconException">An override is invalid.</exception>
     public static ImmutableArray<RuleOverride> ReadAll(ConfigBlock rule, Condition condition)

@@ -45,7 +45,7 @@ internal static class RuleReader
         var condition = ConditionCatalog.Read(fields);
         var rule = new Rule(name, condition, block.Origin)
         {
-            // The definition is sent for replay to the running seed, which may be an earlier release.
+            // Use the legacy keys because the definition is sent to the running seed for replay, and that seed may run an earlier release.
             Definition = LegacyKeys.RulesFile.Downgrade(block, ["rules", name]).ToHocon(),
             ForMs = fields.ReadDurationMs("for", 0),
             ClearForMs = fields.ReadDurationMs("clear-for", 0),

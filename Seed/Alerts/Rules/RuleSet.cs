@@ -61,7 +61,9 @@ internal sealed record GroupingConfig
     /// <summary>How long to wait for additional alerts after the first alert of a group fires.</summary>
     public long WaitMs { get; init; } = 300;
 
-    /// <summary>The maximum time to wait for pending alerts that are expected to fire within this period.</summary>
+    /// <summary>
+    /// The maximum time to delay a notification for pending alerts. Only alerts that are expected to fire within this time cause a delay.
+    /// </summary>
     public long GatherMs { get; init; } = 5_000;
 
     /// <summary>The minimum interval between notifications for the same alert group and receiver.</summary>

@@ -40,7 +40,7 @@ internal static class RuleSetReader
             Quotas = [.. root.GetPairs("quota").Select(q => TrafficQuota.TryParse(q.Key, q.Value)
                 ?? throw root.CreateError("quota", $"has invalid value \"{q.Value}\" for {q.Key}; expected {TrafficQuota.Hint}"))],
         };
-        _ = root.Contains(DeadMansSwitchConfig.Key); // Parsed by RulesFile.
+        _ = root.Contains(DeadMansSwitchConfig.Key); // Mark the key as known. RulesFile parses its value.
         root.RejectUnknownKeys();
         EscalationStep[] defaultSteps = [new(0, [.. receivers.Keys])];
         return !set.Routes.IsEmpty || receivers.IsEmpty ? set : set with

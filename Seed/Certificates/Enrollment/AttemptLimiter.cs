@@ -1,6 +1,8 @@
 namespace ClusterMonitor.Seed.Certificates.Enrollment;
 
-/// <summary>Limits failed enrollment attempts per address and minute to mitigate brute-force attacks. This type is thread-safe.</summary>
+/// <summary>
+/// Limits the number of failed enrollment attempts per minute from each address to mitigate brute-force attacks. This type is thread-safe.
+/// </summary>
 internal sealed class AttemptLimiter(TimeProvider time)
 {
     public const int MaxFailuresPerMinute = 20;

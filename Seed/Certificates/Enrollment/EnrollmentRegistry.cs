@@ -23,7 +23,7 @@ internal sealed record EnrollmentRegistry(
         return this with { Tokens = Tokens.Add(entry.Id, entry) };
     }
 
-    /// <summary>Validates a token for the specified name and consumes one use.</summary>
+    /// <summary>Validates a token for the specified name and increments its use count.</summary>
     public (EnrollmentRegistry Document, Redemption Result) Redeem(
         ReadOnlySpan<byte> secretHash, string name, DateTimeOffset now, string nodeId = "")
     {

@@ -122,7 +122,7 @@ internal static class CheckReader
         }
         else if (fields.GetStrings("from") is { IsEmpty: false } names)
         {
-            // Use at least as many locations as there are listed names.
+            // If names are listed, use at least one location per name.
             (from, locationCount) = names is ["all"]
                 ? (from, int.MaxValue)
                 : (new NodeSelector(fields.ReadHostPatterns("from"), KeyedPatterns.Any), Math.Max(locationCount, names.Length));

@@ -5,7 +5,9 @@ namespace ClusterMonitor.Seed.Checks.Mesh;
 /// <summary>Assigns peer pings to agents and tracks the latency between agents and to the seed.</summary>
 internal sealed class AgentMesh(string seedName)
 {
-    /// <summary>How long a pair is retained after its last result. After this period, a peer that never responded is tried again.</summary>
+    /// <summary>
+    /// How long an agent pair is retained after its last ping result. After this period, a peer that never responded is retried.
+    /// </summary>
     private const long RetentionMs = 3_600_000;
 
     private readonly Dictionary<(string From, string To), Ping> _pings = [];
@@ -57,7 +59,8 @@ internal sealed class AgentMesh(string seedName)
     public void RemoveNode(string nodeId) => _seedRoundTrips.Remove(nodeId);
 
     /// <summary>
-    /// Returns all pairs, with lost connections first, then reachable pairs by descending latency, then pairs without data.
+    /// Returns all agent pairs, ordered as follows: pairs that lost their connection, reachable pairs by descending latency, and pairs
+    /// without data.
     /// </summary>
     public MeshFrame CreateFrame(ClockReading now)
     {

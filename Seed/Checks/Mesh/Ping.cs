@@ -51,7 +51,7 @@ internal sealed class Ping(ClockReading createdAt)
             Peer = to.Name,
             IntervalMs = IntervalMs,
             TimeoutMs = TimeoutMs,
-            OffsetMs = (int)(StableHash.Compute(from.NodeId) % IntervalMs), // Shared offset avoids extra wakeups.
+            OffsetMs = (int)(StableHash.Compute(from.NodeId) % IntervalMs), // Use the same offset for all pings from an agent to avoid extra wakeups.
         };
     }
 

@@ -7,7 +7,8 @@ namespace ClusterMonitor.Seed.Checks.Mesh;
 internal sealed class RoundTripStats
 {
     /// <summary>
-    /// The tolerance added to the factor-of-two change threshold, because CPU load alone can cause differences of this size.
+    /// The noise tolerance in microseconds. CPU load alone can cause differences of this size, so a change is significant only if it
+    /// exceeds a factor of two plus this value.
     /// </summary>
     private const long NoiseToleranceUs = 1_000;
 

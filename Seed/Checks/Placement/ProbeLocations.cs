@@ -18,8 +18,8 @@ internal sealed class ProbeLocations(string localNodeName)
     public IReadOnlyCollection<ProbeLocation> All => _locations.Values;
 
     /// <summary>
-    /// The number of remote agents if there are at least two and all are unavailable; otherwise, 0. The loss of a single agent does not
-    /// indicate that the seed is isolated.
+    /// The number of remote agents if all of them are unavailable; otherwise, 0. At least two agents are required, because the loss of a
+    /// single agent does not indicate that the seed is isolated.
     /// </summary>
     public int TotalOutageAgentCount { get; private set; }
 
@@ -117,7 +117,7 @@ internal sealed class ProbeLocations(string localNodeName)
         _rejections[(check.Name, location.NodeId)] = new Rejection(
             check.Task.Revision, location.Incarnation, now.MonoMs + RetryAfterMs, result);
 
-    /// <summary>Clears the rejection after the agent has run the check. Returns true if a rejection was recorded.</summary>
+    /// <summary>Clears the rejection after the agent has run the check. Returns true if there was a rejection to clear.</summary>
     public bool ClearRejection(Check check, string nodeId) => _rejections.Remove((check.Name, nodeId));
 
     /// <summary>Returns the available agents that match the check's selector but could not run the check.</summary>

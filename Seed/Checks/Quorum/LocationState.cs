@@ -61,8 +61,8 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     }
 
     /// <summary>
-    /// Returns true if the location has not reported for more than two probe intervals plus the timeout and a grace period, so the check
-    /// should be reassigned.
+    /// Returns true if the location has not reported for more than two probe intervals plus the timeout and a grace period. The check
+    /// should then be reassigned.
     /// </summary>
     public bool IsStale(Check check, ClockReading currentTime) =>
         currentTime.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;

@@ -19,10 +19,10 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The node that hosts the check's target, or null if unknown.</summary>
     public ProbeLocation? HostNode { get; set; }
 
-    /// <summary>The latest reason, which can change without a state transition.</summary>
+    /// <summary>The reason for the current state. The reason can change without a state transition.</summary>
     public string Reason { get; set; } = "";
 
-    /// <summary>The current warning, an empty warning if there is none, or null if unknown.</summary>
+    /// <summary>The current warning. The value is empty if the check has no warning, and null if the warning status is unknown.</summary>
     public CheckWarning? Warning { get; set; }
 
     /// <summary>The version of the latest change visible to dashboards.</summary>

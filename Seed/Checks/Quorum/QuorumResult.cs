@@ -11,8 +11,9 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     private static readonly CheckWarning NoWarning = new();
 
     /// <summary>
-    /// Returns down if a quorum of locations is failing, and up if a quorum cannot be reached even with the undecided locations. Otherwise
-    /// the state is unchanged, so adding or removing a location does not start or end an outage.
+    /// Evaluates the state of a check. The check is down if a quorum of locations is failing, and up if the failing and undecided locations
+    /// together are below the quorum. Otherwise, the state is unchanged, so that adding or removing a location does not start or end an
+    /// outage.
     /// </summary>
     /// <param name="locations">All nodes, used to explain missing locations and to detect that the seed is isolated.</param>
     public static QuorumResult Evaluate(MonitoredService service, ProbeLocations locations, long nowMs)
@@ -54,7 +55,8 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
 
     /// <summary>
     /// Returns the value for <see cref="MonitoredService.Warning"/>. One location is enough to raise a warning because each location may
-    /// reach a different backend. A failed probe does not clear a warning because it may have stopped before the warning was detected.
+    /// reach a different backend. A failed probe does not clear a warning, because the probe may have failed before it could detect the
+    /// problem.
     /// </summary>
     public static CheckWarning? GetWarning(MonitoredService service) => FindFirstWarning(service.LocationStates)
         ?? (service.LocationStates.TrueForAll(v => v.LastResult is not null)

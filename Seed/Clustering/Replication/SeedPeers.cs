@@ -114,7 +114,9 @@ internal sealed class SeedPeers : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Detects configuration drift, because each seed has a separate checks file that must be synchronized manually.</summary>
+    /// <summary>
+    /// Detects configuration drift between seeds. Each seed has its own checks file, which must be synchronized manually.
+    /// </summary>
     private void CompareChecks()
     {
         List<string> mismatchedPeers = [.. _activePeers.Values

@@ -3,15 +3,15 @@ using Akka.Cluster.Sharding;
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
 /// <summary>
-/// Represents an agent at <c>/user/nodes/ID</c> on the seed that holds its link. Routes admission to the singleton and samples to the
-/// sharded node actor. If the node actor runs on another seed, the agent is redirected there, so that links are distributed like shards and
-/// samples do not pass through two seeds.
+/// Represents an agent at <c>/user/nodes/ID</c> on the seed that the agent is connected to. Routes admission requests to the singleton and
+/// samples to the sharded node actor. If the node actor runs on another seed, the agent is redirected to that seed. Redirection makes links
+/// follow the shard distribution and keeps samples from passing through two seeds.
 /// </summary>
 internal sealed class AgentProxy : ReceiveActor
 {
     /// <summary>
-    /// The number of blocks between redirect requests. Requests are repeated because the agent might run an older version or be unable to
-    /// reach the other seed.
+    /// The number of sample blocks between redirect requests. Requests are repeated because the agent might run an older version or be
+    /// unable to reach the other seed.
     /// </summary>
     private const int RedirectIntervalBlocks = 30;
 
@@ -108,7 +108,7 @@ internal sealed class AgentProxy : ReceiveActor
 }
 
 /// <summary>
-/// Limits the number of agents that a seed redirects per second, because each redirect costs a handshake. This type is thread-safe.
+/// Limits the number of agents that a seed redirects per second, because each redirect requires a handshake. This type is thread-safe.
 /// </summary>
 internal sealed class AgentMoveRateLimiter(TimeProvider clock)
 {

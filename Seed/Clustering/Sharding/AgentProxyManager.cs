@@ -14,7 +14,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The time allowed for an agent to reconnect. Covers two attempts, because the seed that the agent moves to may also fail.
+    /// The time allowed for an agent to reconnect. This is long enough for two attempts, because the agent's new seed may also fail.
     /// </summary>
     private static readonly TimeSpan ReconnectGracePeriod = TimeSpan.FromMilliseconds(2 * AvailabilityTiming.FailoverGraceMs);
 
@@ -116,8 +116,8 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         });
         Receive<SeedStopping>(_ =>
         {
-            // The local agent stops with this seed. For the other agents, the singleton waits for a reconnect to another seed, as it does
-            // after a crash.
+            // Report only the local agent, which stops with this seed. As after a crash, the singleton waits for the other agents to
+            // reconnect to another seed.
             if (_agents.Values.FirstOrDefault(a => a.Name == localNodeName) is { } localAgent)
             {
                 ForwardEvent(localAgent.Address, new AgentNews { Unlinked = "seed shut down", Left = true });
@@ -216,8 +216,8 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
                 report.Silent.Add(new AgentSilence { Address = agent.Address.ToString(), Ms = silenceMs ?? long.MaxValue });
                 if (agent.IsRestarting && silenceMs is null)
                 {
-                    // The agent's actor system stopped without leaving the cluster, and an unreachable member blocks new members from
-                    // joining.
+                    // The agent's actor system stopped without leaving the cluster. Down the member, because an unreachable member blocks
+                    // new members from joining.
                     _downMember(agent.Address);
                     _agents[id] = agent with { IsRestarting = false };
                 }

@@ -50,8 +50,8 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
     public bool AreAgentsDelayed => _seeds.Any(s => s.Value.Gaps.Any(l => IsRecent(l.LastReportAt)));
 
     /// <summary>
-    /// Returns the configuration files that differ from those of the specified seed, each with the address of a seed that has a different
-    /// version.
+    /// Returns the configuration files that differ between the specified seed and any other seed. Each entry includes the address of a seed
+    /// that has a different version of the file.
     /// </summary>
     public IReadOnlyList<(string File, string SeedAddress)> GetConfigMismatches(string seedAddress)
     {
@@ -98,7 +98,8 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
 
     /// <summary>Records that an agent link closed without a goodbye message.</summary>
     /// <returns>
-    /// False if the failure is inconclusive, because the agent may have moved to another seed and its goodbye message may have been lost.
+    /// False if the failure is inconclusive. This is the case when the agent may have moved to another seed and its goodbye message may
+    /// have been lost.
     /// </returns>
     public bool RecordLinkFailure(Address agent)
     {
@@ -206,8 +207,8 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
         clock.GetElapsedTime(gap.LastReportAt).TotalMilliseconds, clock.GetElapsedTime(gap.ExtendedAt).TotalMilliseconds);
 
     /// <summary>
-    /// Records a gap for each seed whose report is late. If no remote seed reports, a gap is also recorded for the local seed, because the
-    /// local seed may be the one that is partitioned.
+    /// Records a gap for each seed whose report is late. If no remote seed is reporting, the local seed may be partitioned from the others,
+    /// so a gap is recorded for the local seed as well.
     /// </summary>
     private void DetectReportGaps()
     {
@@ -259,11 +260,13 @@ internal sealed class ClusterLinkEvidence(TimeProvider clock) : IPeerEvidence
     }
 
     /// <summary>
-    /// A period without reports from a seed. Its agents may have moved, which the seed only detects after its network recovers.
+    /// A period without reports from a seed. The seed's agents may have moved to other seeds, but the seed cannot detect this until its
+    /// network recovers.
     /// </summary>
     /// <param name="LastReportAt">The timestamp of the last report before the gap.</param>
     /// <param name="ExtendedAt">
-    /// The last timestamp at which one of the seed's agents connected from a new address or another seed was late.
+    /// The timestamp at which the gap was last extended. A gap is extended when one of the seed's agents connects from a new address or
+    /// when another seed's report is late.
     /// </param>
     /// <param name="AlreadySilentAgents">The agents that were already silent before the gap.</param>
     private sealed record ReportGap(long LastReportAt, long ExtendedAt, HashSet<Address> AlreadySilentAgents);

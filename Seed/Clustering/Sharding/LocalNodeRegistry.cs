@@ -42,8 +42,8 @@ internal sealed class LocalNodeRegistry : ReceiveActor
     }
 
     /// <summary>
-    /// Forwards a request to a local node, or responds immediately if the node has moved, so that a caller iterating over nodes does not
-    /// time out on each one.
+    /// Forwards a request to a local node actor. If the node has moved, responds immediately so that a caller that iterates over nodes does
+    /// not wait for a timeout on each one.
     /// </summary>
     private void ForwardToNode(string nodeId, object request, object movedResponse)
     {

@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Nodes;
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
 /// <summary>
-/// Encodes the live samples of a seed's nodes into batches. Most values change little per second, so delta encoding reduces the size to
-/// about a quarter. Top processes are omitted because the singleton does not use them.
+/// Encodes the live samples of a seed's nodes into batches. Most values change only slightly between samples, so delta encoding reduces the
+/// size by about 75%. Top processes are omitted because the singleton does not use them.
 /// </summary>
 internal sealed class SampleStreamWriter(ulong streamId)
 {

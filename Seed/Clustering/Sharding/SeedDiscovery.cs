@@ -136,8 +136,8 @@ internal sealed class SeedDiscovery(
     }
 
     /// <summary>
-    /// Removes seeds that cannot reach the database from the cluster. A removed seed hands over its nodes and exits, and its service
-    /// manager restarts it until the database is reachable.
+    /// Evicts seeds from the cluster if they cannot reach the database. An evicted seed hands over its nodes and exits. Its service manager
+    /// then keeps restarting it until the database is reachable.
     /// </summary>
     private void EvictDisconnectedSeeds(IReadOnlyList<StoredSeed> liveSeeds)
     {

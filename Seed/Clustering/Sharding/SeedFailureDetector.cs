@@ -11,8 +11,8 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 internal sealed class SeedFailureDetector(Config config, EventStream eventStream) : PhiAccrualFailureDetector(config, eventStream)
 {
     /// <summary>
-    /// The addresses that have refused a connection since their last heartbeat, keyed by event stream because a detector has no other
-    /// reference to its actor system.
+    /// The addresses that have refused a connection since their last heartbeat. The table is keyed by event stream because that is a
+    /// detector's only reference to its actor system.
     /// </summary>
     private static readonly ConditionalWeakTable<EventStream, ConcurrentDictionary<string, bool>> s_refusedAddresses = [];
 

@@ -54,7 +54,7 @@ internal sealed class SeedLease : Lease
         }
         catch (DbException e)
         {
-            // Safe to ignore, because the lease expires when this seed stops and this seed can reacquire it.
+            // The error is safe to ignore. This seed can reacquire the lease, and the lease expires when this seed stops.
             _system.Log.Debug("Failed to release the lease: {Error}", e.Message);
         }
 
@@ -62,8 +62,8 @@ internal sealed class SeedLease : Lease
     });
 
     /// <summary>
-    /// Always returns false. Akka's resolver skips <see cref="Acquire()"/> when this method returns true, and only that call marks downed
-    /// seeds as removed in the database. The owner can reacquire the lease.
+    /// Always returns false to force Akka's resolver to call <see cref="Acquire()"/>, which is the only call that marks downed seeds as
+    /// removed in the database. The current owner can reacquire the lease.
     /// </summary>
     public override bool CheckLease() => false;
 }

@@ -27,7 +27,8 @@ internal sealed class SeedTable(HistoryDatabase database)
 
     /// <summary>
     /// Terminates transactions abandoned by unresponsive seeds. PostgreSQL can take hours to detect a client that lost power or
-    /// connectivity, and holds its locks until then. The built-in timeouts are session settings, which PgBouncer does not forward.
+    /// connectivity, and holds the client's locks until then. The built-in timeouts cannot be used because they are session settings, which
+    /// PgBouncer does not forward.
     /// </summary>
     private const string TerminateAbandonedSql = """
         SELECT pg_terminate_backend(pid) FROM pg_stat_activity
@@ -61,7 +62,8 @@ internal sealed class SeedTable(HistoryDatabase database)
               name VARCHAR(255) NOT NULL PRIMARY KEY, raw_ms BIGINT, minutes_ms BIGINT, hours_ms BIGINT);
             """);
 
-        // Check first, because ALTER TABLE waits for a running pg_dump even with IF NOT EXISTS, which blocks all other seeds.
+        // Check whether the column exists first. Even with IF NOT EXISTS, ALTER TABLE waits for a running pg_dump and blocks all other
+        // seeds in the meantime.
         const string DrainedColumnExistsSql =
             "SELECT COUNT(*) FROM pg_attribute WHERE attrelid = 'seed_member'::regclass AND attname = 'drained'";
         if (HistoryDatabase.QueryInt64(connection, DrainedColumnExistsSql) == 0)
@@ -168,8 +170,8 @@ internal sealed class SeedTable(HistoryDatabase database)
         RunInTransaction(connection => ExecuteNonQuery(connection, "DELETE FROM seed_member WHERE address = @address", self));
 
     /// <summary>
-    /// Attempts to acquire the lease for this side of a partition. On success, the unreachable seeds are permanently marked as removed,
-    /// which a paused seed detects when it resumes.
+    /// Attempts to acquire the lease for this side of a partition. On success, the unreachable seeds are permanently marked as removed. A
+    /// paused seed detects its removal when it resumes.
     /// </summary>
     /// <param name="unreachableSeeds">The seeds that are unreachable from this side.</param>
     public bool TryAcquireLease(string leaseName, StoredSeed self, IEnumerable<StoredSeed> unreachableSeeds) =>

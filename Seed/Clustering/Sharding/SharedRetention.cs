@@ -13,7 +13,7 @@ internal sealed record RetentionConfig(TimeSpan? Raw, TimeSpan? Minutes, TimeSpa
 /// <param name="defaults">The periods to use when no seed sets a value.</param>
 internal sealed class SharedRetention(HistoryDatabase database, ArchiveRetention defaults)
 {
-    /// <summary>Effectively unlimited, but small enough not to overflow in timestamp arithmetic.</summary>
+    /// <summary>Represents unlimited retention. The value is small enough to avoid overflow in timestamp arithmetic.</summary>
     private static readonly TimeSpan s_unlimited = TimeSpan.FromDays(36_500);
 
     private static readonly ArchiveRetention s_keepAll = new(s_unlimited, s_unlimited, s_unlimited);

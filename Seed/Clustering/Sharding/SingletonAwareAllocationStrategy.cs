@@ -3,8 +3,8 @@ using Akka.Cluster.Sharding;
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
 /// <summary>
-/// Wraps Akka's shard allocation strategy to assign fewer shards to the seed that hosts the singleton. That is always the local seed,
-/// because the shard coordinator and the singleton both run on the oldest member.
+/// Wraps Akka's shard allocation strategy to assign fewer shards to the seed that hosts the singleton. The singleton is always on the local
+/// seed, because it runs on the oldest member, as does the shard coordinator.
 /// </summary>
 /// <param name="singletonWeight">The load of the singleton, expressed as a number of shards.</param>
 internal sealed class SingletonAwareAllocationStrategy(IShardAllocationStrategy innerStrategy, int singletonWeight)

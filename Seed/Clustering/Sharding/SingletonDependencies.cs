@@ -14,7 +14,7 @@ internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, stri
     /// <summary>Addresses a child of the singleton that may not have started yet.</summary>
     public ICanTell SelectActor(string name) => ActorFactory.ActorSelection($"{Path}/{name}");
 
-    /// <summary>Requests the removal of an agent from the seed that leads the agent's cluster.</summary>
+    /// <summary>Asks the seed that leads an agent's cluster to remove the agent.</summary>
     public void DownAgent(Address agent)
     {
         if (LinkEvidence.GetProxyManager(agent) is { } seed)

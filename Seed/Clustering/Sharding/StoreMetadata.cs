@@ -4,16 +4,16 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
-/// <summary>Provides access to the <c>history_meta</c> rows that identify the installation that owns a shared database.</summary>
+/// <summary>Provides access to the <c>history_meta</c> rows that identify which installation owns a shared database.</summary>
 internal sealed class StoreMetadata(HistoryDatabase database)
 {
-    /// <summary>Stores the name that all seeds present to agents, which is the name of the first seed that started.</summary>
+    /// <summary>The key for the name that all seeds present to agents. The value is the name of the first seed that started.</summary>
     public const string SharedSeedNameKey = "seed_name";
 
-    /// <summary>Stores the fingerprint of the CA public key.</summary>
+    /// <summary>The key for the fingerprint of the CA public key.</summary>
     public const string CaFingerprintKey = "seed_authority";
 
-    /// <summary>Stores the name of the seed that most recently started with the CA private key.</summary>
+    /// <summary>The key for the name of the seed that most recently started with the CA private key.</summary>
     public const string IssuerKey = "seed_issuer";
 
     /// <returns>The stored value, or null if the row or the table does not exist.</returns>

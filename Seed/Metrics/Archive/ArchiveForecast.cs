@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
-/// <summary>Reports the current and projected size of the history.</summary>
+/// <summary>Reports the current and projected size of the stored historical data.</summary>
 /// <param name="ExpectedBytes">
 /// The projected size when every tier has reached its retention period, or 0 if there is not enough data.
 /// </param>
@@ -51,7 +51,9 @@ internal static class ArchiveForecast
         return (long)totalBytes;
     }
 
-    /// <summary>Returns the mean size of the larger half of a node's recent rows, because the latest row is still incomplete.</summary>
+    /// <summary>
+    /// Estimates the row size from a node's recent rows. Only the largest 50% are averaged, because the latest row is still incomplete.
+    /// </summary>
     private static double EstimateRowBytes(DbConnection connection, string nodeId, ArchiveTier tier)
     {
         using var command = connection.CreateCommand();

@@ -15,7 +15,7 @@ internal enum ArchiveTier
     /// <summary>One day of hourly aggregates.</summary>
     Hours = 3,
 
-    /// <summary>Copies of journal blocks written by earlier releases. These rows are only ever deleted.</summary>
+    /// <summary>Copies of journal blocks written by earlier releases. These rows are no longer read or written, only deleted.</summary>
     Copies = 4,
 }
 

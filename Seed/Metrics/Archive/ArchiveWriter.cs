@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
-/// <summary>The changes from compacting one node, which are applied atomically.</summary>
+/// <summary>The changes produced by compacting one node's history. They are applied atomically.</summary>
 /// <param name="CompactedTo">The last journal sequence number included in the rows, or 0 if the change adds no blocks.</param>
 internal sealed record ArchiveChange(string NodeId, long CompactedTo)
 {
@@ -24,8 +24,8 @@ internal sealed record ArchiveChange(string NodeId, long CompactedTo)
 internal sealed class ArchiveWriter(HistoryDatabase database)
 {
     /// <summary>
-    /// The free space, in bytes, that is kept in the file so that it does not repeatedly shrink and grow. One percent of the file size is
-    /// used if that is larger.
+    /// The minimum free space, in bytes, to keep in the file so that it does not repeatedly shrink and grow. The actual reserve is the
+    /// larger of this value and 1% of the file size.
     /// </summary>
     private const long MinFreeSpaceBytes = 1 << 18;
 
@@ -130,7 +130,7 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
 
         HistoryDatabase.Execute(connection, "PRAGMA wal_checkpoint(PASSIVE)");
 
-        // Stop if there was no progress, because a database without incremental auto_vacuum never releases pages.
+        // Stop if no pages were released. A database without incremental auto_vacuum never releases pages.
         var remainingPages = GetReclaimableBytes(connection) / HistoryDatabase.QueryInt64(connection, "PRAGMA page_size");
         return remainingPages > 0 && remainingPages < freePages;
     }
@@ -199,8 +199,8 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
         }
         catch (Exception e) when (e is DbException or InvalidOperationException)
         {
-            // The rollback can fail if the connection was lost or SQLite already rolled back on a full disk. The original exception is the
-            // one to report.
+            // Ignore rollback failures so that the original exception is reported. The rollback can fail if the connection was lost or if
+            // SQLite already rolled back because the disk is full.
         }
     }
 }

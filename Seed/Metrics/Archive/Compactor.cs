@@ -29,8 +29,8 @@ internal sealed record ArchiveSettings(ArchiveRetention Retention)
 }
 
 /// <summary>
-/// Moves stored blocks into the archive one node at a time, throttled on a background thread, and then notifies the node which blocks can
-/// be deleted from its journal. On failure, the blocks remain in the journal and compaction is retried.
+/// Moves stored blocks into the archive, one node at a time, on a throttled background thread. Each node is then notified of the blocks
+/// that it can delete from its journal. On failure, the blocks remain in the journal and compaction is retried.
 /// </summary>
 internal sealed class Compactor : ReceiveActor, IWithTimers
 {
@@ -164,7 +164,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     {
         Timers.Cancel(nameof(RequestTimedOut));
         _currentNodeId = null;
-        _removedNodeIds.Clear(); // No writes are in flight.
+        _removedNodeIds.Clear(); // No writes are in flight, so the removed nodes no longer need to be tracked.
         if (_pendingNodeIds.TryDequeue(out var id))
         {
             _currentNodeId = id;

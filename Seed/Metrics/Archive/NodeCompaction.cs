@@ -8,7 +8,10 @@ namespace ClusterMonitor.Seed.Metrics.Archive;
 /// <param name="Hours">The retention period for hourly rollups.</param>
 internal sealed record ArchiveRetention(TimeSpan Raw, TimeSpan Minutes, TimeSpan Hours)
 {
-    /// <summary>Ensures that a block that arrives at the very end of the raw retention period can still be merged into its hour.</summary>
+    /// <summary>
+    /// Extra time for which raw samples are kept. This allows a block that arrives at the end of the retention period to be merged into its
+    /// hourly row.
+    /// </summary>
     private static readonly TimeSpan LateArrivalMargin = TimeSpan.FromHours(1);
 
     /// <summary>Returns the time before which raw samples are deleted.</summary>
@@ -47,11 +50,11 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
     private long _lastHourMs = long.MinValue;
     private bool _hasMore;
 
-    /// <summary>Whether blocks remain that did not fit in this batch.</summary>
+    /// <summary>Whether there are more blocks to compact after this batch.</summary>
     public bool HasMore => _hasMore;
 
     /// <summary>Returns the change to write, or null if there is nothing to compact.</summary>
-    /// <param name="boundaryMs">The start of the current hour, whose blocks remain in the journal.</param>
+    /// <param name="boundaryMs">The start of the current hour. Blocks from this hour remain in the journal.</param>
     public ArchiveChange? CreateChange(long boundaryMs, long nowMs)
     {
         var from = session.GetCompactedSequenceNr(job.NodeId);
@@ -66,8 +69,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
         var hours = blocks.SelectMany(SplitByHour).ToLookup(h => h.HourMs, h => h.Run);
         if (hours.Count > 0)
         {
-            // Blocks buffered during a long seed outage are rolled up even if they are past raw retention. Their samples are kept until the
-            // next change, because the rest of the hour may still arrive.
+            // Blocks buffered during a long seed outage are rolled up even if they are older than the raw retention period. Their samples
+            // are kept until the next compaction, because more blocks for the same hour may still arrive.
             var firstHourMs = hours.Min(h => h.Key);
             change.RetentionCutoffs[ArchiveTier.RawSummary] = Math.Min(change.RetentionCutoffs[ArchiveTier.RawSummary], firstHourMs);
             change.RetentionCutoffs[ArchiveTier.RawDetail] = Math.Min(change.RetentionCutoffs[ArchiveTier.RawDetail], firstHourMs);
@@ -135,8 +138,8 @@ internal sealed class NodeCompaction(IHistorySession session, CompactionJob job,
     }
 
     /// <summary>
-    /// Reads the next batch, limited by block count and value count. Stops at the first block of the current hour, but not at blocks with
-    /// timestamps far in the future.
+    /// Reads the next batch of blocks, up to the block and value limits. The batch ends at the first block of the current hour. Blocks with
+    /// timestamps far in the future do not end the batch.
     /// </summary>
     private (List<SampleRun> Blocks, long To) ReadBlocks(long from, long boundaryMs, long nowMs)
     {

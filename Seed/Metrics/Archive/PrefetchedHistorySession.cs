@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Metrics.Query;
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
 /// <summary>
-/// Prefetches the summaries of many nodes for a short time range from PostgreSQL in three statements. Reading each node separately would
-/// take four round trips and a full hourly row per node. All other reads are delegated to the inner session.
+/// Prefetches a short time range of summary data for many nodes, using three PostgreSQL statements. Without prefetching, each node would
+/// require four round trips and a read of a full hourly row. All other reads are delegated to the inner session.
 /// </summary>
 internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromMs, long toMs) : IHistorySession
 {
@@ -164,7 +164,7 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
         return [.. _rows.Values.OfType<RowSlice>()];
     }
 
-    /// <summary>The requested minutes of a summary row.</summary>
+    /// <summary>The part of a summary row that covers the requested minutes.</summary>
     private sealed record RowSlice(string NodeId, long HourMs, RawRun Header, int Offset, int Length)
     {
         public byte[] Chunks { get; set; } = [];

@@ -13,7 +13,9 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
 {
     private readonly Dictionary<ulong, PreviousSample> _previousSamples = [];
 
-    /// <summary>Sets the last sample of an incarnation before the hour, which is required to calculate the first rate.</summary>
+    /// <summary>
+    /// Sets an incarnation's last sample from before the current hour. This sample is required to calculate the first rate.
+    /// </summary>
     public void SetPreviousSample(ulong incarnation, PreviousSample sample) => _previousSamples[incarnation] = sample;
 
     /// <summary>Returns the minute rollups for the hour, grouped by schema.</summary>
@@ -210,7 +212,7 @@ internal sealed class SumCalculator
     {
         var metric = _layout.GetMetric(_layout.Schema.Count + sum);
 
-        // Cap ratios at 1, because individually rounded ratios can add up to more.
+        // Cap the sum of ratios at 1. Each ratio is rounded individually, so the sum can exceed 1.
         var maxValue = metric.Kind == MetricKind.Gauge && metric.Unit == "1" && metric.Scale <= 0
             ? (long)Math.Pow(10, -metric.Scale)
             : long.MaxValue;

@@ -31,7 +31,7 @@ internal sealed class RollupLayout
             .ToLookup(p => p.Column, p => p.Sum))
             [column];
 
-    /// <summary>The schema whose columns form the leading series of the layout.</summary>
+    /// <summary>The metric schema. Its columns are the first series in the layout.</summary>
     public MetricSchema Schema { get; }
 
     /// <summary>The columns of each sum. Sum series are numbered after the schema's columns.</summary>
@@ -90,7 +90,7 @@ internal sealed class RollupLayout
     }
 
     /// <summary>
-    /// Returns the columns that a selector sums, or null unless there are at least two and all have the same scale and kind.
+    /// Returns the columns to sum for a selector. Returns null if there are fewer than two columns or if they differ in scale or kind.
     /// </summary>
     private static int[]? GetSummableColumns(MetricSchema schema, string[] keys, List<int> columns) =>
         SelectorResolver.TryNarrow(schema, key => !keys.Contains(key), ref columns)

@@ -17,7 +17,8 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> logWar
 
     private readonly ConcurrentDictionary<ulong, MetricSchema> _schemas = [];
 
-    // Sessions are pooled because a query runs about seven statements, and preparing them takes as long as executing them.
+    // Sessions are pooled to reuse prepared statements. A query runs about seven statements, and preparing them takes as long as executing
+    // them.
     private readonly ConcurrentStack<Session> _idleSessions = [];
 
     public HistoryDatabase Database => database;
@@ -326,7 +327,7 @@ internal sealed class SqlHistory(HistoryDatabase database, Action<string> logWar
             return buffer;
         }
 
-        // The exchange prevents the array from being returned to the pool twice.
+        // Interlocked.Exchange prevents the array from being returned to the pool twice.
         public void Dispose() => ArrayPool<byte>.Shared.Return(Interlocked.Exchange(ref _bytes, []));
 
         private Memory<byte> GetBuffer(int length)

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Metrics.Query;
 
-/// <summary>A run of blocks in a node's journal and the time range of their samples.</summary>
+/// <summary>A range of consecutive blocks in a node's journal, and the time range of their samples.</summary>
 internal readonly record struct HotRun(SequenceRange Range, long FirstMs, long LastMs);
 
 /// <summary>A point-in-time copy of the aggregate state that is required to read a node's history.</summary>

@@ -42,7 +42,7 @@ internal readonly record struct HistoryRange(long FromMs, long ToMs, long StepMs
                 QueryRefusal.TooLarge, $"a query must select between 1 and {MaxSeries} metrics, got {query.Selectors.Count}");
         }
 
-        // There is no data outside the first and last samples. Clamping also bounds excessively large ranges.
+        // Clamp the range to the first and last samples, since there is no data beyond them. This also limits excessively large ranges.
         var step = Math.Max(query.StepMs, MinStepMs);
         var from = Math.Clamp(query.FromMs, Math.Min(oldestMs, nowMs), Math.Max(newestMs, nowMs));
         var to = Math.Clamp(query.ToMs, from, Math.Max(newestMs, nowMs) + 1);

@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Metrics.Archive;
 namespace ClusterMonitor.Seed.Metrics.Query;
 
 /// <summary>
-/// Executes history queries outside the aggregate actors with limited concurrency, so that queries never delay ingestion.
+/// Executes history queries with limited concurrency. Queries run outside the aggregate actors so that they never delay ingestion.
 /// </summary>
 /// <param name="logWarning">Invoked for each corrupt block. May be called from any thread.</param>
 internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarning)

@@ -14,7 +14,7 @@ internal sealed class InstantReader(Action<string> logWarning)
     public const long MaxSampleAgeMs = CounterRate.MaxGapMs;
 
     /// <summary>
-    /// How far back samples are read. One minute covers the CPU history and the preceding sample that is needed to calculate rates.
+    /// The length of the lookback window. One minute covers the CPU history and the preceding sample that is needed to calculate rates.
     /// </summary>
     public const long LookbackMs = CpuTrail.Minute * 1000;
 
@@ -47,7 +47,7 @@ internal sealed class InstantReader(Action<string> logWarning)
             : null;
         return new NodeAtInstant(VitalsReader.ForSchema(schema).Read(GetSample(found.Run, found.At, schema), previous), trail.ToArray());
 
-        // Compare by timestamp, because runs can overlap when a schema changes and later changes back within an archived hour.
+        // Compare by timestamp because runs can overlap. This happens when a schema change is reverted within the same archived hour.
         void TrackSample(SampleRun run, int index)
         {
             var time = run.Samples.Times[index];

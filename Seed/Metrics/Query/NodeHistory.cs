@@ -11,7 +11,9 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
 {
     private const int MaxConcurrency = 2;
 
-    /// <summary>Keeps read transactions short, because the database cannot reuse the space of deleted rows while one is open.</summary>
+    /// <summary>
+    /// Limits the duration of read transactions. The database cannot reuse the space of deleted rows while a read transaction is open.
+    /// </summary>
     private const int MaxNodesPerSession = 64;
 
     private const int MaxConcurrentContextRequests = 1_024;
@@ -70,7 +72,8 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         // Query the aggregates in batches, because requests would time out in a large fleet if they were all sent at once.
         foreach (var ids in nodeIds.Chunk(MaxConcurrentContextRequests))
         {
-            // Query the aggregates before the database, so that blocks stored in between are deduplicated rather than missed.
+            // Query the aggregates before the database. A block that is stored between the two queries is then read twice and deduplicated
+            // instead of being missed.
             var contexts = await Task.WhenAll(
                 ids.Select(id => TryGetContextAsync(new GetHistoryContext(id, fromMs, toMs), cancellationToken))).ConfigureAwait(false);
             var availableContexts = contexts.OfType<HistoryContext>().ToArray();
@@ -95,7 +98,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
         }
     }
 
-    /// <summary>Reads multiple nodes in one session, because opening a session costs more than reading a node.</summary>
+    /// <summary>Reads multiple nodes in one session. Opening a session is more expensive than reading one node's data.</summary>
     private void ReadBatch<T>(
         HistoryContext[] contexts,
         NodeReaderFactory<T> readerFactory,

@@ -20,7 +20,7 @@ internal sealed class SampleReader(
     /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>) in chronological order.</summary>
     public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
     {
-        // For short ranges, reading the data is as fast as checking whether it exists.
+        // Skip the existence check for short ranges, where reading the data is just as fast.
         var archivedRange = toMs - fromMs < ArchiveTimes.HourMs
             ? (fromMs, toMs)
             : session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
@@ -100,7 +100,8 @@ internal sealed class SampleReader(
             RawHour? summaryRow = null;
             if (row is null || !row.Runs.All(r => GetColumnPresence(r).All(isPresent => isPresent)))
             {
-                // A run in the detail row is a single chunk, so the summary row must be read in full to match it.
+                // A run in the detail row is stored as a single chunk. Read the entire summary row so that both rows cover the same
+                // samples.
                 summaryRow = row?.Runs.Any(r => GetColumnPresence(r).Any(isPresent => isPresent)) == true
                     ? ReadRow(ArchiveTier.RawSummary, hour, long.MinValue, long.MaxValue)
                     : null;

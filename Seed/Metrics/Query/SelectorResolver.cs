@@ -144,7 +144,8 @@ internal static class SelectorResolver
         return refusal;
     }
 
-    // When a custom metric changes its type or unit, older agents keep the old column for an hour, immediately before the new one.
+    // When the type or unit of a custom metric changes, older agents keep the old column for an hour. The old column immediately precedes
+    // its replacement.
     private static bool IsReplaced(MetricSchema schema, int column) => column + 1 < schema.Count
         && schema.Descriptors[column].Name == schema.Descriptors[column + 1].Name
         && schema.Descriptors[column].Attributes.AsSpan().SequenceEqual(schema.Descriptors[column + 1].Attributes.AsSpan());

@@ -77,7 +77,9 @@ internal sealed class SeriesBuilder : IDisposable
     /// <summary>The selector, or null if the builder was created from explicit columns.</summary>
     public MetricSelector? Selector { get; }
 
-    /// <summary>Returns how far before the range samples must be read, because calculating a rate requires the preceding sample.</summary>
+    /// <summary>
+    /// Returns the lookback period to read before the start of the range. Calculating a rate requires the preceding sample.
+    /// </summary>
     public static long GetLookbackMs(IReadOnlyList<SeriesBuilder> series) =>
         series.Any(s => s._metric.Kind == MetricKind.Counter) ? CounterRate.MaxGapMs : 0;
 

@@ -18,7 +18,8 @@ internal readonly record struct TierChoice(ArchiveTier Tier, long StepMs)
             : step > 0 && step % ArchiveTimes.MinuteMs == 0 ? ArchiveTier.Minutes
             : ArchiveTier.RawDetail;
 
-        // A row can start before its first bucket, so only fall back if the coarser tier reaches back at least one full row further.
+        // A row's start time can be earlier than its first bucket. Fall back to the coarser tier only if its data starts at least one full
+        // row interval earlier.
         if (tier == ArchiveTier.RawDetail && query.FromMs < rawFromMs
             && HasOlderData(rawFromMs, Math.Min(minutesFromMs, hoursFromMs), ArchiveTimes.GetRowDurationMs(ArchiveTier.Hours)))
         {

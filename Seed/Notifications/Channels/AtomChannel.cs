@@ -72,7 +72,7 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
         }
         catch (XmlException)
         {
-            return null; // Reported by the caller.
+            return null; // The caller reports the error.
         }
     }
 

@@ -6,9 +6,9 @@ using SystemProcess = System.Diagnostics.Process;
 namespace ClusterMonitor.Seed.Notifications.Channels;
 
 /// <summary>
-/// Runs an executable with the notification as JSON on stdin and its main fields as variables in a minimal environment. No shell is used,
-/// which prevents command injection. Exit code 0 means delivered, 65 (EX_DATAERR in sysexits.h) means rejected, and any other code causes a
-/// retry.
+/// Runs an executable in a minimal environment. The notification is passed as JSON on stdin, and its main fields are also set as
+/// environment variables. No shell is used, which prevents command injection. Exit code 0 means delivered, 65 (EX_DATAERR in sysexits.h)
+/// means rejected, and any other code causes a retry.
 /// </summary>
 internal sealed record CommandChannel(
     ImmutableArray<string> Command,
@@ -118,8 +118,8 @@ internal sealed record CommandChannel(
     }
 
     /// <summary>
-    /// Waits briefly for the output. A background child process may keep the pipes open, which must not be treated as a failure and cause a
-    /// retry.
+    /// Waits briefly for the process output. A background child process may keep the pipes open. This must not be treated as a failure,
+    /// because that would trigger a retry.
     /// </summary>
     private async Task<string[]> DrainOutputAsync(Task<string[]> outputTask, CancellationToken cancellationToken)
     {

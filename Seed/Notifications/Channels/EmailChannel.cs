@@ -39,7 +39,7 @@ internal sealed partial record EmailChannel(
 
     public bool HandlesTimeouts => true;
 
-    /// <summary>Restricts the server addresses that may be contacted, or null for no restriction.</summary>
+    /// <summary>The policy that restricts which server addresses may be contacted, or null if there is no restriction.</summary>
     public EgressPolicy? EgressPolicy { get; init; }
 
     public string Destination => $"email to {string.Join(", ", To.All)} via {Server}";

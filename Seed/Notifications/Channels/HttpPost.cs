@@ -47,7 +47,7 @@ internal static class HttpPost
     }
 
     /// <summary>
-    /// Sends the request on a new connection, because notifications are infrequent and pooled connections would usually be stale.
+    /// Sends the request on a new connection. Notifications are infrequent, so pooled connections would usually be stale.
     /// </summary>
     /// <param name="redactor">Redacts secrets from error messages, which may contain the URL.</param>
     public static async Task<DeliveryResult> SendAsync(
@@ -103,8 +103,8 @@ internal static class HttpPost
     }
 
     /// <summary>
-    /// Enforces the egress policy at connect time. When a proxy is used, the host is checked in advance instead, provided that it resolves
-    /// locally.
+    /// Enforces the egress policy when the connection is opened. If a proxy is used, the host is checked before the request instead. That
+    /// check is skipped if the host name cannot be resolved locally.
     /// </summary>
     private static async Task ApplyEgressPolicyAsync(
         SocketsHttpHandler handler, Uri uri, WebProxies proxies, EgressPolicy egressPolicy, CancellationToken cancellationToken)

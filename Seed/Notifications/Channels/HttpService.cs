@@ -54,8 +54,8 @@ internal sealed record HttpService(string Name, Func<HttpStatusCode, string, boo
     }
 
     /// <summary>
-    /// Detects the 400 response to a plain HTTP request on an HTTPS port, which indicates a configuration error rather than an invalid
-    /// message.
+    /// Detects the 400 response that a server returns when it receives plain HTTP on an HTTPS port. This indicates a configuration error
+    /// rather than an invalid message.
     /// </summary>
     private static bool IsHttpsRequiredError(string responseBody) =>
         responseBody.Contains("HTTP request", StringComparison.OrdinalIgnoreCase)

@@ -72,7 +72,7 @@ internal sealed partial record IrcChannel(
         }
         catch (IrcException e)
         {
-            // Bans, wrong channel keys and nickname conflicts can be fixed by configuration, so retry.
+            // Retry, because a ban, an incorrect channel key or a nickname conflict can be resolved by a configuration change.
             return DeliveryResult.Retry(e.Message);
         }
     }

@@ -113,7 +113,8 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     }
 
     /// <summary>
-    /// Sends lines within the flood limit, then confirms delivery with a PING, relying on the server processing commands in order.
+    /// Sends lines without exceeding the flood limit, then sends a PING to confirm delivery. This relies on the server processing commands
+    /// in order.
     /// </summary>
     public async Task SendLinesAsync(string target, IReadOnlyList<string> lines, string pingToken, CancellationToken cancellationToken)
     {

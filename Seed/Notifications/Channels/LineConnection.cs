@@ -9,7 +9,9 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// <summary>A TCP or TLS connection for line-based protocols such as IRC. Lines are UTF-8 and terminated by CRLF.</summary>
 internal sealed class LineConnection : IDisposable
 {
-    /// <summary>Exceeds the line limit of every supported protocol, so a longer line indicates an attack or a protocol mismatch.</summary>
+    /// <summary>
+    /// This value is larger than the line limit of every supported protocol. A longer line indicates an attack or a protocol mismatch.
+    /// </summary>
     private const int MaxLineBytes = 8_192;
 
     private readonly HostPort _server;

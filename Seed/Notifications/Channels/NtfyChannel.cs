@@ -19,15 +19,16 @@ internal sealed partial record NtfyChannel(
     private const int MaxMessageBytes = 3_900;
 
     /// <summary>
-    /// ntfy rejects larger payloads with 413. The limit is twice the message limit and includes JSON escapes (server/server.go in
-    /// binwiederhier/ntfy).
+    /// ntfy rejects larger payloads with status 413. The limit is twice the message limit and applies after JSON escaping (server/server.go
+    /// in binwiederhier/ntfy).
     /// </summary>
     private const int MaxPayloadBytes = 8_192;
     private const int MaxTitleBytes = 240;
     private const int MaxListedAlerts = 45;
 
     /// <summary>
-    /// Codes 40009 and 40010 indicate an invalid or disallowed topic (server/errors.go), which is a configuration error and is retried.
+    /// Codes 40009 and 40010 indicate an invalid or disallowed topic (server/errors.go). These are configuration errors, so delivery is
+    /// retried.
     /// </summary>
     private static readonly HttpService Service = new("ntfy", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge

@@ -13,7 +13,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
     private const int MaxSummaryLength = 1_024;
     private const int MaxDetailsLength = 8_000;
 
-    /// <summary>An invalid routing key also returns 400, but is a configuration error and is retried.</summary>
+    /// <summary>PagerDuty also returns 400 for an invalid routing key. That is a configuration error, so delivery is retried.</summary>
     private static readonly HttpService Service = new("PagerDuty", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest && !responseBody.Contains("routing", StringComparison.OrdinalIgnoreCase)));

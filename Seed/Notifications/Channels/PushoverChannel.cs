@@ -80,8 +80,8 @@ internal sealed record PushoverChannel(
         if (notification is { Severity: Severity.Critical, Kind: not (NotificationKind.Resolved or NotificationKind.Test) })
         {
             form["priority"] = UseEmergencyPriority ? "2" : "1";
-            form["retry"] = "60"; // Seconds.
-            form["expire"] = "10800"; // Seconds; the API maximum.
+            form["retry"] = "60"; // The retry interval, in seconds.
+            form["expire"] = "10800"; // The expiration time, in seconds. This is the maximum that the API allows.
             form["tags"] = notification.ThreadId;
         }
 

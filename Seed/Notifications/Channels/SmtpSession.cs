@@ -29,7 +29,7 @@ internal sealed partial class SmtpSession : SmtpClient
         : base(timeouts)
     {
         _trust = trust;
-        Timeout = System.Threading.Timeout.Infinite; // Enforced by SmtpTimeouts.
+        Timeout = System.Threading.Timeout.Infinite; // Timeouts are enforced by SmtpTimeouts instead.
         ServerCertificateValidationCallback = (_, _, chain, errors) =>
         {
             _certificateError = errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain);
@@ -67,7 +67,7 @@ internal sealed partial class SmtpSession : SmtpClient
         }
         catch (SmtpCommandException e) when (_accepted.Count == 0 && _rejected.Count > 0 && e.ErrorCode != SmtpErrorCode.SenderNotAccepted)
         {
-            // All recipients were rejected, which is reported below.
+            // All recipients were rejected. The failure is reported below.
         }
         catch (SmtpCommandException e)
         {
@@ -92,7 +92,7 @@ internal sealed partial class SmtpSession : SmtpClient
         }
         catch (SslHandshakeException) when (_certificateError is not null && channel is { Tls: MailTls.StartTls, User: null })
         {
-            // Only suggest tls = none here, because it is not valid with authentication or on an implicit TLS port.
+            // Suggest tls = none only in this case. The setting is not valid with authentication or on an implicit TLS port.
             return DeliveryResult.Retry(
                 $"{_certificateError}; for a local relay with a self-signed certificate, "
                     + $"set tls = none or pass --tls none to Seed notify add");
@@ -136,8 +136,8 @@ internal sealed partial class SmtpSession : SmtpClient
         _rejected.Add((mailbox.Address, response));
 
     /// <summary>
-    /// Opens the socket and uses its local IP address in the greeting, because servers often reject unresolvable host names but accept
-    /// address literals (RFC 5321, section 4.1.3).
+    /// Opens the socket and uses its local IP address in the SMTP greeting. Servers often reject unresolvable host names but accept address
+    /// literals (RFC 5321, section 4.1.3).
     /// </summary>
     private async Task<Socket> OpenSocketAsync(HostPort server, EgressPolicy? egressPolicy, CancellationToken cancellationToken)
     {
@@ -202,9 +202,9 @@ internal sealed partial class SmtpSession : SmtpClient
     private static string ToBase64(string text) => Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>
-    /// Returns true for a 5xx reply, unless its enhanced status code (RFC 3463, section 3) indicates a fixable problem: policy (X.7), a
-    /// full mailbox (X.2.2), the mail system (X.3, except X.3.4, message too big) or the network (X.4). For servers without enhanced codes,
-    /// such as Exim, relay and authentication errors are detected from the text.
+    /// Returns true for a 5xx reply, unless its enhanced status code (RFC 3463, section 3) indicates a recoverable error. Recoverable
+    /// errors are policy errors (X.7), a full mailbox (X.2.2), network errors (X.4), and mail system errors (X.3) other than "message too
+    /// big" (X.3.4). For servers without enhanced codes, such as Exim, relay and authentication errors are detected from the response text.
     /// </summary>
     private static bool IsPermanentFailure(SmtpStatusCode status, string responseText) =>
         (int)status >= 500 && EnhancedStatusCodeRegex().Match(responseText) switch
@@ -214,8 +214,8 @@ internal sealed partial class SmtpSession : SmtpClient
         };
 
     /// <summary>
-    /// Retries if any recipient failed temporarily. Permanent failures are reported, but only reject the notification if no recipient
-    /// accepted it.
+    /// Returns a retry result if delivery to any recipient failed temporarily. Permanent failures are reported, but the notification is
+    /// rejected only if no recipient accepted it.
     /// </summary>
     private DeliveryResult GetDeliveryResult()
     {

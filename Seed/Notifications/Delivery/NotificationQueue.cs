@@ -152,7 +152,8 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     }
 
     /// <summary>
-    /// Fills in the message ID to reply to for notifications that were created before the first message of the thread was delivered.
+    /// Sets the ID of the message to reply to. The ID is missing if the notification was created before the first message in its thread was
+    /// delivered.
     /// </summary>
     private Notification WithReplyTarget(Notification notification) =>
         notification.FirstMessageId.Length == 0 && _firstMessageIdsByThread.TryGetValue(notification.ThreadId, out var firstMessageId)

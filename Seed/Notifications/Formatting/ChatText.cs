@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Seed.Notifications.Formatting;
 
 /// <summary>
-/// Formats a notification as length-limited text with the subject, one line for each alert that fits, the number of omitted alerts, and the
-/// acknowledge command.
+/// Formats a notification as length-limited text. The text contains the subject, one line for each alert that fits, the number of omitted
+/// alerts, and the acknowledge command.
 /// </summary>
 internal static class ChatText
 {

@@ -94,7 +94,8 @@ internal static class MailMessage
             : notification.Alerts is [var firstAlert, ..] ? firstAlert.Id : notification.Key;
 
     /// <summary>
-    /// Derives the thread ID from the notification key, because alert group IDs are reused after the data directory is recreated.
+    /// Derives the thread ID from the notification key. The alert group ID is not suitable because IDs are reused after the data directory
+    /// is recreated.
     /// </summary>
     private static string GetThreadId(Notification notification) =>
         notification.Key.IndexOf('/', StringComparison.Ordinal) is > 0 and var end

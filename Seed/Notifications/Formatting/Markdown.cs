@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Notifications.Formatting;
 internal static class Markdown
 {
     /// <summary>
-    /// The characters that can be escaped with a backslash. Mattermost displays a backslash before any other character literally.
+    /// The characters that can be escaped with a backslash. Before any other character, Mattermost displays the backslash literally.
     /// </summary>
     private const string EscapableChars = "\\`*_{}[]()>#+-.!|~";
 

@@ -7,8 +7,8 @@ internal static partial class SlackText
 {
     /// <summary>
     /// Escapes text so that Slack displays it literally. Only <c>&amp;</c>, <c>&lt;</c> and <c>&gt;</c> have escape sequences, so other
-    /// markup is disabled with invisible characters. Formatting marks use soft hyphens, because Slack treats a zero-width space as a word
-    /// boundary.
+    /// markup is disabled with invisible characters. Formatting marks are disabled with soft hyphens, because Slack treats a zero-width
+    /// space as a word boundary.
     /// </summary>
     public static string Escape(string text) => FormattingMarkRegex()
         .Replace(EmojiOrUrlColonRegex().Replace(text, ":\u200b"), "\u00ad$0\u00ad")

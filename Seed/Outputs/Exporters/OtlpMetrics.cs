@@ -117,7 +117,7 @@ internal static class OtlpMetrics
     {
         var node = sample.Node;
 
-        // Agent counters start with the agent process; all other counters start at or after boot.
+        // Agent counters start when the agent process starts. All other counters start at or after system boot.
         var useAgentStartTime = descriptor.Name.StartsWith("actor.", StringComparison.Ordinal) || node.BootedMs == 0;
         var startMs = useAgentStartTime ? node.StartedMs : node.BootedMs;
         var point = new NumberDataPoint

@@ -50,8 +50,8 @@ internal static class OtlpNames
         ("hw.physical_disk.endurance_utilization", "state", "hw.physical_disk.state"),
         ("system.network.packets", "device", "system.device"),
 
-        // Prometheus overwrites job and instance with service.name and service.instance.id, and uses the exported_ prefix for such
-        // conflicts in scrapes.
+        // Prometheus overwrites the job and instance labels with service.name and service.instance.id. When scraping, it resolves such
+        // conflicts by adding the exported_ prefix.
         ("job.", "job", "job.name"),
         ("", "job", "exported_job"),
         ("", "instance", "exported_instance"),
@@ -66,13 +66,14 @@ internal static class OtlpNames
     {
         "system.linux.memory.shared" => "system.memory.shared",
 
-        // Prometheus appends _ratio to gauges with unit 1 but not to sums, so this alias preserves hw_status_ratio.
+        // Prometheus appends _ratio to gauges with unit 1, but not to sums. This alias keeps the hw_status_ratio metric available.
         "hw.status" => "hw.status.ratio",
         _ => null,
     };
 
     /// <summary>
-    /// Returns true if the semantic conventions define the metric as a non-monotonic sum because its series are additive.
+    /// Returns true if the semantic conventions define the metric as an UpDownCounter (a non-monotonic sum). The series of such a metric
+    /// are additive.
     /// </summary>
     public static bool IsUpDownCounter(string name) => name.Split('.')[^1] is "usage" or "limit" or "count"
         || name is "hw.status" or "container.memory.working_set" or "system.memory.linux.available" or "system.memory.linux.shared";

@@ -86,9 +86,7 @@ internal sealed record OtlpOutput(
         }
     }
 
-    /// <returns>
-    /// An error message if any data was permanently rejected, or an empty string otherwise, along with the detected gzip support.
-    /// </returns>
+    /// <returns>The error message and the detected gzip support. The message is empty unless data was permanently rejected.</returns>
     /// <exception cref="OutputException">A transient failure occurred.</exception>
     private async Task<(string Error, GzipSupport Gzip)> SendAsync(
         HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRun run, CancellationToken cancellationToken)
@@ -118,8 +116,8 @@ internal sealed record OtlpOutput(
 
         if (gzip == GzipSupport.Unknown)
         {
-            // OTLP forbids retrying any other status code, but receivers without gzip support return a variety of errors, so retry once
-            // without compression.
+            // Retry once without compression. OTLP forbids retries for the remaining status codes, but receivers without gzip support
+            // return a variety of errors.
             using var uncompressedResponse = await PostAsync(http, body, compress: false, run.Redactor, cancellationToken)
                 .ConfigureAwait(false);
             if (uncompressedResponse.IsSuccessStatusCode)

@@ -126,7 +126,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     public async Task SendAsync(
         ImmutableArray<string> topic, string id, byte[] json, bool isPersistent, CancellationToken cancellationToken)
     {
-        // Dots separate the segments of a routing key, so they are only allowed in the last segment, which is a name.
+        // Dots separate the segments of a routing key. They are preserved only in the last segment, which contains a name.
         var segments = topic.Select((segment, i) => i == topic.Length - 1 ? segment : segment.Replace('.', '-'));
         var properties = new BasicProperties
         {
@@ -202,7 +202,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
             var consumer = new AsyncEventingBasicConsumer(channel);
             consumer.ReceivedAsync += async (_, delivery) =>
             {
-                // Copy the body, because the client library only guarantees it until the first await.
+                // Copy the body, because the client library only guarantees that the buffer is valid until the first await.
                 var body = delivery.Body.ToArray();
                 if (delivery.BasicProperties.ReplyTo is { Length: > 0 } replyTo)
                 {
@@ -248,7 +248,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
 
     private async Task InitializeAsync(CancellationToken cancellationToken)
     {
-        // Check passively first, so that a user without configure permission can use an exchange created by an administrator.
+        // Try a passive declaration first, so that a user without the configure permission can use an exchange created by an administrator.
         if (!await ExistsAsync(c => c.ExchangeDeclarePassiveAsync(_exchange, cancellationToken), cancellationToken).ConfigureAwait(false))
         {
             await using var declareChannel = await _connection.CreateChannelAsync(cancellationToken: cancellationToken)

@@ -85,8 +85,8 @@ internal static class BackupFile
             // The backup contains private keys, so create the file with owner-only permissions before writing to it.
             FileModes.WriteAtomically(tempPath, [], FileModes.OwnerFile);
 
-            // The copy inherits the auto_vacuum mode. Set the mode only if it differs, because setting it again writes to the source
-            // database, which fails on a full disk.
+            // The copy inherits the auto_vacuum mode, so set the mode only if it differs. Setting it writes to the source database, which
+            // fails on a full disk.
             if (QueryScalar(connection, "PRAGMA auto_vacuum") != IncrementalVacuum)
             {
                 HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
@@ -110,7 +110,7 @@ internal static class BackupFile
         }
         finally
         {
-            DeleteIfExists(tempPath); // Frees space if the disk is full.
+            DeleteIfExists(tempPath); // Delete the temporary file to free space in case the disk is full.
         }
     }
 
@@ -306,7 +306,7 @@ internal static class BackupFile
         }
 
         using var connection = Open(tempPath, SqliteOpenMode.ReadWrite);
-        HistoryDatabase.Execute(connection, "PRAGMA secure_delete = ON"); // Erases keys from free pages.
+        HistoryDatabase.Execute(connection, "PRAGMA secure_delete = ON"); // secure_delete erases the keys from freed pages.
         HistoryDatabase.Execute(connection, $"DROP TABLE {FilesTable}");
     }
 

@@ -18,11 +18,11 @@ internal sealed record FolderFiles(IReadOnlyList<BackupEntry> Files, IReadOnlyLi
 
     public static readonly IReadOnlyList<string> ExcludedPatterns =
     [
-        "lock", "*.lock", // Held by running processes.
+        "lock", "*.lock", // Lock files held by running processes.
         "address", // The seed's last listen address.
         "journal.db*", // The database, disk reserve and replaced databases.
         "outbox", "outbox.damaged", // Samples pending delivery.
-        "outage", // Marks a reported shared database outage.
+        "outage", // The marker file for a shared database outage that has been reported.
         "seed.log*",
         "saved-*.backup", // Emergency backups of a deleted database.
         "*.new", "*.part", ".probe-*", // Partially written files.

@@ -4,11 +4,11 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Seed.Storage.Backup;
 
-/// <summary>Restores the files of a backup to a data directory without mixing two installations.</summary>
+/// <summary>Restores the files of a backup to a data directory without mixing files from two installations.</summary>
 /// <remarks>
-/// If the directory has the same CA as the backup, or no CA, existing files are kept because they are newer and a restore must not undo a
-/// revocation. If the directory has a different CA, for example after a fresh installation, all files created by the seed are moved aside
-/// and replaced with those from the backup.
+/// If the directory has no CA or the same CA as the backup, existing files are kept. They are newer than the backup, and a restore must not
+/// undo a revocation. If the directory has a different CA, for example after a fresh installation, all files created by the seed are moved
+/// aside and replaced with those from the backup.
 /// </remarks>
 internal sealed partial class FolderRestore
 {
@@ -66,7 +66,7 @@ internal sealed partial class FolderRestore
 
     private static bool IsConfigFile(string path) => path.EndsWith(".conf", StringComparison.Ordinal);
 
-    // Matches a file reference in a quoted HOCON string. Paths contain only quote and backslash escapes.
+    // Matches a file reference in a quoted HOCON string. Only quotes and backslashes are escaped in paths.
     [GeneratedRegex("""
         "file:(?<path>(?:[^"\\\n]|\\["\\])+)"
         """)]

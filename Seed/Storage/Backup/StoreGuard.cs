@@ -14,7 +14,8 @@ namespace ClusterMonitor.Seed.Storage.Backup;
 internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, TimeProvider time)
 {
     /// <summary>
-    /// Creates the error for an unusable database. The message includes the source of the address setting, which may be a generated file.
+    /// Creates the error for an unusable database. The message states where the address was configured, because the setting may come from a
+    /// generated file.
     /// </summary>
     public static UserError CreateDatabaseError(MonitorSettings settings, Exception innerException) => new(
         $"cannot use the PostgreSQL database set in {SeedStorage.StoreKey}: {DatabaseErrors.Describe(innerException)} "
@@ -53,7 +54,7 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
         }
         catch (DbException)
         {
-            // For a non-shared database, opening the journal reports the same error next.
+            // If the database is not shared, the error is reported when the journal is opened in the next step.
         }
     }
 
@@ -113,7 +114,9 @@ internal sealed class StoreGuard(MonitorSettings settings, DataFolder folder, Ti
     private bool CanReplaceCa(string storedFingerprint, HistoryDatabase database) =>
         !SeedTrust.IsJoinedSeed(folder) && ReadMarker() == storedFingerprint && !new SeedTable(database).IsInUse();
 
-    /// <summary>Checks ownership of a database from an earlier release, which stores a name but no fingerprint.</summary>
+    /// <summary>
+    /// Checks whether a database from an earlier release belongs to this cluster. Earlier releases stored a name but no fingerprint.
+    /// </summary>
     private bool BelongsToCluster(string clusterName, string seedName) =>
         File.Exists(folder.JoinedSeedFile) || (folder.HasCaKey && (seedName == clusterName
             || new EnrollmentStore(folder, time).Read().Certificates.Values.Any(c => c.Role == PeerRoles.Seed && c.HasName(clusterName))));

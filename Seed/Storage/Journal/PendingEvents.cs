@@ -12,7 +12,7 @@ internal sealed class PendingEvents(int capacity)
     private long _committedSequenceNr;
 
     /// <summary>
-    /// Gets a value indicating whether events were dropped, so the state can no longer be rebuilt from the journal and this buffer.
+    /// Gets a value indicating whether events were dropped. If true, the state can no longer be rebuilt from the journal and this buffer.
     /// </summary>
     public bool HasOverflowed { get; private set; }
 

@@ -19,7 +19,10 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
 {
     private const string RoutePrefix = "/api/v1";
 
-    /// <summary>The paths of earlier releases, keyed by current path. They are served but omitted from the OpenAPI document.</summary>
+    /// <summary>
+    /// The paths used by earlier releases, keyed by the current path. Legacy paths are still served but are omitted from the OpenAPI
+    /// document.
+    /// </summary>
     private static readonly Dictionary<string, string> LegacyPaths = new(StringComparer.Ordinal)
     {
         [RoutePrefix + "/audit"] = RoutePrefix + "/deeds",

@@ -8,7 +8,7 @@ internal sealed class HistoryEndpoints
     private const int MaxMetrics = 20;
     private const int MaxEvents = 1_000;
 
-    /// <summary>The seed treats all web clients as one dashboard, and allows only one top query per dashboard at a time.</summary>
+    /// <summary>The seed treats all web clients as a single dashboard, and each dashboard can run only one top-N query at a time.</summary>
     private readonly SemaphoreSlim _topQueryLock = new(1, 1);
 
     public async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.AtMs is { } atMs

@@ -54,8 +54,8 @@ internal sealed class PrometheusMetricsWriter
     }
 
     /// <summary>
-    /// Writes the state gauges. The <c>up</c> gauge is a single series per target, so averages and the <c>for</c> clause of alerts work
-    /// across state changes.
+    /// Writes the state gauges. The <c>up</c> gauge has a single series per target. This allows averages and the <c>for</c> clause of
+    /// alerting rules to work across state changes.
     /// </summary>
     /// <param name="labelName">The label name, for example <c>node</c>.</param>
     private void WriteStateMetrics(string labelName, IReadOnlyList<(string Name, AvailabilityState State)> targets)

@@ -9,7 +9,8 @@ internal sealed class ReadinessEndpoint(ICanTell router)
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Maps the endpoint without authentication or TLS, which probes may not support. The response contains no sensitive data.
+    /// Maps the endpoint. It does not require authentication or TLS, because probes may not support them. The response contains no
+    /// sensitive data.
     /// </summary>
     public void Map(WebApplication app) =>
         app.MapGet("/ready", HandleAsync).WithMetadata(new AllowAnonymousMetadata { AllowInsecure = true });

@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 /// </summary>
 internal sealed class ReportPage(IActorRef router, TimeProvider time)
 {
-    /// <summary>Unlike other pages, the report uses inline styles, as its email version does. Scripts are not allowed.</summary>
+    /// <summary>Unlike other pages, the report allows inline styles because the email version uses them. Scripts are not allowed.</summary>
     private const string ContentSecurityPolicy =
         "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 

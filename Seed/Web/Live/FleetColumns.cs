@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ClusterMonitor.Seed.Web.Live;
 
 /// <summary>
-/// Serializes the fleet for web clients in a columnar format, which is about a third the size of one object per node. Clients receive only
-/// the values that changed.
+/// Serializes the fleet for web clients in a columnar format. The payload is about one third the size of a format with one object per node.
+/// Clients receive only the values that changed.
 /// </summary>
 internal sealed class FleetColumns
 {

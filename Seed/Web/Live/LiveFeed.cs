@@ -10,7 +10,9 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     /// </summary>
     private const int PollOffsetMs = 100;
 
-    /// <summary>Additional polls pick up late samples. With clock skew, samples can arrive at any time.</summary>
+    /// <summary>
+    /// The interval between additional polls, which pick up late samples. With clock skew, samples can arrive at any time.
+    /// </summary>
     private const int PollIntervalMs = 250;
 
     /// <summary>The feed is considered idle if no frame has been produced for this long.</summary>
@@ -128,7 +130,10 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
         }
     }
 
-    /// <summary>Requests alert changes. A timeout is returned instead of thrown so that fleet updates continue without alerts.</summary>
+    /// <summary>
+    /// Requests alert changes. A timeout is returned as a result instead of being thrown, so that fleet updates continue even if alerts are
+    /// unavailable.
+    /// </summary>
     private async Task<object> PullAlertsAsync()
     {
         try

@@ -100,7 +100,8 @@ internal sealed class LiveSocket(LiveFeed feed, IActorRef router, ConnectionLimi
     }
 
     /// <summary>
-    /// Waits for any change for fleet requests, the next sample for node requests, or the next second for all other requests.
+    /// Waits for the next update. Fleet requests wait for any change, node requests wait for the next sample, and all other requests wait
+    /// for the next second.
     /// </summary>
     private async Task<LiveFrame> WaitForUpdateAsync(
         string command, string argument, LiveFrame? lastFrame, CancellationToken cancellationToken)

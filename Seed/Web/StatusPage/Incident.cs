@@ -47,7 +47,8 @@ internal enum IncidentPhase
 internal sealed record FeedName(string Id, int After);
 
 /// <summary>
-/// The status page settings of the running seed, saved for CLI commands, which may run with different settings or in a different time zone.
+/// The status page settings of the running seed. They are saved because CLI commands may run with different settings or in a different time
+/// zone.
 /// </summary>
 internal sealed record StatusPageInfo(ImmutableArray<string> Services, string Zone);
 

@@ -19,7 +19,8 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Delays warnings about unmatched components, because the local node and the checks are not registered immediately on first start.
+    /// The delay before warnings about unmatched components are logged. On the first startup, the local node and the checks are not
+    /// registered immediately.
     /// </summary>
     private static readonly TimeSpan s_startupGrace = TimeSpan.FromSeconds(5);
 

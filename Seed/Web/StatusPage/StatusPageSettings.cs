@@ -79,5 +79,5 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 /// <summary>A named group of status page components.</summary>
 internal sealed record ComponentGroup(string Name, IReadOnlyList<StatusComponent> Components);
 
-/// <param name="Selector">The nodes or check behind the component. This value is never published.</param>
+/// <param name="Selector">The nodes or check that determine the component's state. This value is never published.</param>
 internal sealed record StatusComponent(string Name, ServiceParts Selector);

@@ -116,7 +116,7 @@ internal sealed class ActionsView : IView
     {
         if (response is RequestFailed && _loadedNodeId == nodeId && _allowed is not null)
         {
-            return; // Keep the last result.
+            return; // Keep showing the previous result if a refresh fails.
         }
 
         _loadedNodeId = nodeId;

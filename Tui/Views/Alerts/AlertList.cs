@@ -91,8 +91,8 @@ internal sealed class AlertList() : RowList<AlertInfo>(static (a, b) => AlertLis
     }
 
     /// <summary>
-    /// Returns the time at which the alert fired or, for a pending alert, the time at which its condition became true, in Unix
-    /// milliseconds.
+    /// Returns the time at which the alert fired, in Unix milliseconds. For a pending alert, returns the time at which its condition became
+    /// true.
     /// </summary>
     public static long GetStartMs(AlertInfo alert) => alert.FiredMs > 0 ? alert.FiredMs : alert.SinceMs;
 }

@@ -254,8 +254,8 @@ internal sealed class AlertsView : IView
     }
 
     /// <summary>
-    /// Opens the alert's node or check, optionally at the time the alert fired. Recent alerts open live, because the charts still cover
-    /// them.
+    /// Opens the alert's node or check, optionally at the time the alert fired. For recent alerts, live data is shown because the charts
+    /// still cover that time.
     /// </summary>
     private void OpenNode(AppState state, bool atAlertTime)
     {

@@ -106,7 +106,8 @@ internal sealed class CompareView : IView, IMetricView
         [.. state.Nodes.MarkedIds.Select(state.Fleet.Find).OfType<FleetRow>().Take(MaxLines)];
 
     /// <summary>
-    /// Returns a line color that is distinct in every theme. Each line also has a letter for users with red-green color blindness.
+    /// Returns a line color that is distinct in every theme. Lines are also labeled with a letter so that users with red-green color
+    /// blindness can tell them apart.
     /// </summary>
     internal static uint GetLineColor(int index, Theme theme) => index switch
     {

@@ -53,8 +53,8 @@ internal sealed class FleetMap
     }
 
     /// <summary>
-    /// Selects the largest tile width at which all tiles fit. If none fits, selects the largest width that needs no more lines than the
-    /// smallest width.
+    /// Selects the largest tile width at which all tiles fit. If they do not fit at any width, selects the largest width that uses the
+    /// minimum number of lines.
     /// </summary>
     public void Fit(int width, int height)
     {

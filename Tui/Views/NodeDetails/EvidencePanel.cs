@@ -36,7 +36,7 @@ internal static class EvidencePanel
 
         if (state.History.AtMs is { } atMs)
         {
-            // For a past time, use the evidence recorded with the transition into the state at that time.
+            // When viewing a past time, use the evidence from the last state transition at or before that time.
             AddEvidence(lines, detail.Transitions.FirstOrDefault(t => t.TimeMs <= atMs)?.Evidence ?? new Evidence(), state);
             AddTransitions(lines, detail.Transitions.Where(t => t.TimeMs <= atMs), state);
             return lines;

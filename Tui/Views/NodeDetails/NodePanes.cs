@@ -22,7 +22,7 @@ internal sealed class NodePanes
             var panesBelow = panes.Count - i - 1;
             var height = panes[i].RowCount + 2;
 
-            // Stretch the last visible pane so that this column ends level with the charts.
+            // Stretch the last visible pane so that its bottom edge aligns with the charts.
             if (panesBelow == 0 || height > remaining.Height || remaining.Height - height < 3)
             {
                 height = remaining.Height;

@@ -185,7 +185,7 @@ internal sealed class NodesView : IView
         line.Screen.Put(_table[0].X, line.Y, theme.GetStateGlyph(row.State), line.GetStyle(color));
         if (!state.History.IsActive && state.Alerts.GetHighestSeverity(row.Id) is var severity and not Severity.Unspecified)
         {
-            // Draw the alert glyph in the gap before the name, so that it needs no column.
+            // Draw the alert glyph in the gap before the name, so that it does not need its own column.
             line.Screen.Put(
                 _table[1].X - 1, line.Y, AlertColors.GetGlyph(severity), line.GetStyle(AlertColors.GetColor(severity, theme)).Bold);
         }

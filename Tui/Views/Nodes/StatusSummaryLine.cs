@@ -19,7 +19,9 @@ internal sealed class StatusSummaryLine
         return _text;
     }
 
-    /// <summary>Draws the summary, dropping the trailing, least important clauses until the text fits.</summary>
+    /// <summary>
+    /// Draws the summary. If the text does not fit, clauses are dropped from the end, where the least important ones appear.
+    /// </summary>
     public void Draw(Screen screen, int y, int left, int right, AppState state, Theme theme)
     {
         ReadOnlySpan<char> text = GetText(state);

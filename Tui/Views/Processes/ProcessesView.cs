@@ -5,7 +5,8 @@ using ClusterMonitor.Tui.Views.NodeDetails;
 namespace ClusterMonitor.Tui.Views.Processes;
 
 /// <summary>
-/// Lists all processes on the open node, which the agent collects on demand. For past times, only the stored top processes are available.
+/// Lists all processes on the open node. The agent collects the list on demand. For past times, only the stored top processes are
+/// available.
 /// </summary>
 internal sealed class ProcessesView : IView
 {
@@ -152,7 +153,7 @@ internal sealed class ProcessesView : IView
     {
         if (response is RequestFailed && _loadedKey == key && _list is not null)
         {
-            return; // Keep the last result.
+            return; // Keep showing the previous result if a refresh fails.
         }
 
         _loadedKey = key;

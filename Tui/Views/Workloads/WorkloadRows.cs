@@ -24,7 +24,7 @@ internal sealed class WorkloadRows : RowList<WorkloadLine>
     public bool IsReversed { get; private set; }
     public string Filter { get; private set; } = "";
 
-    /// <summary>Returns the state as it is displayed, filtered and sorted. Only jobs have the state <c>good</c>.</summary>
+    /// <summary>Returns the state text used for display, filtering and sorting. Only jobs have the state <c>good</c>.</summary>
     public static string FormatState(WorkloadLine workload) => workload.State == "good" ? "succeeded" : workload.State;
 
     public void Update(WorkloadList? list)

@@ -128,7 +128,7 @@ internal abstract class WorkloadsView : IView
     {
         if (response is RequestFailed && _loadedNodeName == node && _list is not null)
         {
-            return; // Keep the last result.
+            return; // Keep showing the previous result if a refresh fails.
         }
 
         _loadedNodeName = node;

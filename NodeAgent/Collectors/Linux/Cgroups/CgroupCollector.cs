@@ -1,8 +1,8 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 /// <summary>
-/// Collects resource usage per container name. CPU time is read every second, other usage every 5 seconds, and the container list every 30
-/// seconds. Hosts without containers produce no series.
+/// Collects resource usage per container name. CPU time is read every second, other resource metrics every 5 seconds, and the container
+/// list every 30 seconds. Hosts without containers produce no series.
 /// </summary>
 /// <param name="watched">If set, the systemd units referenced by alert rules are measured instead of containers.</param>
 internal sealed class CgroupCollector(string root, ContainerNameResolver names, WatchedCommands? watched = null) : ICollector, ISlowCounters
@@ -10,13 +10,14 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private const int DiscoveryIntervalTicks = 30;
     private const int UsageIntervalTicks = 5;
 
-    // An exited container is often replaced immediately, and container engines respond within a second.
+    // The discovery interval while a change is expected. An exited container is often replaced immediately, and container engines respond
+    // within a second.
     private const int FastDiscoveryIntervalTicks = 5;
 
     // Containers that exit sooner than this are rarely reported, so their names do not need to be resolved.
     private const int NameResolutionDelaySeconds = 40;
 
-    // Alert rules can only detect a counter increase between two samples that contain the same series.
+    // Restarts are published after a delay because alert rules detect a counter increase only if the series is present in two samples.
     private const int RestartPublishDelaySeconds = 2;
 
     private const int SeriesPerContainer = 8;
@@ -191,7 +192,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             return;
         }
 
-        // A fallback name remains selected until the selection next changes, even if the real container name has been resolved.
+        // A container is reported under its fallback name until the selection changes, even if its real name has been resolved.
         _reported = [.. _selector.Names.Select(n => _containers.Find(c => c.Name == n)).OfType<TrackedContainer>()];
         _withHealth = [.. _reported.Where(c => c.HasHealthCheck)];
         Descriptors =
@@ -261,8 +262,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     }
 
     /// <summary>
-    /// The cgroup counter of an OOM-killed container is removed with its directory, but the host counter still increases. Kills that no
-    /// cgroup accounts for are attributed to a container that exits within the next few seconds.
+    /// Attributes OOM kills to containers. When a container is OOM-killed, its counter is removed along with its cgroup, but the host
+    /// counter still increases. Kills that are not counted by any cgroup are attributed to a container that exits within the next few
+    /// seconds.
     /// </summary>
     private void UpdateOomKills(long tick)
     {

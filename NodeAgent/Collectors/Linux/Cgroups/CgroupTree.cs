@@ -4,8 +4,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 internal readonly record struct Cgroup(CgroupName Name, string Path);
 
 /// <summary>
-/// Provides access to the host cgroup hierarchy: unified in cgroup v2, or one per controller in v1. Hybrid hosts are treated as v1. See
-/// cgroups(7).
+/// Provides access to the host cgroup hierarchy. cgroup v2 has a unified hierarchy, and v1 has one hierarchy per controller. Hybrid hosts
+/// are treated as v1. See cgroups(7).
 /// </summary>
 internal sealed class CgroupTree(string sysPath)
 {

@@ -98,7 +98,7 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
         }
         else if (segments is [_, .., var schedule, var index] && IsScheduledTime(schedule) && IsNumber(index))
         {
-            segments.RemoveAt(segments.Count - 2); // Keep the index of an indexed job.
+            segments.RemoveAt(segments.Count - 2); // Keep the index in the pod name of a Kubernetes Indexed Job.
         }
 
         return string.Join('-', segments);

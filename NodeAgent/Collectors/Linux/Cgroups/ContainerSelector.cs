@@ -10,9 +10,9 @@ internal readonly record struct ContainerCandidate(string Name, long FirstSeenAt
 }
 
 /// <summary>
-/// Selects the containers to report. Build hosts start a container every few seconds, so a container is reported only after running for one
-/// minute, and until one hour after it exits. Restarting or unhealthy containers are included regardless of age and rank so that alert
-/// rules can match them.
+/// Selects the containers to report. A container is reported from one minute after it starts until one hour after it exits. The delay is
+/// needed because build hosts start a container every few seconds. Restarting or unhealthy containers are included regardless of age and
+/// rank so that alert rules can match them.
 /// </summary>
 internal sealed class ContainerSelector
 {
@@ -21,7 +21,7 @@ internal sealed class ContainerSelector
     private const int SecondsPerMinute = 60;
     private const int SecondsPerHour = 3600;
 
-    // Tracked separately so that backoff caused by container churn does not delay alerts.
+    // Restarting and unhealthy containers are tracked separately so that backoff caused by container churn does not delay their alerts.
     private readonly ThrottledNameSet _problemSet = new();
     private ThrottledNameSet _regularSet = new();
     private bool _wasIncomplete;

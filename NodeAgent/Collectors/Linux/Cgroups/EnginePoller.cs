@@ -102,7 +102,7 @@ internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWin
 
     private async Task PollAsync()
     {
-        // Engines timestamp events before storing them, so the most recent second is deferred to the next poll.
+        // The engines assign a timestamp to an event before storing it, so events from the most recent second are left for the next poll.
         var until = time.GetUtcNow().ToUnixTimeSeconds() - 1;
         var since = Math.Clamp(_lastEventWindowEnd ?? until, until - (long)RetryInterval.TotalSeconds, until);
         try

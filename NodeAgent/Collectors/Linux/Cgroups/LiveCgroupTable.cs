@@ -88,7 +88,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         var startTicks = _processes.GetStartTicks(directory);
         if (name.Length == 0 || (cpu == MetricValue.Missing && startTicks == 0))
         {
-            return null; // Pod sandbox or exited container.
+            return null; // The cgroup belongs to a pod sandbox or an exited container.
         }
 
         // Compare start times because a new cgroup can reuse the same path.

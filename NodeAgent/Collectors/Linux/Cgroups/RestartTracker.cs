@@ -6,9 +6,9 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 internal readonly record struct ContainerRestart(string Id, string Name, long Count);
 
 /// <summary>
-/// Detects unplanned restarts from successive engine reports. Restarts by a restart policy are taken from the engine's restart count.
-/// Restarts by systemd or Swarm usually create a new container and are detected as a failure event followed by a start event with the same
-/// name.
+/// Detects unplanned restarts from successive engine reports. Restarts triggered by a restart policy are read from the engine's restart
+/// count. Restarts triggered by systemd or Swarm usually create a new container. They are detected as a failure event followed by a start
+/// event with the same container name.
 /// </summary>
 internal sealed class RestartTracker
 {
@@ -19,15 +19,18 @@ internal sealed class RestartTracker
     public const int MaxRestartDelaySeconds = 6 * 60;
 
     /// <summary>
-    /// Failures within this many seconds of a stop request are treated as intentional. The window is limited because a signal can also be a
-    /// config reload.
+    /// Failures within this many seconds of a stop request are treated as intentional. The window is limited because a signal can also
+    /// request a config reload rather than a stop.
     /// </summary>
     private const int MaxStopDurationSeconds = 2 * 60;
 
     /// <summary>A SIGKILL followed by removal within this many seconds is attributed to <c>podman rm --force</c>.</summary>
     private const int MaxRemovalDelaySeconds = 10;
 
-    /// <summary>Restart counts are retained after a container disappears because one of several engines can miss some polls.</summary>
+    /// <summary>
+    /// How long restart counts are retained after a container disappears. On a host with several engines, one engine can temporarily fail
+    /// to respond to polls.
+    /// </summary>
     private const int CountRetentionSeconds = 60 * 60;
 
     private readonly Dictionary<string, (long Count, long Time)> _restartCounts = new(StringComparer.Ordinal);
@@ -53,7 +56,8 @@ internal sealed class RestartTracker
                 continue;
             }
 
-            // A manual start resets the count. For a container that was already running, the first count is only a baseline.
+            // A manual start resets the restart count. For a container that was already running, the first observed count is used only as a
+            // baseline.
             var newRestarts = isKnown
                 ? count - (count < previous.Count ? 0 : previous.Count)
                 : startedIds.Contains(container.Id) ? count : 0;

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// <param name="firstSeenAt">The time the container was first seen. All times are in seconds since the agent started.</param>
 internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firstSeenAt) : IDisposable
 {
-    /// <summary>The number of seconds that a container remains reported after a restart or a failed health check.</summary>
+    /// <summary>How long, in seconds, a container continues to be reported after a restart or a failed health check.</summary>
     private const int ProblemRetentionSeconds = 60 * 60;
 
     private CgroupFiles? _files = cgroup.Path.Length > 0 ? new(tree, cgroup.Path) : null;
@@ -49,8 +49,8 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     public bool HasHealthCheck { get; private set; }
 
     /// <summary>
-    /// Gets 1 if the container is dead or failing its health check, 0 if not, or <see cref="MetricValue.Missing"/> if the engine is
-    /// unreachable.
+    /// Gets the health metric value: 1 if the container is dead or failing its health check, 0 if it is not, or
+    /// <see cref="MetricValue.Missing"/> if the engine is unreachable.
     /// </summary>
     public long Unhealthy { get; private set; } = MetricValue.Missing;
 

@@ -130,14 +130,14 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
         {
             body.AlignStruct();
             var name = body.ReadString();
-            body.ReadStringAsSpan(); // Description
+            body.ReadStringAsSpan(); // Skip the description.
             var loadState = body.ReadString();
             var active = body.ReadString();
             var subState = body.ReadString();
-            body.ReadStringAsSpan(); // Followed unit
+            body.ReadStringAsSpan(); // Skip the name of the unit that this unit follows.
             var path = body.ReadObjectPathAsString();
             var job = body.ReadUInt32();
-            body.ReadStringAsSpan(); // Job type and path
+            body.ReadStringAsSpan(); // Skip the job type and job path.
             body.ReadObjectPathAsSpan();
             units.Add(new SystemdUnit(name, active, path) { LoadState = loadState, SubState = subState, HasJob = job != 0 });
         }
@@ -148,7 +148,7 @@ internal sealed class SystemdBus(string root, TimeProvider time) : ISystemd
     private static ServiceChange ReadChange(Message message, object? state)
     {
         var body = message.GetBodyReader();
-        body.ReadStringAsSpan(); // Interface name
+        body.ReadStringAsSpan(); // Skip the interface name.
         var changed = body.ReadDictionaryOfStringToVariantValue();
         return new ServiceChange(
             message.PathAsString ?? "",

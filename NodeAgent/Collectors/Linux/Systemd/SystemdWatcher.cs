@@ -6,10 +6,10 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 /// <summary>Tracks unit states and timer runs. Queries run in the background because systemd can be slow to respond.</summary>
 internal sealed class SystemdWatcher : IUnitSource
 {
-    // The default TimeoutStartSec= is 90 seconds, but many databases disable the timeout.
+    // Longer than the default TimeoutStartSec= of 90 seconds, because many databases disable that timeout.
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
 
-    // A service in a crash loop is briefly active after each restart.
+    // A minimum uptime is required because a service in a crash loop is briefly active after each restart.
     private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ResolveInterval = TimeSpan.FromMinutes(1);
 

@@ -13,7 +13,7 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
 
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
 
-    // Keyed by object path. A service has hundreds of properties, so they are reloaded only after a change.
+    // Caches unit properties by object path. A service has hundreds of properties, so they are reloaded only after a change.
     private readonly ConcurrentDictionary<string, CachedUnit?> _cache = new(StringComparer.Ordinal);
     private Dictionary<string, long> _firstSeenStopped = [];
     private HashSet<SystemdUnit> _relatedUnits = [];
@@ -25,8 +25,8 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
     public IReadOnlyList<string> Errors { get; private set; } = [];
 
     /// <summary>
-    /// Returns true for the transient units, named after the container ID, that Podman uses for health checks. A single failed probe is not
-    /// a unit failure.
+    /// Returns true for the transient units that Podman creates for health checks, which are named after the container ID. A single failed
+    /// probe does not count as a unit failure.
     /// </summary>
     public static bool IsHealthCheck(string name) =>
         name.Length > ContainerIdLength && !name.AsSpan(0, ContainerIdLength).ContainsAnyExcept("0123456789abcdef");
