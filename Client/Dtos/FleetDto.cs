@@ -27,8 +27,8 @@ internal readonly struct NodeDto(FleetRow row)
     public string Id => row.Id;
     public string Address => Json.GetHostAndPort(row.Identity.Address);
     public string State => row.State.Word();
-    public DateTimeOffset? Since => Json.ToTimestamp(row.Standing.SinceMs);
-    public string Reason => row.Standing.Reason;
+    public DateTimeOffset? Since => Json.ToTimestamp(row.Status.SinceMs);
+    public string Reason => row.Status.Reason;
     public DateTimeOffset? LastSample => Json.ToTimestamp(row.Vitals.TimeMs);
 
     /// <summary>Gets the incarnation as a hex string, because some JSON parsers lose precision on 64-bit integers.</summary>
@@ -37,7 +37,7 @@ internal readonly struct NodeDto(FleetRow row)
     public string AgentVersion => row.Identity.AgentVersion;
     public string Os => row.Identity.Os;
     public SummaryDto Metrics => new(row);
-    public AvailabilityDto Availability => new(row.Standing);
+    public AvailabilityDto Availability => new(row.Status);
 }
 
 /// <summary>The latest value of each summary column.</summary>

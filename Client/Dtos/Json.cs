@@ -12,14 +12,14 @@ namespace ClusterMonitor.Client.Dtos;
 /// </summary>
 internal static class Json
 {
-    private static readonly JsonWriterOptions s_writerOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)ReportJsonContext.Default.GetTypeInfo(typeof(T))!;
 
     public static string Serialize<T>(T report)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        using var writer = new Utf8JsonWriter(buffer, s_writerOptions);
+        using var writer = new Utf8JsonWriter(buffer, WriterOptions);
         JsonSerializer.Serialize(writer, report, GetTypeInfo<T>());
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }

@@ -24,12 +24,12 @@ internal readonly struct NodeDetailDto(NodeDetail detail, int? firingCount = nul
     public string AgentVersion => _row.Identity.AgentVersion;
     public string Labels => MetricSelectors.FormatPairs(_row.Identity.Labels);
     public string State => _row.State.Word();
-    public DateTimeOffset? Since => Json.ToTimestamp(_row.Standing.SinceMs);
-    public string Reason => _row.Standing.Reason;
+    public DateTimeOffset? Since => Json.ToTimestamp(_row.Status.SinceMs);
+    public string Reason => _row.Status.Reason;
     public DateTimeOffset? FirstSeen => Json.ToTimestamp(detail.FirstSeenMs);
-    public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Standing.MaintenanceUntilMs);
-    [JsonPropertyName("availability_24h")] public double? Availability24H => Json.FiniteOrNull(_row.Standing.Availability24H);
-    [JsonPropertyName("availability_30d")] public double? Availability30D => Json.FiniteOrNull(_row.Standing.Availability30D);
+    public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_row.Status.MaintenanceUntilMs);
+    [JsonPropertyName("availability_24h")] public double? Availability24H => Json.FiniteOrNull(_row.Status.Availability24H);
+    [JsonPropertyName("availability_30d")] public double? Availability30D => Json.FiniteOrNull(_row.Status.Availability30D);
     public IEnumerable<OutageDto> Outages => detail.Outages.Select(o => new OutageDto(o));
     public IEnumerable<ProcessDto> Processes => detail.Processes.Select(p => new ProcessDto(p));
     public IEnumerable<MetricDto> Metrics => detail.Metrics

@@ -14,10 +14,10 @@ internal sealed class FleetCounts
         {
             _counts[(int)row.State & 15]++;
             VersionMismatches += Release.Differs(row.Identity.AgentVersion, fleet.Seed.Version) ? 1 : 0;
-            if (row.IsAway)
+            if (row.IsUnavailable)
             {
                 Unavailable++;
-                SinceMs = first is null ? row.Standing.SinceMs : Math.Min(SinceMs, row.Standing.SinceMs);
+                SinceMs = first is null ? row.Status.SinceMs : Math.Min(SinceMs, row.Status.SinceMs);
                 first ??= row;
             }
         }
@@ -56,7 +56,7 @@ internal sealed class FleetCounts
             foreach (var row in fleet.Rows)
             {
                 var hasLabel = row.Identity.Labels.TryGetValue(key, out var other) && other == value;
-                isShared &= hasLabel || !row.IsAway;
+                isShared &= hasLabel || !row.IsUnavailable;
                 isDistinctive |= !hasLabel;
             }
 

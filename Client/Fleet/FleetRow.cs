@@ -9,10 +9,10 @@ internal sealed class FleetRow(string id)
     public string Id { get; } = id;
 
     /// <summary>Gets the zero-based creation order of the row within its fleet, for use as an array index.</summary>
-    public int Number { get; init; }
+    public int Index { get; init; }
 
     public NodeIdentity Identity { get; private set; } = EmptyIdentity;
-    public NodeStanding Standing { get; private set; } = EmptyStatus;
+    public NodeStanding Status { get; private set; } = EmptyStatus;
 
     /// <summary>
     /// Gets the latest metrics. The instance is updated in place. In a large fleet, allocating a new instance per update would cause GC
@@ -24,18 +24,19 @@ internal sealed class FleetRow(string id)
     /// Gets the recent CPU usage. The buffer holds slightly more than one minute of samples because sparkline cells are aligned to fixed
     /// time boundaries.
     /// </summary>
-    public CpuTrail Trail { get; } = new(seconds: 64);
+    public CpuTrail CpuHistory { get; } = new(seconds: 64);
 
     public string Name => Identity.Name.Length > 0 ? Identity.Name : Id;
     public AvailabilityState State { get; private set; }
 
-    public bool IsAway => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
+    public bool IsUnavailable => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
     /// <summary>Gets a value indicating whether the metrics are current. Only nodes that are up or suspect have current metrics.</summary>
-    public bool HasNumbers => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
+    public bool HasCurrentMetrics =>
+        State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
 
     /// <summary>Returns the value of a summary column, or NaN if the value is unknown.</summary>
-    public double GetValue(SummaryColumn column) => HasNumbers ? column.Get(Vitals) : double.NaN;
+    public double GetValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Vitals) : double.NaN;
 
     public static FleetRow From(FleetNode node)
     {
@@ -49,7 +50,7 @@ internal sealed class FleetRow(string id)
         Identity = change.Identity ?? Identity;
         if (change.Standing is { } status)
         {
-            Standing = status;
+            Status = status;
             State = status.State;
         }
 
@@ -60,12 +61,12 @@ internal sealed class FleetRow(string id)
 
         if (change.CpuTrail.Length > 0)
         {
-            Trail.Load(change.CpuTrail.Span, Vitals.TimeMs / 1000);
+            CpuHistory.Load(change.CpuTrail.Span, Vitals.TimeMs / 1000);
         }
 
         if (change.Vitals is { } vitals)
         {
-            Trail.Add(vitals.TimeMs, vitals.Cpu);
+            CpuHistory.Add(vitals.TimeMs, vitals.Cpu);
         }
     }
 

@@ -106,7 +106,7 @@ internal sealed class FleetState
             _receivedIds?.Add(change.NodeId);
             if (!_rows.TryGetValue(change.NodeId, out var row))
             {
-                row = new FleetRow(change.NodeId) { Number = _nextRowIndex++ };
+                row = new FleetRow(change.NodeId) { Index = _nextRowIndex++ };
                 _rows.Add(change.NodeId, row);
                 StructureVersion++;
             }
@@ -116,7 +116,7 @@ internal sealed class FleetState
             }
 
             if (change.Identity is not null
-                || (change.Standing is { } status && (status.State, status.SinceMs) != (row.State, row.Standing.SinceMs)))
+                || (change.Standing is { } status && (status.State, status.SinceMs) != (row.State, row.Status.SinceMs)))
             {
                 _counts = null;
             }

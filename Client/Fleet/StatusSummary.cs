@@ -163,7 +163,7 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
                 continue;
             }
 
-            if (fleet.Find(alert.NodeId) is { IsAway: true })
+            if (fleet.Find(alert.NodeId) is { IsUnavailable: true })
             {
                 acknowledgedBy = acknowledgedBy.Length == 0 ? alert.Acknowledged?.Who ?? "" : acknowledgedBy;
             }

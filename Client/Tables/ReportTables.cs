@@ -19,11 +19,11 @@ internal static class ReportTables
             [
                 row.Name,
                 row.State.Word(),
-                clock.FormatShortTime(row.Standing.SinceMs, buffer).ToString(),
+                clock.FormatShortTime(row.Status.SinceMs, buffer).ToString(),
                 .. columns.Select(c => Quantity.Summary(row.GetValue(c), c.Unit, buffer).ToString()),
-                Quantity.Availability(row.Standing.Availability24H, buffer).ToString(),
+                Quantity.Availability(row.Status.Availability24H, buffer).ToString(),
                 members.Remove(row.Identity.Address, out var member) ? FormatMember(member) : "",
-                row.Standing.Reason,
+                row.Status.Reason,
             ]);
         }
 

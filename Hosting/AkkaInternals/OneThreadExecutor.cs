@@ -12,13 +12,13 @@ public sealed class OneThreadExecutor(Config config, IDispatcherPrerequisites pr
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     // Akka creates one executor per dispatcher, and all of them share this thread.
-    private static readonly ActorThread s_thread = new();
+    private static readonly ActorThread Thread = new();
 
     public override ExecutorService Produce(string id) => new Executor(id);
 
     private sealed class Executor(string id) : ExecutorService(id)
     {
-        public override void Execute(IRunnable runnable) => s_thread.Execute(runnable);
+        public override void Execute(IRunnable runnable) => Thread.Execute(runnable);
 
         public override void Shutdown()
         {

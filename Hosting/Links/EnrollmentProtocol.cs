@@ -11,7 +11,7 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
     private const int MaxConcurrentPerAddress = 16;
 
     /// <summary>The time allowed from the end of the handshake to the response.</summary>
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly HandshakeLimiter _limiter = new(MaxConcurrent, MaxConcurrentPerAddress);
 
@@ -27,7 +27,7 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
 
         try
         {
-            using var timeoutSource = new CancellationTokenSource(s_timeout);
+            using var timeoutSource = new CancellationTokenSource(Timeout);
             await ExchangeAsync(stream, handler, remoteAddress, timeoutSource.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)

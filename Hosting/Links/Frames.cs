@@ -123,7 +123,8 @@ internal sealed class FrameReader(Stream stream, int maxFrameSize) : IDisposable
         if (_start == _end)
         {
             Dispose();
-            await stream.ReadAsync(Memory<byte>.Empty, cancellationToken).ConfigureAwait(false); // Use a zero-byte read to wait until data is available.
+            // Use a zero-byte read to wait until data is available.
+            await stream.ReadAsync(Memory<byte>.Empty, cancellationToken).ConfigureAwait(false);
             _buffer = ArrayPool<byte>.Shared.Rent(InitialBufferSize);
         }
         else if (_end == _buffer.Length || _start > _buffer.Length / 2)

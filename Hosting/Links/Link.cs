@@ -225,7 +225,8 @@ internal sealed class Link
         }
         else if (_isEchoRequested)
         {
-            SendHeartbeat(_owner.NowUs - MaxRoundTripUs); // Backdate the timestamp so that the echo is not recorded as a round-trip measurement.
+            // Backdate the timestamp so that the echo is not recorded as a round-trip measurement.
+            SendHeartbeat(_owner.NowUs - MaxRoundTripUs);
         }
         else
         {

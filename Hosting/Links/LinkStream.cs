@@ -4,7 +4,7 @@ namespace ClusterMonitor.Hosting.Links;
 internal sealed class LinkStream(Socket socket, Stream stream)
 {
     /// <summary>The time the peer is given to read the remaining data and close its side.</summary>
-    private static readonly TimeSpan s_lingerTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(1);
 
     private int _closed;
 
@@ -57,7 +57,7 @@ internal sealed class LinkStream(Socket socket, Stream stream)
 
     private async Task DrainAsync()
     {
-        using var timeoutSource = new CancellationTokenSource(s_lingerTimeout);
+        using var timeoutSource = new CancellationTokenSource(LingerTimeout);
         try
         {
             var buffer = new byte[4096];

@@ -166,7 +166,7 @@ internal static class LinkSockets
 {
     private const int TcpUserTimeout = 18; // TCP_USER_TIMEOUT, see tcp(7)
     private const int TcpMaxRt = 5; // Windows TCP_MAXRT, in seconds
-    private static readonly int s_userTimeoutMs = 10_000;
+    private static readonly int UserTimeoutMs = 10_000;
 
     /// <summary>
     /// Disables Nagle's algorithm and configures dead peer detection. A dead peer is detected after 10 seconds if there is unacknowledged
@@ -188,7 +188,7 @@ internal static class LinkSockets
         if (OperatingSystem.IsLinux())
         {
             // The default timeout is about 15 minutes. A paused process keeps its link because its kernel continues to acknowledge data.
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, MemoryMarshal.AsBytes([s_userTimeoutMs]));
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, MemoryMarshal.AsBytes([UserTimeoutMs]));
         }
     }
 
@@ -203,7 +203,7 @@ internal static class LinkSockets
             IOControlCode.KeepAliveValues, [.. MemoryMarshal.AsBytes<int>([Enabled, KeepAliveTimeMs, KeepAliveIntervalMs])], null);
         try
         {
-            socket.SetSocketOption(SocketOptionLevel.Tcp, (SocketOptionName)TcpMaxRt, s_userTimeoutMs / 1000);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, (SocketOptionName)TcpMaxRt, UserTimeoutMs / 1000);
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.ProtocolOption or SocketError.InvalidArgument)
         {

@@ -10,7 +10,7 @@ public sealed partial class PeerLinks
     /// The maximum time to wait for the outbound dial. The dial may never succeed, so the inbound connection is accepted when this timeout
     /// expires.
     /// </summary>
-    private static readonly TimeSpan s_outboundDialWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan OutboundDialWait = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<LinkAddress, Task> _pendingAccepts = new();
 
@@ -57,7 +57,7 @@ public sealed partial class PeerLinks
             && _pendingDials.TryGetValue(seed, out var pendingDial))
         {
             // Errors are observed by the caller that started the dial.
-            await ((Task)pendingDial.Value).WaitAsync(s_outboundDialWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)pendingDial.Value).WaitAsync(OutboundDialWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return Find(remoteAddress) is { IsOutbound: true } link && NowMs - link.CreatedMs < LivenessTimeoutMs;

@@ -26,7 +26,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
     /// <summary>
     /// The extra delay before a heartbeat is sent. The next sample is often sent during this delay, which makes the heartbeat unnecessary.
     /// </summary>
-    private static readonly TimeSpan s_heartbeatSlack = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan HeartbeatSlack = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<LinkAddress, Link> _links = new();
     private readonly ConcurrentDictionary<LinkAddress, HostPort> _dialTargets = new();
@@ -349,7 +349,7 @@ public sealed partial class PeerLinks : Setup, IExtension, ILinkOwner
             _nextHeartbeat?.Cancel();
             if (!_closed)
             {
-                _nextHeartbeat = _system.Scheduler.Advanced.ScheduleOnceCancelable(delay + s_heartbeatSlack, SendHeartbeats);
+                _nextHeartbeat = _system.Scheduler.Advanced.ScheduleOnceCancelable(delay + HeartbeatSlack, SendHeartbeats);
             }
         }
     }

@@ -48,14 +48,14 @@ internal sealed class SystemSecurity : LinkSecurity
 public sealed class SystemKey(ECDsa key) : LocalPrivateKey
 {
     // The password is empty, so key stretching would only slow down startup. File permissions protect the key.
-    private static readonly PbeParameters s_pbeParameters = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
+    private static readonly PbeParameters PbeParameters = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1);
 
     public override byte[] CreateSigningRequest(string name) => CertificateNames.CreateSigningRequest(key, name);
 
     public override byte[] ExportPkcs12(X509Certificate2 certificate)
     {
         using var certificateWithKey = certificate.CopyWithPrivateKey(key);
-        return certificateWithKey.ExportPkcs12(s_pbeParameters, "");
+        return certificateWithKey.ExportPkcs12(PbeParameters, "");
     }
 
     public override void Dispose() => key.Dispose();

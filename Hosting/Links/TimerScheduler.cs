@@ -8,10 +8,10 @@ namespace ClusterMonitor.Hosting.Links;
 public sealed class TimerScheduler : SchedulerBase, IDisposable
 {
 #pragma warning disable RS0030 // Akka instantiates the scheduler by name, so a TimeProvider cannot be injected.
-    private static readonly TimerThread s_timerThread = new(TimeProvider.System);
+    private static readonly TimerThread TimerThread = new(TimeProvider.System);
     private readonly TimeProvider _time = TimeProvider.System;
 #pragma warning restore RS0030
-    private readonly TimeSpan _startTime = s_timerThread.Now;
+    private readonly TimeSpan _startTime = TimerThread.Now;
     private volatile bool _disposed;
 
     /// <summary>Initializes the scheduler. Akka instantiates this type by name from the configuration.</summary>
@@ -20,11 +20,11 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
     {
         if (scheduler?.GetBoolean("akka.scheduler.punctual") == true)
         {
-            s_timerThread.DisableInlining();
+            TimerThread.DisableInlining();
         }
     }
 
-    public override TimeSpan MonotonicClock => s_timerThread.Now - _startTime;
+    public override TimeSpan MonotonicClock => TimerThread.Now - _startTime;
 
     public override TimeSpan HighResMonotonicClock => MonotonicClock;
 
@@ -33,7 +33,7 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
     public void Dispose()
     {
         _disposed = true;
-        s_timerThread.RemoveCanceled();
+        TimerThread.RemoveCanceled();
     }
 
     protected override void InternalScheduleTellOnce(
@@ -57,7 +57,7 @@ public sealed class TimerScheduler : SchedulerBase, IDisposable
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable cancelable) =>
         Schedule(action.Run, initialDelay, interval, cancelable);
 
-    private void Schedule(Action action, TimeSpan delay, TimeSpan? interval, ICancelable? cancelable) => s_timerThread.Schedule(
+    private void Schedule(Action action, TimeSpan delay, TimeSpan? interval, ICancelable? cancelable) => TimerThread.Schedule(
         new TimerEntry(() => Run(action), interval, () => _disposed || cancelable?.IsCancellationRequested == true),
         delay);
 

@@ -14,7 +14,7 @@ internal sealed class TimerThread(TimeProvider time)
     private const long QuarterSecondTicks = 250 * TimeSpan.TicksPerMillisecond;
     private const long TenthSecondTicks = 100 * TimeSpan.TicksPerMillisecond;
 
-    private static readonly TimeSpan s_maxSleep = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromHours(1);
 
     private readonly object _lock = new();
     private readonly long _startTimestamp = time.GetTimestamp();
@@ -105,7 +105,7 @@ internal sealed class TimerThread(TimeProvider time)
         {
             while (true)
             {
-                var sleep = s_maxSleep;
+                var sleep = MaxSleep;
                 if (_timers.TryPeek(out var timer, out var priority))
                 {
                     var remaining = priority.Due - Now;

@@ -15,7 +15,7 @@ public static partial class StoreAddress
 
     private const string TargetSessionAttributesKey = "Target Session Attributes";
 
-    private static readonly Dictionary<string, Parameter> s_parameters = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, Parameter> Parameters = new(StringComparer.Ordinal)
     {
         ["host"] = new("Host"),
         ["port"] = IntegerParameter("Port", 1, 65535),
@@ -48,9 +48,9 @@ public static partial class StoreAddress
         var connection = new DbConnectionStringBuilder { ["Maximum Pool Size"] = 20 };
         foreach (var (name, text) in parameters)
         {
-            if (!s_parameters.TryGetValue(name, out var parameter))
+            if (!Parameters.TryGetValue(name, out var parameter))
             {
-                expected = $"a URL that uses only these parameters: {string.Join(", ", s_parameters.Keys)}";
+                expected = $"a URL that uses only these parameters: {string.Join(", ", Parameters.Keys)}";
                 return null;
             }
 
@@ -92,7 +92,8 @@ public static partial class StoreAddress
         if (!Uri.TryCreate(singleHostUrl, UriKind.Absolute, out var url)
             || url.Scheme is not ("postgres" or "postgresql")
             || url.Fragment.Length > 0
-            || url.AbsolutePath.Contains('@', StringComparison.Ordinal) // With an unescaped slash, the password would be parsed as the port and leaked.
+            // With an unescaped slash, the password would be parsed as the port and leaked.
+            || url.AbsolutePath.Contains('@', StringComparison.Ordinal)
             || (hostList.Success && !hostList.Value.Split(',').All(host => HostPort.TryParse(host, 5432, out _, out _))))
         {
             return null;

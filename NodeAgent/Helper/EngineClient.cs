@@ -42,7 +42,8 @@ internal static class EngineClient
         using var client = Create(container.Socket, RequestTimeout, MaxResponseBytes);
         using var response = await SendAsync(
             () => client.PostAsync($"{GetContainerUrl(container)}/{action}", content: null, cancellationToken)).ConfigureAwait(false);
-        if (!response.IsSuccessStatusCode && response.StatusCode != System.Net.HttpStatusCode.NotModified) // 304 Not Modified means that the container is already in the requested state.
+        // 304 Not Modified means that the container is already in the requested state.
+        if (!response.IsSuccessStatusCode && response.StatusCode != System.Net.HttpStatusCode.NotModified)
         {
             throw new IOException(ParseErrorMessage(await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false)));
         }

@@ -39,7 +39,8 @@ internal static class EngineEvents
             var actor = message.GetProperty("Actor");
             var attributes = actor.GetProperty("Attributes");
             var exitCode = ContainerEngines.GetString(attributes, "exitCode");
-            var isOomKilled = ContainerEngines.GetString(attributes, "oomKilled") == "true"; // Only recent Podman versions set this attribute.
+            // Only recent Podman versions set this attribute.
+            var isOomKilled = ContainerEngines.GetString(attributes, "oomKilled") == "true";
             if (message.GetProperty("time").TryGetInt64(out var time) && time >= window.Since && time < window.Until
                 && MapAction(ContainerEngines.GetString(message, "Action"), exitCode, isPodman, isOomKilled) is { } action)
             {

@@ -101,7 +101,8 @@ internal sealed class ActionCoordinator : ReceiveActor
         {
             if (action.Verb == "log")
             {
-                return await DispatchAsync(node.NodeId, action).ConfigureAwait(false); // Read-only actions are not recorded in the audit log.
+                // Read-only actions are not recorded in the audit log.
+                return await DispatchAsync(node.NodeId, action).ConfigureAwait(false);
             }
 
             var auditEntry = new MachineAction

@@ -178,8 +178,8 @@ internal sealed class AlertEngine
             {
                 _unevaluatedSinceMs.Remove(alert.Id);
             }
-            else if (!_unevaluatedSinceMs.TryAdd(alert.Id, now.MonoMs)
-                && now.MonoMs - _unevaluatedSinceMs[alert.Id] >= Evaluator.StaleTimeoutMs)
+            else if (!_unevaluatedSinceMs.TryAdd(alert.Id, now.MonotonicMs)
+                && now.MonotonicMs - _unevaluatedSinceMs[alert.Id] >= Evaluator.StaleTimeoutMs)
             {
                 _unevaluatedSinceMs.Remove(alert.Id);
                 Lifecycle.Resolve(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer reported", now);
@@ -202,7 +202,7 @@ internal sealed class AlertEngine
         }
 
         _hasChanges |= Lifecycle.Tick(now);
-        return _hasChanges || now.MonoMs >= _planner.NextRunMs;
+        return _hasChanges || now.MonotonicMs >= _planner.NextRunMs;
     }
 
     /// <summary>Returns the remediation actions for alerts that have just fired. Each action must be journaled before it runs.</summary>
@@ -231,7 +231,7 @@ internal sealed class AlertEngine
     public AlertSuppressions RefreshSuppressions(ClockReading now) => Suppressions = new AlertSuppressions(
         State,
         Evaluator.Rules,
-        [.. Evaluator.Pending.Select(f => (f.ToAlert(AlertState.Pending, now.ToWallMs(f.SinceMonoMs)), f.Condition.DueMs))],
+        [.. Evaluator.Pending.Select(f => (f.ToAlert(AlertState.Pending, now.ToWallMs(f.SinceMonotonicMs)), f.Condition.DueMs))],
         id => Evaluator.IsInMaintenance(id, now),
         _bootTimes,
         now);

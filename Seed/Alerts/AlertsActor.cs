@@ -277,7 +277,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     {
         var now = Now;
         _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
-        if (_engine.Tick(now) && now.MonoMs >= _throttledUntilMs)
+        if (_engine.Tick(now) && now.MonotonicMs >= _throttledUntilMs)
         {
             StartRemediations(now);
             _engine.PlanNotifications(now);
@@ -285,12 +285,12 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
             // Planning notifications is expensive with 10,000 alerts, so limit it to about 10% of wall-clock time. The delay is capped so
             // that suspending the host during planning does not cause an additional long delay.
-            var end = Now.MonoMs;
-            _throttledUntilMs = end + Math.Min(8 * (end - now.MonoMs), MaxThrottleMs);
+            var end = Now.MonotonicMs;
+            _throttledUntilMs = end + Math.Min(8 * (end - now.MonotonicMs), MaxThrottleMs);
         }
 
         PersistEvents();
-        _postCommit.RunOverdue(now.MonoMs, canWrite: JournalError is null);
+        _postCommit.RunOverdue(now.MonotonicMs, canWrite: JournalError is null);
     }
 
     /// <summary>Replies to an operator once the command has been persisted or persistence has failed.</summary>
@@ -314,7 +314,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         }
 
         _dependencies.Peers?.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
-        var sequence = _postCommit.Add(Dispatch, Now.MonoMs);
+        var sequence = _postCommit.Add(Dispatch, Now.MonotonicMs);
         Commit(events, () => _postCommit.OnCommitted(sequence));
 
         void Dispatch()

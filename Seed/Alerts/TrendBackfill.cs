@@ -32,13 +32,13 @@ internal sealed class TrendBackfill(INodeHistory? history)
     /// <summary>Starts the next backfill read. Returns null if no read is due or requested.</summary>
     public Task<TrendHistory>? TryStartNext(Evaluator evaluator, ClockReading now)
     {
-        if (history is null || _isReading || now.MonoMs < _nextReadMs || evaluator.DequeueBackfill() is not { } request)
+        if (history is null || _isReading || now.MonotonicMs < _nextReadMs || evaluator.DequeueBackfill() is not { } request)
         {
             return null;
         }
 
         _isReading = true;
-        _nextReadMs = now.MonoMs + ReadIntervalMs;
+        _nextReadMs = now.MonotonicMs + ReadIntervalMs;
         return ReadAsync(history, request, now.WallMs);
     }
 

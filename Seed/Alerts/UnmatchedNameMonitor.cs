@@ -22,16 +22,16 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
     public void Reset(ClockReading now)
     {
         _revision = -1;
-        _nextCheckMs = now.MonoMs + IntervalMs;
+        _nextCheckMs = now.MonotonicMs + IntervalMs;
         Report([]);
     }
 
     public void Check(Evaluator evaluator, ClockReading now)
     {
-        if (evaluator.Revision != _revision && now.MonoMs >= _nextCheckMs)
+        if (evaluator.Revision != _revision && now.MonotonicMs >= _nextCheckMs)
         {
             _revision = evaluator.Revision;
-            _nextCheckMs = now.MonoMs + IntervalMs;
+            _nextCheckMs = now.MonotonicMs + IntervalMs;
             Report([.. new UnmatchedNames(evaluator.Rules, [.. evaluator.Subjects]).FindInRules()]);
         }
     }

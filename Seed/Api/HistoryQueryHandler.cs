@@ -52,13 +52,13 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
                 running.Cancellation.Cancel();
             }
         });
-        Receive<Sweep>(_ => _streams.CloseIdle(MonoMs));
+        Receive<Sweep>(_ => _streams.CloseIdle(MonotonicMs));
     }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private long MonoMs => ClockReading.From(_clock).MonoMs;
+    private long MonotonicMs => ClockReading.From(_clock).MonotonicMs;
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -216,7 +216,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private void OpenStream(HistoryOpen open)
     {
         var query = open.Query ?? new HistoryQuery();
-        if (_streams.Open(Sender.Path.Address, _history.ReadAsync(query), MonoMs) is { } stream)
+        if (_streams.Open(Sender.Path.Address, _history.ReadAsync(query), MonotonicMs) is { } stream)
         {
             ReadNextPart(stream, stream.Id);
         }
@@ -245,7 +245,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         }
 
         stream.IsReading = true;
-        stream.LastRequestMonoMs = MonoMs;
+        stream.LastRequestMonotonicMs = MonotonicMs;
         var replyTo = Sender;
         stream.ReadNextAsync().PipeTo(
             Self,

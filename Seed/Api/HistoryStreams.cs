@@ -17,7 +17,7 @@ internal sealed class HistoryStream(ulong id, Address owner, IAsyncEnumerable<Hi
     public bool IsClosed { get; private set; }
 
     /// <summary>The monotonic time of the client's last request, in milliseconds.</summary>
-    public long LastRequestMonoMs { get; set; }
+    public long LastRequestMonotonicMs { get; set; }
 
     /// <summary>
     /// Reads the next part. Returns a <see cref="HistoryPart"/>, or a <see cref="QueryRefused"/> on failure. The stream is finished after
@@ -72,14 +72,14 @@ internal sealed class HistoryStreams
     public int Count => _streams.Count;
 
     /// <summary>Opens a stream, or returns null if the concurrency limit has been reached.</summary>
-    public HistoryStream? Open(Address owner, IAsyncEnumerable<HistoryAnswer> parts, long monoMs)
+    public HistoryStream? Open(Address owner, IAsyncEnumerable<HistoryAnswer> parts, long monotonicMs)
     {
         if (_streams.Count >= MaxStreams)
         {
             return null;
         }
 
-        var stream = new HistoryStream(++_lastStreamId, owner, parts) { LastRequestMonoMs = monoMs };
+        var stream = new HistoryStream(++_lastStreamId, owner, parts) { LastRequestMonotonicMs = monotonicMs };
         _streams.Add(stream.Id, stream);
         return stream;
     }
@@ -99,7 +99,7 @@ internal sealed class HistoryStreams
 
     public void CloseByOwner(Address owner) => CloseAll(s => s.Owner.Equals(owner));
 
-    public void CloseIdle(long monoMs) => CloseAll(s => !s.IsReading && monoMs - s.LastRequestMonoMs > IdleTimeoutMs);
+    public void CloseIdle(long monotonicMs) => CloseAll(s => !s.IsReading && monotonicMs - s.LastRequestMonotonicMs > IdleTimeoutMs);
 
     public void CloseAll() => CloseAll(_ => true);
 

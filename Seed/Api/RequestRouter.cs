@@ -104,14 +104,14 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         });
         Receive<Sweep>(_ =>
         {
-            _viewers.RemoveIdle(MonoMs);
+            _viewers.RemoveIdle(MonotonicMs);
             PublishViewerCount();
         });
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private long MonoMs => ClockReading.From(_dependencies.Clock).MonoMs;
+    private long MonotonicMs => ClockReading.From(_dependencies.Clock).MonotonicMs;
 
     protected override void PreStart()
     {
@@ -158,7 +158,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     private void HandleHello(DashboardHello hello)
     {
-        _viewers.Register(Sender.Path.Address, hello.Who, MonoMs);
+        _viewers.Register(Sender.Path.Address, hello.Who, MonotonicMs);
         PublishViewerCount();
         var welcome = new DashboardWelcome
         {
@@ -189,7 +189,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         }
     }
 
-    private void RecordViewerActivity() => _viewers.RecordActivity(Sender.Path.Address, MonoMs);
+    private void RecordViewerActivity() => _viewers.RecordActivity(Sender.Path.Address, MonotonicMs);
 
     private void PublishViewerCount() => _dependencies.Fleet.Tell(new ViewersCounted(_viewers.Count));
 

@@ -20,8 +20,9 @@ internal sealed class CheckTrials
 
     public void Start(Check check, IReadOnlyList<ProbeLocation> locations, Action<CheckTried> onCompleted, ClockReading now)
     {
-        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastTrialId}", Once = true }; // Check names cannot contain '?', so this name is unique.
-        _trials.Add(task.Check, new Trial(task, locations, onCompleted, now.MonoMs + task.TimeoutMs + RoundTripAllowanceMs));
+        // Check names cannot contain '?', so this name is unique.
+        var task = new CheckTask(check.Task) { Check = $"{check.Name}?{++_lastTrialId}", Once = true };
+        _trials.Add(task.Check, new Trial(task, locations, onCompleted, now.MonotonicMs + task.TimeoutMs + RoundTripAllowanceMs));
     }
 
     public void RecordResults(ChecksSeen report)
@@ -41,7 +42,8 @@ internal sealed class CheckTrials
     /// </summary>
     public bool CompleteDueTrials(ClockReading now)
     {
-        var completed = _trials.Values.Where(t => now.MonoMs >= t.DeadlineMonoMs || t.Locations.All(p => t.Results.ContainsKey(p.NodeId)))
+        var completed = _trials.Values.Where(
+            t => now.MonotonicMs >= t.DeadlineMonotonicMs || t.Locations.All(p => t.Results.ContainsKey(p.NodeId)))
             .ToList();
         foreach (var trial in completed)
         {
@@ -65,7 +67,8 @@ internal sealed class CheckTrials
         return completed.Count > 0;
     }
 
-    private sealed record Trial(CheckTask Task, IReadOnlyList<ProbeLocation> Locations, Action<CheckTried> OnCompleted, long DeadlineMonoMs)
+    private sealed record Trial(
+        CheckTask Task, IReadOnlyList<ProbeLocation> Locations, Action<CheckTried> OnCompleted, long DeadlineMonotonicMs)
     {
         public Dictionary<string, CheckResult> Results { get; } = new(StringComparer.Ordinal);
     }

@@ -277,7 +277,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
     private bool TryUpdateMesh(ClockReading now)
     {
-        if (mesh is null || !_needsMeshUpdate || now.MonoMs < _nextMeshUpdateMs)
+        if (mesh is null || !_needsMeshUpdate || now.MonotonicMs < _nextMeshUpdateMs)
         {
             return false;
         }
@@ -285,7 +285,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         var available = GetAvailableLocations();
         mesh.UpdateAssignments(available, now);
         _needsMeshUpdate = false;
-        _nextMeshUpdateMs = now.MonoMs + (available.Count / MeshAgentsPerSecond * 1000L);
+        _nextMeshUpdateMs = now.MonotonicMs + (available.Count / MeshAgentsPerSecond * 1000L);
         return true;
     }
 

@@ -150,7 +150,7 @@ internal static class MaintenanceCommand
         var fleet = new FleetState();
         await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
         var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
-        return fleet.Rows.Select(n => (n.Name, UntilMs: n.Standing.MaintenanceUntilMs))
+        return fleet.Rows.Select(n => (n.Name, UntilMs: n.Status.MaintenanceUntilMs))
             .Concat(checks.Services.Select(s => (s.Name, UntilMs: s.Standing.MaintenanceUntilMs)))
             .Where(subject => subject.UntilMs > nowMs)
             .ToLookup(subject => subject.UntilMs, subject => subject.Name);

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Cli;
 /// <summary>Implements <c>Seed output</c>, which lists and tests outputs. The commands do not require a running seed.</summary>
 internal static class OutputCommand
 {
-    private static readonly TimeSpan s_testTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(30);
 
     public static void AddTo(ProgramCommand root)
     {
@@ -44,7 +44,7 @@ internal static class OutputCommand
         var time = run.Context.Time;
         var redactor = new SecretRedactor(run.Context.Environment.GetValueOrDefault);
         var startTimestamp = time.GetTimestamp();
-        using var timeoutSource = new CancellationTokenSource(s_testTimeout, time);
+        using var timeoutSource = new CancellationTokenSource(TestTimeout, time);
         try
         {
             await output.Destination.TestAsync(redactor, timeoutSource.Token).ConfigureAwait(false);
@@ -52,7 +52,7 @@ internal static class OutputCommand
         catch (Exception e)
         {
             var error = timeoutSource.IsCancellationRequested
-                ? $"timed out after {s_testTimeout.TotalSeconds:0}s"
+                ? $"timed out after {TestTimeout.TotalSeconds:0}s"
                 : OutputException.GetMessage(e);
 
             // Omit the inner exception, because it may contain a secret and would be printed at the debug log level.

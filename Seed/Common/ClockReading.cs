@@ -5,11 +5,11 @@ namespace ClusterMonitor.Seed.Common;
 /// cause false failures. The availability history uses the wall clock.
 /// </summary>
 /// <param name="WallMs">The wall-clock time in Unix milliseconds.</param>
-/// <param name="MonoMs">The monotonic time in milliseconds.</param>
-internal readonly record struct ClockReading(long WallMs, long MonoMs)
+/// <param name="MonotonicMs">The monotonic time in milliseconds.</param>
+internal readonly record struct ClockReading(long WallMs, long MonotonicMs)
 {
     public static ClockReading From(TimeProvider clock) =>
         new(clock.GetUtcNow().ToUnixTimeMilliseconds(), clock.GetTimestamp() / (clock.TimestampFrequency / 1000));
 
-    public long ToWallMs(long monoMs) => WallMs - (MonoMs - monoMs);
+    public long ToWallMs(long monotonicMs) => WallMs - (MonotonicMs - monotonicMs);
 }

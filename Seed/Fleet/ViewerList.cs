@@ -14,7 +14,7 @@ internal sealed class ViewerList
 
     private readonly Dictionary<Address, Viewer> _viewers = [];
 
-    private sealed record Viewer(string User, long LastActivityMonoMs);
+    private sealed record Viewer(string User, long LastActivityMonotonicMs);
 
     public int Count => _viewers.Count;
 
@@ -22,30 +22,30 @@ internal sealed class ViewerList
     public IReadOnlyList<string> RemoteUsers =>
         [.. _viewers.Where(v => v.Key.Host is not null).Select(v => v.Value.User).Order(StringComparer.Ordinal)];
 
-    public void Register(Address address, string user, long monoMs)
+    public void Register(Address address, string user, long monotonicMs)
     {
         if (_viewers.Count < MaxViewers || _viewers.ContainsKey(address))
         {
             var sanitizedUser = new string([.. user.Where(c => !char.IsControl(c)).Take(128)]);
-            _viewers[address] = new Viewer(sanitizedUser.Length > 0 ? sanitizedUser : address.ToString(), monoMs);
+            _viewers[address] = new Viewer(sanitizedUser.Length > 0 ? sanitizedUser : address.ToString(), monotonicMs);
         }
     }
 
-    public void RecordActivity(Address address, long monoMs)
+    public void RecordActivity(Address address, long monotonicMs)
     {
         if (_viewers.TryGetValue(address, out var viewer))
         {
-            _viewers[address] = viewer with { LastActivityMonoMs = monoMs };
+            _viewers[address] = viewer with { LastActivityMonotonicMs = monotonicMs };
         }
     }
 
     public void Remove(Address address) => _viewers.Remove(address);
 
-    public void RemoveIdle(long monoMs)
+    public void RemoveIdle(long monotonicMs)
     {
         foreach (var (address, viewer) in _viewers)
         {
-            if (monoMs - viewer.LastActivityMonoMs > IdleTimeoutMs)
+            if (monotonicMs - viewer.LastActivityMonotonicMs > IdleTimeoutMs)
             {
                 _viewers.Remove(address);
             }

@@ -24,9 +24,9 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private const long MaxFailoverMs = 120_000;
 
     private readonly MemberTable _members = new();
-    private readonly Dictionary<(string Id, string Name, string Reason), long> _lastRejectionMonoMs = [];
+    private readonly Dictionary<(string Id, string Name, string Reason), long> _lastRejectionMonotonicMs = [];
     private ClockReading _lastActivity;
-    private long _lastReconnectMonoMs = NodeObservations.Never;
+    private long _lastReconnectMonotonicMs = NodeObservations.Never;
 
     public MembershipState State => state;
 
@@ -80,7 +80,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         if (existing is { Observations.IsAwaitingContact: true })
         {
-            _lastReconnectMonoMs = now.MonoMs;
+            _lastReconnectMonotonicMs = now.MonotonicMs;
         }
 
         var previousHello = existing?.Hello;
@@ -138,14 +138,14 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var effects = BeginUpdate(now);
         if (evidence.AreAgentsDelayed)
         {
-            _lastReconnectMonoMs = now.MonoMs;
+            _lastReconnectMonotonicMs = now.MonotonicMs;
         }
 
         AreAllNodesHealthy = true;
         foreach (var node in state.Nodes.Values)
         {
             // A recent sample proves liveness, so the link does not need to be checked.
-            var hasRecentSample = now.MonoMs - node.Observations.LastSampleMonoMs <= stateMachine.Timing.SuspectAfterMs / 2;
+            var hasRecentSample = now.MonotonicMs - node.Observations.LastSampleMonotonicMs <= stateMachine.Timing.SuspectAfterMs / 2;
             if (hasRecentSample && node.Observations is { State: AvailabilityState.AvailabilityUp, IsSameProcess: true })
             {
                 continue;
@@ -158,7 +158,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                 or AvailabilityState.AvailabilityUnknown
                 }
                 && AvailabilityTiming.AreAgentsReconnecting(
-                    now.MonoMs - node.Observations.MonitoredSinceMonoMs, now.MonoMs - _lastReconnectMonoMs))
+                    now.MonotonicMs - node.Observations.MonitoredSinceMonotonicMs, now.MonotonicMs - _lastReconnectMonotonicMs))
             {
                 continue;
             }
@@ -167,7 +167,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                 && node.Address is { } address
                 && evidence.GetIdleMs(address) is { } idleMs)
             {
-                ApplyInput(node, new NodeInput.FrameReceived(now.MonoMs - idleMs), now, effects);
+                ApplyInput(node, new NodeInput.FrameReceived(now.MonotonicMs - idleMs), now, effects);
             }
             else
             {
@@ -229,12 +229,12 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     }
 
     /// <summary>Returns true if this seed has had recent direct contact with the node's agent.</summary>
-    public bool IsAlive(NodeRecord node, ClockReading now) => node.Observations.IsAlive(now.MonoMs, stateMachine.Timing);
+    public bool IsAlive(NodeRecord node, ClockReading now) => node.Observations.IsAlive(now.MonotonicMs, stateMachine.Timing);
 
     /// <summary>Returns the current liveness evidence for a node, including its cluster member status.</summary>
     public Evidence GetEvidence(NodeRecord node, ClockReading now)
     {
-        var evidence = stateMachine.GetEvidence(node.Observations, now.MonoMs);
+        var evidence = stateMachine.GetEvidence(node.Observations, now.MonotonicMs);
         evidence.MemberStatus = _members.GetStatus(node.Address);
         return evidence;
     }
@@ -256,7 +256,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private MembershipEffects BeginUpdate(ClockReading now)
     {
         var effects = new MembershipEffects();
-        var elapsedMs = now.MonoMs - _lastActivity.MonoMs;
+        var elapsedMs = now.MonotonicMs - _lastActivity.MonotonicMs;
         if (elapsedMs > StallThresholdMs)
         {
             NodeInput input = elapsedMs > SeedOutageThresholdMs
@@ -307,7 +307,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     private void RemoveMemberIfDead(Address address, NodeObservations? node, ClockReading now, MembershipEffects effects)
     {
-        if (_members.ShouldRequestRemoval(address, node, now.MonoMs, stateMachine.Timing))
+        if (_members.ShouldRequestRemoval(address, node, now.MonotonicMs, stateMachine.Timing))
         {
             effects.AddMemberToDown(address);
         }
@@ -351,18 +351,18 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     private void RecordRejection((string Id, string Name, string Text) key, string requester, ClockReading now, MembershipEffects effects)
     {
-        if (now.MonoMs - _lastRejectionMonoMs.GetValueOrDefault(key, NodeObservations.Never) < RejectionLogIntervalMs)
+        if (now.MonotonicMs - _lastRejectionMonotonicMs.GetValueOrDefault(key, NodeObservations.Never) < RejectionLogIntervalMs)
         {
             return;
         }
 
         // Any peer with a certificate can trigger a rejection, so bound the size of this cache.
-        if (_lastRejectionMonoMs.Count >= MembershipState.MaxRejections)
+        if (_lastRejectionMonotonicMs.Count >= MembershipState.MaxRejections)
         {
-            _lastRejectionMonoMs.Clear();
+            _lastRejectionMonotonicMs.Clear();
         }
 
-        _lastRejectionMonoMs[key] = now.MonoMs;
+        _lastRejectionMonotonicMs[key] = now.MonotonicMs;
         RaiseEvent(
             new ClaimRefused { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = requester, Reason = key.Text },
             effects);

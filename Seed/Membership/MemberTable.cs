@@ -11,12 +11,15 @@ internal sealed class MemberTable
     private readonly Dictionary<string, Address> _addressByNodeId = new(StringComparer.Ordinal);
 
     /// <param name="IsSeed">Whether the member is a seed. Seeds never remove each other.</param>
-    /// <param name="UnreachableSinceMonoMs">
+    /// <param name="UnreachableSinceMonotonicMs">
     /// The monotonic time at which the failure detector reported the member unreachable, or null if the member is reachable.
     /// </param>
-    /// <param name="RemovalRequestedMonoMs">The monotonic time of the last removal request.</param>
+    /// <param name="RemovalRequestedMonotonicMs">The monotonic time of the last removal request.</param>
     private sealed record Member(
-        MemberStatus Status, bool IsSeed, long? UnreachableSinceMonoMs = null, long RemovalRequestedMonoMs = NodeObservations.Never);
+        MemberStatus Status,
+        bool IsSeed,
+        long? UnreachableSinceMonotonicMs = null,
+        long RemovalRequestedMonotonicMs = NodeObservations.Never);
 
     /// <summary>Returns the ID of the node bound to the address, or null if there is none.</summary>
     public string? GetNodeId(Address address) => _nodeIdByAddress.GetValueOrDefault(address);
@@ -44,13 +47,13 @@ internal sealed class MemberTable
     }
 
     /// <summary>
-    /// Marks a member as unreachable since <paramref name="unreachableSinceMonoMs"/>, or as reachable if the value is null.
+    /// Marks a member as unreachable since <paramref name="unreachableSinceMonotonicMs"/>, or as reachable if the value is null.
     /// </summary>
-    public void SetReachability(Address address, long? unreachableSinceMonoMs)
+    public void SetReachability(Address address, long? unreachableSinceMonotonicMs)
     {
         if (_members.TryGetValue(address, out var member))
         {
-            _members[address] = member with { UnreachableSinceMonoMs = unreachableSinceMonoMs };
+            _members[address] = member with { UnreachableSinceMonotonicMs = unreachableSinceMonotonicMs };
         }
     }
 
@@ -74,27 +77,27 @@ internal sealed class MemberTable
     /// Determines whether the member should be removed from the cluster. Repeated requests for the same member are rate limited.
     /// </summary>
     /// <param name="node">The node bound to the address, or null if there is none.</param>
-    public bool ShouldRequestRemoval(Address address, NodeObservations? node, long monoMs, AvailabilityTiming timing)
+    public bool ShouldRequestRemoval(Address address, NodeObservations? node, long monotonicMs, AvailabilityTiming timing)
     {
         // A downed member remains in the cluster until gossip converges, which can take minutes.
         if (!_members.TryGetValue(address, out var member) || member.IsSeed || member.Status == MemberStatus.Down
-            || monoMs - member.RemovalRequestedMonoMs < timing.DownRetryIntervalMs)
+            || monotonicMs - member.RemovalRequestedMonotonicMs < timing.DownRetryIntervalMs)
         {
             return false;
         }
 
         var isDead = node?.EvaluatedState switch
         {
-            AvailabilityState.AvailabilityDown => !node.IsReconnecting(monoMs, timing),
+            AvailabilityState.AvailabilityDown => !node.IsReconnecting(monotonicMs, timing),
 
             // The agent closed its link after a graceful shutdown, so there is no need to wait for the failure detector.
-            AvailabilityState.AvailabilityLeft when node.DisconnectedMonoMs != NodeObservations.Never =>
-                monoMs - node.EvaluatedSinceMonoMs >= timing.ReconnectTimeoutMs,
-            _ => monoMs - member.UnreachableSinceMonoMs >= timing.DownAfterMs && node?.IsAlive(monoMs, timing) != true,
+            AvailabilityState.AvailabilityLeft when node.DisconnectedMonotonicMs != NodeObservations.Never =>
+                monotonicMs - node.EvaluatedSinceMonotonicMs >= timing.ReconnectTimeoutMs,
+            _ => monotonicMs - member.UnreachableSinceMonotonicMs >= timing.DownAfterMs && node?.IsAlive(monotonicMs, timing) != true,
         };
         if (isDead)
         {
-            _members[address] = member with { RemovalRequestedMonoMs = monoMs };
+            _members[address] = member with { RemovalRequestedMonotonicMs = monotonicMs };
         }
 
         return isDead;
@@ -102,5 +105,6 @@ internal sealed class MemberTable
 
     /// <summary>Returns the addresses of unreachable members whose agent never completed the handshake.</summary>
     public IReadOnlyList<Address> GetUnboundUnreachableMembers() =>
-        [.. _members.Where(m => m.Value.UnreachableSinceMonoMs is not null && !_nodeIdByAddress.ContainsKey(m.Key)).Select(m => m.Key)];
+        [.. _members.Where(m => m.Value.UnreachableSinceMonotonicMs is not null && !_nodeIdByAddress.ContainsKey(m.Key))
+            .Select(m => m.Key)];
 }

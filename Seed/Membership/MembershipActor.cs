@@ -148,7 +148,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         Receive<ReadyQuery>(HandleReadyQuery);
         Receive<PeerRefused>(r => ApplyEffects(_tracker.HandlePeerRefused(r, Now)));
         Receive<MemberStatusChanged>(n => _tracker.Members.SetStatus(n.Address, n.Status, n.IsSeed));
-        Receive<ReachabilityChanged>(n => _tracker.Members.SetReachability(n.Address, n.IsReachable ? null : Now.MonoMs));
+        Receive<ReachabilityChanged>(n => _tracker.Members.SetReachability(n.Address, n.IsReachable ? null : Now.MonotonicMs));
         Receive<LinkStateChanged>(OnLinkStateChanged);
         Receive<TimerKey>(timerKey =>
         {

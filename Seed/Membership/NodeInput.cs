@@ -13,8 +13,8 @@ internal abstract record NodeInput
     /// <summary>Indicates that this seed received a live sample from the agent.</summary>
     internal sealed record Sample(ulong Incarnation) : NodeInput;
 
-    /// <summary>Indicates that the last frame on the node's link arrived at <paramref name="AtMonoMs"/>.</summary>
-    internal sealed record FrameReceived(long AtMonoMs) : NodeInput;
+    /// <summary>Indicates that the last frame on the node's link arrived at <paramref name="AtMonotonicMs"/>.</summary>
+    internal sealed record FrameReceived(long AtMonotonicMs) : NodeInput;
 
     internal sealed record LinkOpened : NodeInput;
 

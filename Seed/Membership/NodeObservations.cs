@@ -27,10 +27,10 @@ internal sealed record NodeObservations
     public string EvaluatedReason { get; init; } = "";
 
     /// <summary>The monotonic time at which the node entered <see cref="EvaluatedState"/>.</summary>
-    public long EvaluatedSinceMonoMs { get; init; } = Never;
+    public long EvaluatedSinceMonotonicMs { get; init; } = Never;
 
     /// <summary>The monotonic time at which the node last became suspect.</summary>
-    public long SuspectSinceMonoMs { get; init; } = Never;
+    public long SuspectSinceMonotonicMs { get; init; } = Never;
 
     /// <summary>Whether the agent shut down gracefully and has not reconnected since.</summary>
     public bool HasLeft { get; init; }
@@ -47,13 +47,13 @@ internal sealed record NodeObservations
     /// <summary>
     /// The monotonic time at which the link closed or the node timed out. Reset to <see cref="Never"/> when contact is re-established.
     /// </summary>
-    public long DisconnectedMonoMs { get; init; } = Never;
+    public long DisconnectedMonotonicMs { get; init; } = Never;
 
     /// <summary>The reason the link closed.</summary>
     public string LinkDetail { get; init; } = "";
 
     /// <summary>The monotonic time of the last contact of any kind.</summary>
-    public long LastContactMonoMs { get; init; } = Never;
+    public long LastContactMonotonicMs { get; init; } = Never;
 
     /// <summary>
     /// The Unix time in milliseconds of the last contact, or 0 if there was none. Stored separately because the wall clock and the
@@ -62,7 +62,7 @@ internal sealed record NodeObservations
     public long LastContactMs { get; init; }
 
     /// <summary>The monotonic time of the last live sample.</summary>
-    public long LastSampleMonoMs { get; init; } = Never;
+    public long LastSampleMonotonicMs { get; init; } = Never;
 
     /// <summary>The Unix time in milliseconds of the last live sample, or 0 if there was none.</summary>
     public long LastSampleMs { get; init; }
@@ -80,13 +80,13 @@ internal sealed record NodeObservations
     /// The monotonic time of a handshake that followed a node or seed outage. The previous state is retained until the first sample
     /// arrives, which resets this value.
     /// </summary>
-    public long ReconnectedMonoMs { get; init; } = Never;
+    public long ReconnectedMonotonicMs { get; init; } = Never;
 
     /// <summary>Whether the node was known before a seed outage or failover and has not made contact since.</summary>
     public bool IsAwaitingContact { get; init; }
 
     /// <summary>The monotonic time since which the node has been monitored without interruption.</summary>
-    public long MonitoredSinceMonoMs { get; init; } = Never;
+    public long MonitoredSinceMonotonicMs { get; init; } = Never;
 
     /// <summary>The start of the maintenance window, as Unix time in milliseconds.</summary>
     public long MaintenanceFromMs { get; init; }
@@ -99,23 +99,24 @@ internal sealed record NodeObservations
     public bool IsInMaintenance(long wallMs) => wallMs >= MaintenanceFromMs && wallMs < MaintenanceToMs;
 
     /// <summary>The monotonic time from which timeouts are measured: the later of the last contact and the start of monitoring.</summary>
-    public long InactiveSinceMonoMs => Math.Max(LastContactMonoMs, MonitoredSinceMonoMs);
+    public long InactiveSinceMonotonicMs => Math.Max(LastContactMonotonicMs, MonitoredSinceMonotonicMs);
 
     /// <summary>
     /// Whether traffic from the node's address is known to come from the process that completed the handshake. This holds as long as
     /// contact is uninterrupted. After a disconnect or a seed outage, only a handshake or a sample identifies the process.
     /// </summary>
-    public bool IsSameProcess => !IsAwaitingContact && LastContactMonoMs != Never && DisconnectedMonoMs == Never;
+    public bool IsSameProcess => !IsAwaitingContact && LastContactMonotonicMs != Never && DisconnectedMonotonicMs == Never;
 
     /// <summary>
     /// Returns true if the agent has reconnected but has not sent its first sample yet. A known node keeps its previous state during this
     /// period; only new nodes are shown as joining.
     /// </summary>
-    public bool IsReconnecting(long monoMs, AvailabilityTiming timing) =>
-        ReconnectedMonoMs != Never && (EvaluatedState == AvailabilityState.AvailabilityUnknown
-            ? monoMs - MonitoredSinceMonoMs < timing.ReturnGraceMs
-            : monoMs - ReconnectedMonoMs <= timing.SuspectAfterMs);
+    public bool IsReconnecting(long monotonicMs, AvailabilityTiming timing) =>
+        ReconnectedMonotonicMs != Never && (EvaluatedState == AvailabilityState.AvailabilityUnknown
+            ? monotonicMs - MonitoredSinceMonotonicMs < timing.ReturnGraceMs
+            : monotonicMs - ReconnectedMonotonicMs <= timing.SuspectAfterMs);
 
     /// <summary>Returns true if this seed has had recent direct contact with the agent.</summary>
-    public bool IsAlive(long monoMs, AvailabilityTiming timing) => IsSameProcess && monoMs - InactiveSinceMonoMs <= timing.SuspectAfterMs;
+    public bool IsAlive(long monotonicMs, AvailabilityTiming timing) =>
+        IsSameProcess && monotonicMs - InactiveSinceMonotonicMs <= timing.SuspectAfterMs;
 }

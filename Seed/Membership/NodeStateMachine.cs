@@ -42,15 +42,17 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         {
             updated = updated with
             {
-                EvaluatedSinceMonoMs = now.MonoMs,
-                SuspectSinceMonoMs = evaluatedState == AvailabilityState.AvailabilitySuspect ? now.MonoMs : updated.SuspectSinceMonoMs,
+                EvaluatedSinceMonotonicMs = now.MonotonicMs,
+                SuspectSinceMonotonicMs = evaluatedState == AvailabilityState.AvailabilitySuspect
+                    ? now.MonotonicMs
+                    : updated.SuspectSinceMonotonicMs,
                 EvaluatedState = evaluatedState,
                 EvaluatedReason = reason,
             };
             if (evaluatedState == AvailabilityState.AvailabilityDown && updated.IsSameProcess)
             {
                 // After a timeout, traffic from the same address may come from a different process.
-                updated = updated with { DisconnectedMonoMs = now.MonoMs, Link = LinkState.LinkSilent };
+                updated = updated with { DisconnectedMonotonicMs = now.MonotonicMs, Link = LinkState.LinkSilent };
             }
         }
 
@@ -67,28 +69,28 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             : TransitionTo(updated, displayState, displayReason, now, now.WallMs);
     }
 
-    public Evidence GetEvidence(NodeObservations observations, long monoMs) => new()
+    public Evidence GetEvidence(NodeObservations observations, long monotonicMs) => new()
     {
-        Observer = observations.ObservingSeed is { } peerSeed && !observations.IsAlive(monoMs, timing) ? peerSeed : seedName,
+        Observer = observations.ObservingSeed is { } peerSeed && !observations.IsAlive(monotonicMs, timing) ? peerSeed : seedName,
         LastHeartbeatMs = observations.LastContactMs,
         LastSampleMs = observations.LastSampleMs,
-        Link = GetLinkState(observations, monoMs),
-        Detail = observations.DisconnectedMonoMs != NodeObservations.Never ? observations.LinkDetail : "",
+        Link = GetLinkState(observations, monotonicMs),
+        Detail = observations.DisconnectedMonotonicMs != NodeObservations.Never ? observations.LinkDetail : "",
     };
 
-    private LinkState GetLinkState(NodeObservations observations, long monoMs)
+    private LinkState GetLinkState(NodeObservations observations, long monotonicMs)
     {
-        if (observations.DisconnectedMonoMs != NodeObservations.Never)
+        if (observations.DisconnectedMonotonicMs != NodeObservations.Never)
         {
             return observations.Link;
         }
 
-        if (observations.LastContactMonoMs == NodeObservations.Never || observations.IsAwaitingContact)
+        if (observations.LastContactMonotonicMs == NodeObservations.Never || observations.IsAwaitingContact)
         {
             return LinkState.LinkUnknown;
         }
 
-        return monoMs - observations.InactiveSinceMonoMs > timing.SuspectAfterMs ? LinkState.LinkSilent : LinkState.LinkAlive;
+        return monotonicMs - observations.InactiveSinceMonotonicMs > timing.SuspectAfterMs ? LinkState.LinkSilent : LinkState.LinkAlive;
     }
 
     private static NodeObservations ClearObsoleteFlags(NodeObservations current) => current.EvaluatedState switch
@@ -112,7 +114,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             From = observations.State,
             To = to,
             Reason = reason,
-            Evidence = GetEvidence(observations, now.MonoMs),
+            Evidence = GetEvidence(observations, now.MonotonicMs),
         };
         return new NodeTransition(observations with { State = to, SinceMs = transitionMs, Reason = reason }, change);
     }
@@ -134,7 +136,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         {
             EvaluatedState = AvailabilityState.AvailabilityUnknown,
             EvaluatedReason = reason,
-            EvaluatedSinceMonoMs = now.MonoMs,
+            EvaluatedSinceMonotonicMs = now.MonotonicMs,
         };
         var isInMaintenance = observations.State == AvailabilityState.AvailabilityExpectedOff && observations.IsInMaintenance(now.WallMs);
         return isInMaintenance || observations.State is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUnspecified
@@ -145,14 +147,14 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     /// <summary>Retains the current state after a failover until the node makes contact or the grace period expires.</summary>
     private static NodeObservations ApplyFailover(NodeObservations observations, ClockReading now)
     {
-        var sinceMonoMs = now.MonoMs - Math.Max(0, now.WallMs - observations.SinceMs);
+        var sinceMonotonicMs = now.MonotonicMs - Math.Max(0, now.WallMs - observations.SinceMs);
         return ResetContact(observations, now) with
         {
             EvaluatedState = observations.EvaluatedState == AvailabilityState.AvailabilityExpectedOff
                 ? AvailabilityState.AvailabilityUnknown
                 : observations.EvaluatedState,
-            EvaluatedSinceMonoMs = sinceMonoMs,
-            SuspectSinceMonoMs = sinceMonoMs,
+            EvaluatedSinceMonotonicMs = sinceMonotonicMs,
+            SuspectSinceMonotonicMs = sinceMonotonicMs,
             IsConfirmed = observations.EvaluatedState == AvailabilityState.AvailabilityUp,
         };
     }
@@ -161,25 +163,26 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     private static NodeObservations ResetContact(NodeObservations current, ClockReading now) => current with
     {
         IsAwaitingContact = current.EvaluatedState != AvailabilityState.AvailabilityLeft,
-        MonitoredSinceMonoMs = now.MonoMs,
-        LastContactMonoMs = NodeObservations.Never,
-        LastSampleMonoMs = NodeObservations.Never,
+        MonitoredSinceMonotonicMs = now.MonotonicMs,
+        LastContactMonotonicMs = NodeObservations.Never,
+        LastSampleMonotonicMs = NodeObservations.Never,
         Link = LinkState.LinkUnknown,
-        DisconnectedMonoMs = NodeObservations.Never,
+        DisconnectedMonotonicMs = NodeObservations.Never,
         IsConfirmed = false,
-        ReconnectedMonoMs = NodeObservations.Never,
+        ReconnectedMonotonicMs = NodeObservations.Never,
         HasRestarted = false,
     };
 
     private NodeObservations UpdateObservations(NodeObservations current, NodeInput input, ClockReading now) => input switch
     {
         NodeInput.Sample s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
-        NodeInput.FrameReceived s when s.AtMonoMs > current.LastContactMonoMs && current.IsSameProcess =>
-            RecordContact(current, s.AtMonoMs, now),
+        NodeInput.FrameReceived s when s.AtMonotonicMs > current.LastContactMonotonicMs && current.IsSameProcess =>
+            RecordContact(current, s.AtMonotonicMs, now),
         NodeInput.Hello h => ApplyHello(current, h.Incarnation, now, timing),
         NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
-        NodeInput.LinkClosed c => current with { DisconnectedMonoMs = now.MonoMs, LinkDetail = c.Detail, Link = LinkState.LinkBroken },
-        NodeInput.Goodbye => current with { HasLeft = true, ReconnectedMonoMs = NodeObservations.Never },
+        NodeInput.LinkClosed c =>
+            current with { DisconnectedMonotonicMs = now.MonotonicMs, LinkDetail = c.Detail, Link = LinkState.LinkBroken },
+        NodeInput.Goodbye => current with { HasLeft = true, ReconnectedMonotonicMs = NodeObservations.Never },
         NodeInput.Maintenance m => current with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceReason = m.Reason },
         NodeInput.MonitoringResumed r => ApplyPause(current, r.PauseDurationMs, now),
         NodeInput.PeerObservation e => ApplyPeerObservation(current, e, now),
@@ -194,10 +197,10 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             or AvailabilityState.AvailabilityDown
             ? current with
             {
-                MonitoredSinceMonoMs = current.InactiveSinceMonoMs + pauseDurationMs,
-                EvaluatedSinceMonoMs = current.EvaluatedSinceMonoMs + pauseDurationMs,
+                MonitoredSinceMonotonicMs = current.InactiveSinceMonotonicMs + pauseDurationMs,
+                EvaluatedSinceMonotonicMs = current.EvaluatedSinceMonotonicMs + pauseDurationMs,
             }
-            : current with { MonitoredSinceMonoMs = now.MonoMs };
+            : current with { MonitoredSinceMonotonicMs = now.MonotonicMs };
 
     /// <summary>
     /// Applies evidence from a peer seed. Peer evidence counts as contact, so timeouts start when the peer stops receiving samples.
@@ -205,37 +208,40 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     private NodeObservations ApplyPeerObservation(NodeObservations current, NodeInput.PeerObservation e, ClockReading now) => current with
     {
         ObservingSeed = e.SeedName,
-        MonitoredSinceMonoMs = e.SeedName is null && current.ObservingSeed is not null ? now.MonoMs : current.MonitoredSinceMonoMs,
+        MonitoredSinceMonotonicMs = e.SeedName is null && current.ObservingSeed is not null
+            ? now.MonotonicMs
+            : current.MonitoredSinceMonotonicMs,
         Incarnation = current.Incarnation == 0 ? e.Incarnation : current.Incarnation,
         IsAwaitingContact = current.IsAwaitingContact && e.SeedName is null && !e.HasLeft,
         HasLeft = e.SeedName is null && current.HasLeft,
-        HasLeftPeerSeed = e.SeedName is null && (current.HasLeftPeerSeed || (e.HasLeft && !current.IsAlive(now.MonoMs, timing))),
+        HasLeftPeerSeed = e.SeedName is null && (current.HasLeftPeerSeed || (e.HasLeft && !current.IsAlive(now.MonotonicMs, timing))),
     };
 
-    private static NodeObservations RecordContact(NodeObservations current, long monoMs, ClockReading now) => current with
+    private static NodeObservations RecordContact(NodeObservations current, long monotonicMs, ClockReading now) => current with
     {
         HasLeftPeerSeed = false,
-        LastContactMonoMs = monoMs,
-        LastContactMs = now.ToWallMs(monoMs),
+        LastContactMonotonicMs = monotonicMs,
+        LastContactMs = now.ToWallMs(monotonicMs),
         IsAwaitingContact = false,
         Link = LinkState.LinkAlive,
-        DisconnectedMonoMs = NodeObservations.Never,
+        DisconnectedMonotonicMs = NodeObservations.Never,
         LinkDetail = "",
     };
 
     private static NodeObservations ApplySample(NodeObservations current, ClockReading now)
     {
-        if (current.DisconnectedMonoMs != NodeObservations.Never && now.MonoMs - current.DisconnectedMonoMs < StaleSampleWindowMs)
+        if (current.DisconnectedMonotonicMs != NodeObservations.Never
+            && now.MonotonicMs - current.DisconnectedMonotonicMs < StaleSampleWindowMs)
         {
             return current with { LastSampleMs = now.WallMs };
         }
 
-        return RecordContact(current, now.MonoMs, now) with
+        return RecordContact(current, now.MonotonicMs, now) with
         {
-            LastSampleMonoMs = now.MonoMs,
+            LastSampleMonotonicMs = now.MonotonicMs,
             LastSampleMs = now.WallMs,
             IsConfirmed = true,
-            ReconnectedMonoMs = NodeObservations.Never,
+            ReconnectedMonotonicMs = NodeObservations.Never,
         };
     }
 
@@ -246,13 +252,13 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             or AvailabilityState.AvailabilityUnknown;
         var wasUnavailable = isRejoining
             || current.EvaluatedState is AvailabilityState.AvailabilitySuspect or AvailabilityState.AvailabilityUnreachable;
-        return RecordContact(current, now.MonoMs, now) with
+        return RecordContact(current, now.MonotonicMs, now) with
         {
             Incarnation = incarnation,
             IsConfirmed = current.IsConfirmed && isSameIncarnation && !isRejoining,
-            ReconnectedMonoMs = !wasUnavailable
+            ReconnectedMonotonicMs = !wasUnavailable
                 ? NodeObservations.Never
-                : current.IsReconnecting(now.MonoMs, timing) ? current.ReconnectedMonoMs : now.MonoMs,
+                : current.IsReconnecting(now.MonotonicMs, timing) ? current.ReconnectedMonotonicMs : now.MonotonicMs,
             HasRestarted = current.HasRestarted || (!isSameIncarnation && current.Incarnation != 0),
             HasLeft = false,
         };

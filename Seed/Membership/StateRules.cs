@@ -15,7 +15,7 @@ internal static class StateRules
             return (AvailabilityLeft, ShutdownReason);
         }
 
-        var isAlive = node.IsAlive(now.MonoMs, timing);
+        var isAlive = node.IsAlive(now.MonotonicMs, timing);
         if (isAlive && node.IsConfirmed)
         {
             return (AvailabilityUp, GetUpReason(node, now));
@@ -33,11 +33,11 @@ internal static class StateRules
 
         if (isAlive)
         {
-            return node.IsReconnecting(now.MonoMs, timing) ? (node.EvaluatedState, node.EvaluatedReason)
+            return node.IsReconnecting(now.MonotonicMs, timing) ? (node.EvaluatedState, node.EvaluatedReason)
                 : (AvailabilityJoining, node.HasRestarted ? "agent restarted" : "agent connected");
         }
 
-        if (node.IsAwaitingContact && now.MonoMs - node.MonitoredSinceMonoMs is var elapsedMs)
+        if (node.IsAwaitingContact && now.MonotonicMs - node.MonitoredSinceMonotonicMs is var elapsedMs)
         {
             return node.EvaluatedState != AvailabilityUnknown
                 ? elapsedMs < AvailabilityTiming.FailoverGraceMs
@@ -49,7 +49,7 @@ internal static class StateRules
         }
 
         // The link can close again after the handshake, because an agent restarts its actor system when its seed restarts.
-        return node.EvaluatedState == AvailabilityUnknown && node.IsReconnecting(now.MonoMs, timing)
+        return node.EvaluatedState == AvailabilityUnknown && node.IsReconnecting(now.MonotonicMs, timing)
             ? (AvailabilityUnknown, node.EvaluatedReason)
             : EvaluateUnavailable(node, now, timing);
     }
@@ -75,14 +75,14 @@ internal static class StateRules
     /// maintenance ends.
     /// </summary>
     private static string GetCurrentReason(NodeObservations node, ClockReading now) =>
-        node.EvaluatedState is AvailabilityUnreachable or AvailabilityDown && node.LastContactMonoMs != NodeObservations.Never
-            ? $"no heartbeat for {Durations.Say(now.MonoMs - node.LastContactMonoMs)}"
+        node.EvaluatedState is AvailabilityUnreachable or AvailabilityDown && node.LastContactMonotonicMs != NodeObservations.Never
+            ? $"no heartbeat for {Durations.Say(now.MonotonicMs - node.LastContactMonotonicMs)}"
             : node.EvaluatedReason;
 
     private static (AvailabilityState State, string Reason) EvaluateUnavailable(
         NodeObservations node, ClockReading now, AvailabilityTiming timing)
     {
-        var inactiveMs = now.MonoMs - node.InactiveSinceMonoMs;
+        var inactiveMs = now.MonotonicMs - node.InactiveSinceMonotonicMs;
         if (node.EvaluatedState == AvailabilityDown)
         {
             return (AvailabilityDown, node.EvaluatedReason);
@@ -90,13 +90,14 @@ internal static class StateRules
 
         if (node.EvaluatedState == AvailabilityUnreachable)
         {
-            return now.MonoMs - node.EvaluatedSinceMonoMs >= timing.DownAfterMs
+            return now.MonotonicMs - node.EvaluatedSinceMonotonicMs >= timing.DownAfterMs
                 ? (AvailabilityDown, $"no heartbeat for {Durations.Say(inactiveMs)}")
                 : (AvailabilityUnreachable, node.EvaluatedReason);
         }
 
         var isUnreachable = inactiveMs >= timing.UnreachableAfterMs
-            || (node.DisconnectedMonoMs != NodeObservations.Never && now.MonoMs - node.DisconnectedMonoMs >= timing.ReconnectTimeoutMs);
+            || (node.DisconnectedMonotonicMs != NodeObservations.Never
+                && now.MonotonicMs - node.DisconnectedMonotonicMs >= timing.ReconnectTimeoutMs);
 
         // A node always passes through the suspect state before it becomes unreachable.
         return isUnreachable && node.EvaluatedState == AvailabilitySuspect
@@ -105,19 +106,20 @@ internal static class StateRules
     }
 
     private static string GetUnreachableReason(NodeObservations node, ClockReading now, long inactiveMs) =>
-        node.DisconnectedMonoMs != NodeObservations.Never
-            ? $"agent connection lost for {Durations.Say(now.MonoMs - node.DisconnectedMonoMs)}: {node.LinkDetail}"
+        node.DisconnectedMonotonicMs != NodeObservations.Never
+            ? $"agent connection lost for {Durations.Say(now.MonotonicMs - node.DisconnectedMonotonicMs)}: {node.LinkDetail}"
             : GetSuspectReason(node, inactiveMs);
 
     private static string GetSuspectReason(NodeObservations node, long inactiveMs) =>
-        node.DisconnectedMonoMs != NodeObservations.Never
+        node.DisconnectedMonotonicMs != NodeObservations.Never
             ? node.LinkDetail
             : $"no heartbeat for {Durations.Say(inactiveMs)}";
 
     private static string GetUpReason(NodeObservations node, ClockReading now) => node.EvaluatedState switch
     {
         _ when node.HasRestarted => "agent restarted",
-        AvailabilitySuspect or AvailabilityUnreachable => $"recovered after {Durations.Say(now.MonoMs - node.SuspectSinceMonoMs)}",
+        AvailabilitySuspect or AvailabilityUnreachable =>
+            $"recovered after {Durations.Say(now.MonotonicMs - node.SuspectSinceMonotonicMs)}",
         AvailabilityDown or AvailabilityUnknown => "reporting resumed",
         _ => "reporting",
     };

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Metrics;
 internal sealed class VitalsReader
 {
     // Readers are cached because similar hosts share a schema.
-    private static readonly ConditionalWeakTable<MetricSchema, VitalsReader> s_readers = [];
+    private static readonly ConditionalWeakTable<MetricSchema, VitalsReader> Readers = [];
 
     private readonly MetricSchema _schema;
 
@@ -26,7 +26,7 @@ internal sealed class VitalsReader
         _allColumns = [.. _sourceColumns.SelectMany(c => c).Distinct().Order()];
     }
 
-    public static VitalsReader ForSchema(MetricSchema schema) => s_readers.GetValue(schema, s => new VitalsReader(s));
+    public static VitalsReader ForSchema(MetricSchema schema) => Readers.GetValue(schema, s => new VitalsReader(s));
 
     /// <summary>Computes the summary of a sample.</summary>
     /// <param name="previous">The preceding sample with the same schema, or null if rates cannot be calculated.</param>

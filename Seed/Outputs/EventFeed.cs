@@ -13,7 +13,7 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
 {
     private const string NodeSubjectPrefix = "node:";
     private const string CheckSubjectPrefix = "service:";
-    private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Recently resolved alerts are read again in case the wall clock was set back.</summary>
     private const long AlertOverlapMs = 60_000;
@@ -89,7 +89,7 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
         }
 
         var query = new EventsQuery { Node = id, FromMs = checkpoint.TimeMs, ToMs = long.MaxValue, Limit = int.MaxValue };
-        if (await historyActor.Ask<object>(query, s_queryTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer response)
+        if (await historyActor.Ask<object>(query, QueryTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer response)
         {
             // Checks and nodes report their changes in different fields of the response.
             var isCheck = response.Services.Count > 0;
@@ -115,7 +115,7 @@ internal sealed class EventFeed(OutputSource source, OutputEventSources eventSou
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var query = new AlertsQuery { FromMs = _alertsFromMs, ToMs = long.MaxValue, Limit = int.MaxValue };
-        if (await eventSources.Alerts.Ask<object>(query, s_queryTimeout, cancellationToken)
+        if (await eventSources.Alerts.Ask<object>(query, QueryTimeout, cancellationToken)
             .ConfigureAwait(false) is not AlertsAnswer response)
         {
             return;

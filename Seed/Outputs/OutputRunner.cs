@@ -53,8 +53,8 @@ internal sealed class OutputRun(OutputRunner runner, SecretRedactor redactor)
 internal sealed class OutputRunner
 {
     private const int MaxErrorLength = 300;
-    private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_droppedSaveInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DroppedSaveInterval = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
     private readonly Output _output;
     private readonly OutputDependencies _dependencies;
@@ -96,7 +96,7 @@ internal sealed class OutputRunner
     }
 
     public Task<object> QueryAsync(object request, CancellationToken cancellationToken) =>
-        _dependencies.QueryRouter.Ask<object>(request, s_queryTimeout, cancellationToken);
+        _dependencies.QueryRouter.Ask<object>(request, QueryTimeout, cancellationToken);
 
     /// <param name="error">The current error, or an empty string if the output is healthy.</param>
     public void UpdateStatus(string error, SecretRedactor redactor)
@@ -152,7 +152,7 @@ internal sealed class OutputRunner
     /// <summary>Periodically saves the dropped sample count so that <c>Seed output list</c> stays current during an outage.</summary>
     private async Task SaveDroppedCountAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(s_droppedSaveInterval, Time);
+        using var timer = new PeriodicTimer(DroppedSaveInterval, Time);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
             if (Samples.DroppedCount != Interlocked.Read(ref _savedDroppedCount))

@@ -42,7 +42,7 @@ internal sealed record OutputSample(NodeIdentity Node, NodeSampled Latest, NodeS
 /// </summary>
 internal sealed class SampleFeed
 {
-    private static readonly TimeSpan s_bufferDuration = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan BufferDuration = TimeSpan.FromMinutes(1);
 
     private readonly OutputSource _source;
     private readonly TimeSpan _interval;
@@ -58,7 +58,7 @@ internal sealed class SampleFeed
         _interval = interval;
         _time = time;
         var options = new BoundedChannelOptions(
-            Math.Max(1, (int)(s_bufferDuration / interval)))
+            Math.Max(1, (int)(BufferDuration / interval)))
         { FullMode = BoundedChannelFullMode.DropOldest };
         _pendingBatches = Channel.CreateBounded<IReadOnlyList<OutputSample>>(options, RecordDropped);
     }

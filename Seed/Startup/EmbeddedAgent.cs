@@ -99,7 +99,8 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
                 .EnsureAgentCertificateAsync(_identity.Name, _identity.NodeId, cancellationToken).ConfigureAwait(false);
             var log = _services.GetRequiredService<ProgramLog>();
             var environment = new AgentEnvironment(
-                _options.Time, new Random(_options.Random.Next()), log) { LocalSeedName = _options.Name };
+                _options.Time, new Random(_options.Random.Next()), log)
+            { LocalSeedName = _options.Name };
             await new AgentHost(_agentOptions, _state, environment).RunAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

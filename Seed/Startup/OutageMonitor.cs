@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Startup;
 /// <summary>Determines when a seed with a shared database reports an outage through the <see cref="OutageNotifier"/>.</summary>
 internal static class OutageMonitor
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Reports a startup failure as an outage if the seed has used the database before. Errors during initial setup do not trigger
@@ -36,7 +36,7 @@ internal static class OutageMonitor
                 await notifier.ReportAsync().ConfigureAwait(false);
             }
 
-            await Task.WhenAny(Task.Delay(s_interval, options.Time, shutdown.ShutdownStarted), system.WhenTerminated).ConfigureAwait(false);
+            await Task.WhenAny(Task.Delay(Interval, options.Time, shutdown.ShutdownStarted), system.WhenTerminated).ConfigureAwait(false);
         }
 
         // The last seed downs itself when it has neither a database connection nor a majority.

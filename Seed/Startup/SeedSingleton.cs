@@ -24,7 +24,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private static readonly TimeSpan ConflictRestartDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>How long requests are held while the journals load. Dashboard requests time out after about the same duration.</summary>
-    private static readonly TimeSpan s_holdTimeout = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan MaxHoldDuration = TimeSpan.FromSeconds(4);
 
     private readonly ClusterLinkEvidence _linkEvidence;
     private readonly MonitoringScope _actors;
@@ -119,7 +119,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(JournalWriteConflict));
-        Timers.StartSingleTimer(nameof(HoldTimeout), new HoldTimeout(), s_holdTimeout);
+        Timers.StartSingleTimer(nameof(HoldTimeout), new HoldTimeout(), MaxHoldDuration);
     }
 
     /// <inheritdoc/>

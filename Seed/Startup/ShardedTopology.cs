@@ -213,7 +213,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             "nodes",
             id => Props.Create(() => new ShardedNode(id, nodeDependencies, history)),
             shardingSettings,
-            HashCodeMessageExtractor.Create(ShardCount, _ => null, message => message), // The extractor only needs to unwrap ShardingEnvelope messages.
+            // The extractor only needs to unwrap ShardingEnvelope messages.
+            HashCodeMessageExtractor.Create(ShardCount, _ => null, message => message),
             new SingletonAwareAllocationStrategy(sharding.DefaultShardAllocationStrategy(shardingSettings), SingletonShardWeight),
             PoisonPill.Instance).ConfigureAwait(false);
     }

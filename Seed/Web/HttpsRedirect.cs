@@ -11,14 +11,14 @@ internal static partial class HttpsRedirect
 {
     private const byte TlsHandshakeRecordType = 22; // Defined in RFC 8446, section 5.1.
     private const int MaxRequestBytes = 4 << 10;
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Responds to a plaintext HTTP request, and passes all other connections to <paramref name="next"/>.</summary>
     public static async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         using (var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed))
         {
-            timeoutSource.CancelAfter(s_timeout);
+            timeoutSource.CancelAfter(Timeout);
             var input = connection.Transport.Input;
             var output = connection.Transport.Output;
             try

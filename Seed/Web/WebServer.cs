@@ -25,7 +25,7 @@ internal sealed class WebServer : IAsyncDisposable
     private const int MaxWebSockets = 500;
 
     /// <summary>The idle time before a WebSocket ping is sent. Also used as the timeout for the pong response.</summary>
-    private static readonly TimeSpan s_keepAliveInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
 
     private const string ContentSecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; frame-ancestors 'none'; base-uri "
@@ -67,7 +67,7 @@ internal sealed class WebServer : IAsyncDisposable
         _app.UseForwardedHeaders(CreateForwardedHeadersOptions(settings));
         _app.UsePathBase(settings.BasePath);
         _app.UseRouting();
-        _app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = s_keepAliveInterval, KeepAliveTimeout = s_keepAliveInterval });
+        _app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = KeepAliveInterval, KeepAliveTimeout = KeepAliveInterval });
         _app.Use(AuthorizeAsync);
         WebAssets.Map(_app);
         _app.MapGet("/signin", ShowSignInPageAsync).WithMetadata(new AllowAnonymousMetadata());

@@ -52,7 +52,8 @@ internal static class DashboardCommand
         }
 
         var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);
-        var certificateFiles = SeedLink.CheckCertificate(run, certificate); // Check the certificate first so that errors are reported before the dashboard is drawn.
+        // Check the certificate first so that errors are reported before the dashboard is drawn.
+        var certificateFiles = SeedLink.CheckCertificate(run, certificate);
         var connectTask = Task.Run(() => SeedLink.OpenWithFailover(run, seed, certificate), CancellationToken.None);
         var options = CreateOptions(run, seed) with { IsOperator = IsOperatorCertificate(certificateFiles) };
         return await Dashboard.RunAsync(connectTask, configure(options), cancellationToken).ConfigureAwait(false);

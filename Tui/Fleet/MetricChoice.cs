@@ -19,7 +19,8 @@ internal sealed record MetricChoice(string Text, string Title, SummaryColumn? Co
         try
         {
             _ = MetricSelectors.Parse(text, []);
-            error = text.AsSpan().ContainsAny('.', '_') // A name that contains a dot or an underscore is treated as a built-in or custom metric.
+            // A name that contains a dot or an underscore is treated as a built-in or custom metric.
+            error = text.AsSpan().ContainsAny('.', '_')
                 ? ""
                 : $"unknown column \"{text}\"; specify a column name or a metric such as system.disk.io{{direction=read}}";
         }

@@ -24,7 +24,8 @@ internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text
     /// <summary>Gets the reason that values are unavailable, or an empty string if there is no error.</summary>
     public string Error { get; private set; } = "";
 
-    public override double GetValue(FleetRow row) => row.HasNumbers && _values.TryGetValue(row.Id, out var value) ? value : double.NaN;
+    public override double GetValue(FleetRow row) =>
+        row.HasCurrentMetrics && _values.TryGetValue(row.Id, out var value) ? value : double.NaN;
 
     public override Column Layout
     {

@@ -32,6 +32,6 @@ internal sealed class MetricNameCache
     /// Creates a request for the metrics of the first reporting node, or returns null if the cache is populated or no node is reporting.
     /// </summary>
     public SeedRequest? CreateRequest(FleetState fleet) =>
-        _attributes.Count > 0 || fleet.Rows.FirstOrDefault(r => r.HasNumbers) is not { } node ? null
+        _attributes.Count > 0 || fleet.Rows.FirstOrDefault(r => r.HasCurrentMetrics) is not { } node ? null
             : new SeedRequest("metrics", new NodeQuery { Node = node.Id }, response => AddRange((response as NodeDetail)?.Metrics ?? []));
 }

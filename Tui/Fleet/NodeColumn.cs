@@ -110,9 +110,9 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
         public override void Draw(TableCell cell, FleetRow row, FleetFreshness freshness)
         {
             // Tolerate small clock skew so that the sparkline still ends at the right edge.
-            var newest = row.Trail.LastSecond;
+            var newest = row.CpuHistory.LastSecond;
             var last = Math.Abs(newest - freshness.LastSecond) <= 3 ? newest : freshness.LastSecond;
-            Sparkline.Draw(cell, row.Trail, last, SecondsPerCell, freshness.IsStale);
+            Sparkline.Draw(cell, row.CpuHistory, last, SecondsPerCell, freshness.IsStale);
         }
     }
 

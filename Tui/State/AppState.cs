@@ -32,12 +32,12 @@ internal sealed class AppState
     private Prompt? _activePrompt;
     private long _lastInputTimestamp;
 
-    public AppState(Clock clock, string seedAddress, Theme theme, ViewSet viewSet, Func<QuitDecision>? askBeforeQuit = null)
+    public AppState(Clock clock, string seedAddress, Theme theme, ViewSet viewSet, Func<QuitDecision>? confirmQuit = null)
     {
         Clock = clock;
         SeedAddress = seedAddress;
         Theme = theme;
-        AskBeforeQuit = askBeforeQuit;
+        AskBeforeQuit = confirmQuit;
         History = new TimeTravelState(clock);
         Nodes = new NodeList
         {
@@ -199,7 +199,7 @@ internal sealed class AppState
         Connection = ConnectionStatus.Live;
         ConnectionError = "";
         Nodes.Refresh(Fleet);
-        if (!History.IsActive && LiveFleet.Find(Node.Id) is { HasNumbers: true } openNode)
+        if (!History.IsActive && LiveFleet.Find(Node.Id) is { HasCurrentMetrics: true } openNode)
         {
             Node.Append(openNode.Vitals);
         }

@@ -25,10 +25,10 @@ internal sealed class RowOrder : IReadOnlyList<FleetRow>
         _rowsByName.AddRange(rows);
         _rowsByName.Sort(static (x, y) =>
             NaturalOrder.Compare(x.Name, y.Name) is not 0 and var order ? order : string.CompareOrdinal(x.Id, y.Id));
-        _nameRankByNumber = new int[_rowsByName.Count == 0 ? 0 : _rowsByName.Max(row => row.Number) + 1];
+        _nameRankByNumber = new int[_rowsByName.Count == 0 ? 0 : _rowsByName.Max(row => row.Index) + 1];
         foreach (var (nameRank, row) in _rowsByName.Index())
         {
-            _nameRankByNumber[row.Number] = nameRank;
+            _nameRankByNumber[row.Index] = nameRank;
         }
 
         Count = 0;
@@ -43,7 +43,7 @@ internal sealed class RowOrder : IReadOnlyList<FleetRow>
     {
         foreach (var row in rows)
         {
-            _changed[_nameRankByNumber[row.Number]] = true;
+            _changed[_nameRankByNumber[row.Index]] = true;
         }
     }
 

@@ -93,7 +93,7 @@ internal static class CommonKeys
         } ?? MetricChoice.FromColumn(SummaryColumn.Cpu);
         var rows = state.View is NodeView && state.Fleet.Find(state.Node.Id) is { } openNode
             ? [openNode]
-            : state.Fleet.Rows.Where(r => r.HasNumbers);
+            : state.Fleet.Rows.Where(r => r.HasCurrentMetrics);
         var values = metric.Column is { } column ? rows.Select(r => r.GetValue(column)).Where(v => !double.IsNaN(v)) : [];
         return new RuleForm(metric, values.DefaultIfEmpty(double.NaN).Max(), metric.Column?.Unit ?? "");
     }

@@ -5,9 +5,9 @@ namespace ClusterMonitor.Simulation.Tests;
 /// </summary>
 public sealed class CheckerTests
 {
-    private static readonly TimeSpan s_eventTime = TimeSpan.FromSeconds(40);
-    private static readonly StateChanged s_up = CreateTransition(AvailabilityUnspecified, AvailabilityUp, 1);
-    private static readonly StateChanged s_down = CreateTransition(AvailabilityUp, AvailabilityDown, 2);
+    private static readonly TimeSpan EventTime = TimeSpan.FromSeconds(40);
+    private static readonly StateChanged Up = CreateTransition(AvailabilityUnspecified, AvailabilityUp, 1);
+    private static readonly StateChanged Down = CreateTransition(AvailabilityUp, AvailabilityDown, 2);
 
     [Theory]
     [InlineData(Sabotage.DiskForgets, 5, nameof(SampleDurabilityChecker))]
@@ -43,26 +43,26 @@ public sealed class CheckerTests
     [Fact]
     public void Detects_discontinuous_or_out_of_order_transitions()
     {
-        Assert.Empty(CheckTransitions(s_up, s_down, CreateTransition(AvailabilityDown, AvailabilityUp, 2)));
-        Assert.NotEmpty(CheckTransitions(s_up, CreateTransition(AvailabilityDown, AvailabilityUp, 2)));
-        Assert.NotEmpty(CheckTransitions(s_up, s_down, CreateTransition(AvailabilityDown, AvailabilityUp, 1)));
+        Assert.Empty(CheckTransitions(Up, Down, CreateTransition(AvailabilityDown, AvailabilityUp, 2)));
+        Assert.NotEmpty(CheckTransitions(Up, CreateTransition(AvailabilityDown, AvailabilityUp, 2)));
+        Assert.NotEmpty(CheckTransitions(Up, Down, CreateTransition(AvailabilityDown, AvailabilityUp, 1)));
     }
 
     [Fact]
     public void Detects_a_suspect_node_that_had_no_fault()
     {
-        var run = new RunRecord([new StateObserved(s_eventTime, "a1", AvailabilitySuspect, "")]);
+        var run = new RunRecord([new StateObserved(EventTime, "a1", AvailabilitySuspect, "")]);
         Assert.Single(new FalseOutageChecker().Check(run));
-        Assert.Single(new FalseOutageChecker().Check(run with { FaultWindows = [new FaultWindow("a2", s_eventTime, s_eventTime)] }));
-        Assert.Empty(new FalseOutageChecker().Check(run with { FaultWindows = [new FaultWindow("a1", TimeSpan.Zero, s_eventTime)] }));
+        Assert.Single(new FalseOutageChecker().Check(run with { FaultWindows = [new FaultWindow("a2", EventTime, EventTime)] }));
+        Assert.Empty(new FalseOutageChecker().Check(run with { FaultWindows = [new FaultWindow("a1", TimeSpan.Zero, EventTime)] }));
     }
 
     [Fact]
     public void Detects_a_healthy_check_that_is_reported_down_or_never_reported_up()
     {
-        var run = new RunRecord([]) { Agents = [new AgentRecord("a1", 7, IsRunning: true, 7, 0, 0)], CheckTransitions = [s_up] };
+        var run = new RunRecord([]) { Agents = [new AgentRecord("a1", 7, IsRunning: true, 7, 0, 0)], CheckTransitions = [Up] };
         Assert.Empty(new CheckAvailabilityChecker().Check(run));
-        Assert.Single(new CheckAvailabilityChecker().Check(run with { CheckTransitions = [s_up, s_down, s_up] }));
+        Assert.Single(new CheckAvailabilityChecker().Check(run with { CheckTransitions = [Up, Down, Up] }));
         Assert.Single(new CheckAvailabilityChecker().Check(run with { CheckTransitions = [] }));
     }
 
@@ -89,16 +89,16 @@ public sealed class CheckerTests
         var run = new RunRecord(CreateSamples(1, 2, 6, 7));
         Assert.Single(new LiveSampleGapChecker().Check(run));
         Assert.Empty(new LiveSampleGapChecker().Check(new RunRecord(CreateSamples(1, 2))));
-        Assert.Empty(new LiveSampleGapChecker().Check(run with { FaultWindows = [new FaultWindow("a1", TimeSpan.Zero, s_eventTime)] }));
+        Assert.Empty(new LiveSampleGapChecker().Check(run with { FaultWindows = [new FaultWindow("a1", TimeSpan.Zero, EventTime)] }));
     }
 
     [Fact]
     public void Detects_missing_and_unnecessarily_duplicated_notifications()
     {
-        TraceEntry down = new StateObserved(s_eventTime, "a1", AvailabilityDown, "");
-        TraceEntry recovered = new StateObserved(s_eventTime * 3, "a1", AvailabilityUp, "");
-        NotificationDelivered firing = new(s_eventTime * 1.25, "a1", "1", "x", IsResolved: false, IsAcknowledged: true);
-        NotificationDelivered resolved = new(s_eventTime * 3.25, "a1", "2", "x", IsResolved: true, IsAcknowledged: true);
+        TraceEntry down = new StateObserved(EventTime, "a1", AvailabilityDown, "");
+        TraceEntry recovered = new StateObserved(EventTime * 3, "a1", AvailabilityUp, "");
+        NotificationDelivered firing = new(EventTime * 1.25, "a1", "1", "x", IsResolved: false, IsAcknowledged: true);
+        NotificationDelivered resolved = new(EventTime * 3.25, "a1", "2", "x", IsResolved: true, IsAcknowledged: true);
         Assert.Empty(CheckNotifications(down, firing, recovered, resolved));
         Assert.Single(CheckNotifications(down, recovered));
         Assert.Single(CheckNotifications(down, firing, recovered));

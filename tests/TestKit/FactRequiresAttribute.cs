@@ -16,7 +16,7 @@ public sealed class FactRequiresAttribute : FactAttribute
         "mount --make-rprivate / && mount -t tmpfs tmpfs /mnt && mkdir /mnt/up /mnt/work && mount -t overlay overlay -o "
             + "lowerdir=/etc,upperdir=/mnt/up,workdir=/mnt/work /etc";
 
-    private static readonly ConcurrentDictionary<string, bool> s_availabilityCache = [];
+    private static readonly ConcurrentDictionary<string, bool> AvailabilityCache = [];
 
     /// <param name="requirements">
     /// A space-separated list of requirements. Each is an executable name, a privilege (<c>root</c>, <c>own-networks</c> for <c>ip netns
@@ -26,7 +26,7 @@ public sealed class FactRequiresAttribute : FactAttribute
     /// <param name="testName">The test method name, supplied by the compiler.</param>
     public FactRequiresAttribute(string requirements, [CallerMemberName] string testName = "")
     {
-        var missing = requirements.Split(' ').Where(n => !s_availabilityCache.GetOrAdd(n, IsAvailable)).ToList();
+        var missing = requirements.Split(' ').Where(n => !AvailabilityCache.GetOrAdd(n, IsAvailable)).ToList();
         if (missing.Count > 0)
         {
             Skip = $"needs {string.Join(", ", missing)}";

@@ -13,7 +13,7 @@ namespace ClusterMonitor.Hosting.Links.Managed;
 /// <param name="identity">The client certificate and key, or null to connect without a certificate.</param>
 internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
 {
-    private static readonly BcTlsCrypto s_crypto = new(new SecureRandom());
+    private static readonly BcTlsCrypto SharedCrypto = new(new SecureRandom());
 
     public override async Task<Stream> ConnectAsync(
         Stream socket,
@@ -53,7 +53,7 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
             && policy.VerificationTime <= candidate.NotAfter.ToUniversalTime();
     }
 
-    private sealed class Client(string host, ManagedIdentity? identity, Func<byte[], bool> isTrusted) : DefaultTlsClient(s_crypto)
+    private sealed class Client(string host, ManagedIdentity? identity, Func<byte[], bool> isTrusted) : DefaultTlsClient(SharedCrypto)
     {
         public override TlsAuthentication GetAuthentication() => new Authentication(m_context, identity, isTrusted);
 
@@ -86,10 +86,10 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
                 return null;
             }
 
-            var certificateEntry = new CertificateEntry(s_crypto.CreateCertificate(identity.Certificate.GetEncoded()), null);
+            var certificateEntry = new CertificateEntry(SharedCrypto.CreateCertificate(identity.Certificate.GetEncoded()), null);
             return new BcDefaultTlsCredentialedSigner(
                 new TlsCryptoParameters(context),
-                s_crypto,
+                SharedCrypto,
                 identity.Key,
                 new Certificate(certificateRequest.GetCertificateRequestContext(), [certificateEntry]),
                 SignatureScheme.GetSignatureAndHashAlgorithm(SignatureScheme.ecdsa_secp256r1_sha256)); // All cluster keys use P-256.

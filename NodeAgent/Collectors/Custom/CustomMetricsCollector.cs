@@ -44,7 +44,7 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
 
     public void Write(Span<long> values) => _seriesSet.Write(values);
 
-    public ReadingTime GetReadingTime(int column) => _seriesSet.ReadAt(column);
+    public ReadingTime GetReadingTime(int column) => _seriesSet.GetReadingTime(column);
 
     public void Dispose()
     {

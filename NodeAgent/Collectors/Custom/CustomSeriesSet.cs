@@ -84,7 +84,7 @@ internal sealed class CustomSeriesSet
         }
     }
 
-    public ReadingTime ReadAt(int column) => _orderedSeries[column].ReadAt;
+    public ReadingTime GetReadingTime(int column) => _orderedSeries[column].ReadAt;
 
     /// <summary>Stores the value in its series. Returns a new series if none exists or if the type, unit or scale must change.</summary>
     private SeriesState? UpdateSeries(CustomMetricValue value, long tick)

@@ -98,7 +98,8 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         }
 
         _request = null;
-        _devices = helper.IsAvailable ? _devices : null; // Clear the device list so that the query is retried after the helper is installed.
+        // Clear the device list so that the query is retried after the helper is installed.
+        _devices = helper.IsAvailable ? _devices : null;
         _needsRetry = error is not null || (disks?.Any(d => d.IsUnresponsive) ?? false);
         SetError(error);
         if (error is null)

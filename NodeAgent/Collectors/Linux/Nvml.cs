@@ -115,7 +115,8 @@ internal sealed unsafe class Nvml : IDisposable
             return ((long)fields[4], (long)fields[1]);
         }
 
-        var getMemoryInfoV1 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo"); // The v1 struct has the fields total, free and used.
+        // The v1 struct has the fields total, free and used.
+        var getMemoryInfoV1 = (delegate* unmanaged[Cdecl]<nint, ulong*, int>)GetExport("nvmlDeviceGetMemoryInfo");
         return getMemoryInfoV1 != null && getMemoryInfoV1(device, fields) == 0
             ? ((long)fields[2], (long)fields[0])
             : (MetricValue.Missing, MetricValue.Missing);

@@ -57,7 +57,8 @@ internal sealed class VolumeCollector(IWindows windows) : ICollector
                     MetricKind.Gauge,
                     scale,
                     [
-                        ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"), // Use the same default label as File Explorer.
+                        // Use the same default label as File Explorer.
+                        ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"),
                         ("mountpoint", SafeName.Sanitize(volume.Mountpoint)),
                         ("type", volume.Type.ToLowerInvariant()),
                         .. extraAttributes,

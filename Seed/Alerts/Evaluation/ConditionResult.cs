@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 /// <param name="Attributes">The attributes of the series, such as the mount point.</param>
 /// <param name="Unit">The unit of the value, or an empty string.</param>
 /// <param name="Text">The rendered alert text, or an empty string if the transition has none.</param>
-/// <param name="SinceMonoMs">The start of the current phase, in monotonic milliseconds.</param>
+/// <param name="SinceMonotonicMs">The start of the current phase, in monotonic milliseconds.</param>
 /// <param name="Reason">The resolution reason for <see cref="ConditionStep.Cleared"/> and <see cref="ConditionStep.Removed"/>.</param>
 internal sealed record ConditionResult(
     ConditionState Condition,
@@ -15,7 +15,7 @@ internal sealed record ConditionResult(
     ImmutableArray<KeyValuePair<string, string>> Attributes,
     string Unit,
     string Text,
-    long SinceMonoMs,
+    long SinceMonotonicMs,
     string Reason)
 {
     /// <summary>Creates an alert without an ID.</summary>

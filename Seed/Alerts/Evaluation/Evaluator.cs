@@ -117,17 +117,17 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         node.State = status.State;
         node.Reason = status.Reason;
         node.LeftBeforeUpgrade = leftBeforeUpgrade;
-        node.FirstStatusAtMs ??= now.MonoMs;
+        node.FirstStatusAtMs ??= now.MonotonicMs;
         node.MaintenanceUntilMs = status.MaintenanceUntilMs;
         HasActiveMaintenance |= status.MaintenanceUntilMs > 0;
-        node.StateSinceMs = now.MonoMs - Math.Max(0, now.WallMs - status.SinceMs);
+        node.StateSinceMs = now.MonotonicMs - Math.Max(0, now.WallMs - status.SinceMs);
         EvaluateStateRules(node, now);
         if (status.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft or AvailabilityExpectedOff
             or AvailabilityUnknown)
         {
             foreach (var ruleInstance in node.RuleInstances)
             {
-                RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonoMs));
+                RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
             }
         }
 
@@ -176,9 +176,9 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             return;
         }
 
-        foreach (var (node, ruleInstance, conditionState) in _scheduled.Values.Where(w => w.State.DueMs <= now.MonoMs).ToList())
+        foreach (var (node, ruleInstance, conditionState) in _scheduled.Values.Where(w => w.State.DueMs <= now.MonotonicMs).ToList())
         {
-            RecordTransition(node, ruleInstance, conditionState, conditionState.Advance(now.MonoMs));
+            RecordTransition(node, ruleInstance, conditionState, conditionState.Advance(now.MonotonicMs));
         }
     }
 
@@ -190,7 +190,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         {
             foreach (var source in (NodeSampleEvaluator[])[node.AgentMetrics, node.DerivedMetrics])
             {
-                foreach (var ruleInstance in source.Missing.Where(s => now.MonoMs - s.MissingSinceMs >= StaleTimeoutMs).ToList())
+                foreach (var ruleInstance in source.Missing.Where(s => now.MonotonicMs - s.MissingSinceMs >= StaleTimeoutMs).ToList())
                 {
                     source.Remove(ruleInstance.State.Key);
                     var displayName = ruleInstance.State.Key.Instance.Length > 0
@@ -230,7 +230,8 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         {
             if (conditionState.Rule.Condition is ServiceWarningCondition warning)
             {
-                RecordTransition(node, null, conditionState, conditionState.Observe(warning.EvaluateWarning(node.Warning), now.MonoMs));
+                RecordTransition(
+                    node, null, conditionState, conditionState.Observe(warning.EvaluateWarning(node.Warning), now.MonotonicMs));
                 continue;
             }
 
@@ -242,7 +243,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
                 sinceMs = Math.Max(sinceMs, firstStatusAtMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
             }
 
-            RecordTransition(node, null, conditionState, conditionState.Observe(isTrue, now.MonoMs, sinceMs));
+            RecordTransition(node, null, conditionState, conditionState.Observe(isTrue, now.MonotonicMs, sinceMs));
         }
     }
 
@@ -267,7 +268,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             Compile(node, source, schema, now);
         }
 
-        source.Evaluate(sample, now.MonoMs, (ruleInstance, step) => RecordTransition(node, ruleInstance, ruleInstance.State, step));
+        source.Evaluate(sample, now.MonotonicMs, (ruleInstance, step) => RecordTransition(node, ruleInstance, ruleInstance.State, step));
     }
 
     private void Recompile(NodeConditions node, ClockReading now)
@@ -322,11 +323,11 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
             compiled.ForSubject(node.Subject),
             (rule, instance) => CreateConditionState(node, rule, instance, now),
             ruleInstance => _backfillQueue.Enqueue(node.Subject.Id, compiled.Schema, ruleInstance),
-            now.MonoMs);
+            now.MonotonicMs);
         foreach (var ruleInstance in source.Missing.ToList())
         {
             // A pending condition must not fire after its series has disappeared.
-            RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonoMs));
+            RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
             if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null)
             {
                 // The alert is resolved when its rule stops applying. Discard the state so that the rule starts over if it is added again.
@@ -340,7 +341,7 @@ internal sealed class Evaluator(Func<AlertKey, bool?> getOpenAlertState)
         var conditionState = new ConditionState(rule, new AlertKey(rule.Name, node.Subject.Id, instance));
         if (getOpenAlertState(conditionState.Key) is { } isKnown)
         {
-            conditionState.RestoreFiring(isUnknown: !isKnown, now.MonoMs);
+            conditionState.RestoreFiring(isUnknown: !isKnown, now.MonotonicMs);
         }
 
         return conditionState;

@@ -13,7 +13,7 @@ internal sealed class AlertGroup
         Id = info.Id;
         GroupKey = info.Group;
         OpenedMs = info.OpenedMs;
-        OpenedMonoMs = ToMonotonic(info.OpenedMs, now);
+        OpenedMonotonicMs = ToMonotonic(info.OpenedMs, now);
         _alerts.UnionWith(info.Alerts);
         foreach (var mark in info.Pages)
         {
@@ -38,7 +38,7 @@ internal sealed class AlertGroup
     /// <summary>The time at which the group was opened, in Unix milliseconds.</summary>
     public long OpenedMs { get; }
 
-    public long OpenedMonoMs { get; }
+    public long OpenedMonotonicMs { get; }
 
     public IReadOnlyCollection<string> Alerts => _alerts;
 
@@ -48,7 +48,7 @@ internal sealed class AlertGroup
     public bool IsFullyResolved => _lastNotifications.Values.All(t => t.Kind == NotificationKind.Resolved);
 
     /// <summary>The time of the most recent notification in monotonic milliseconds, or null if none was sent.</summary>
-    public long? LastNotifiedMonoMs => _lastNotifications.Count == 0 ? null : _lastNotifications.Values.Max(t => t.MonoMs);
+    public long? LastNotifiedMonotonicMs => _lastNotifications.Count == 0 ? null : _lastNotifications.Values.Max(t => t.MonotonicMs);
 
     /// <summary>
     /// Returns a unique key for the next notification to a receiver, such as <c>i12-18bcfe56800/ops/3</c>. The key includes a timestamp
@@ -123,7 +123,7 @@ internal sealed class AlertGroup
             ? number
             : int.MaxValue;
 
-    private static long ToMonotonic(long wallMs, ClockReading now) => now.MonoMs - Math.Max(0, now.WallMs - wallMs);
+    private static long ToMonotonic(long wallMs, ClockReading now) => now.MonotonicMs - Math.Max(0, now.WallMs - wallMs);
 }
 
 /// <param name="Alerts">The IDs of all alerts sent to the receiver so far.</param>
@@ -131,7 +131,7 @@ internal sealed class AlertGroup
 /// <param name="Severities">The severity of the first notification and of each later notification that increased the severity.</param>
 internal sealed record LastNotification(
     long TimeMs,
-    long MonoMs,
+    long MonotonicMs,
     NotificationKind Kind,
     IReadOnlySet<string> Alerts,
     int Count,

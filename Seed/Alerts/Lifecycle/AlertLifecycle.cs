@@ -201,7 +201,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     {
         var conditionState = result.Condition;
         var rule = result.Condition.Rule;
-        var since = Math.Min(now.WallMs, now.ToWallMs(result.SinceMonoMs - rule.ForMs));
+        var since = Math.Min(now.WallMs, now.ToWallMs(result.SinceMonotonicMs - rule.ForMs));
         var alert = result.ToAlert(AlertState.Firing, since);
         var fireCount = state.FlapDetector.CountSince(conditionState.Key, now.WallMs - flapping.WindowMs) + 1;
         if (fireCount >= flapping.FireCount)

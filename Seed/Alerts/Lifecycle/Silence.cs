@@ -6,12 +6,12 @@ namespace ClusterMonitor.Seed.Alerts.Lifecycle;
 /// </summary>
 internal sealed class Silence
 {
-    private readonly long _untilMonoMs;
+    private readonly long _untilMonotonicMs;
 
     public Silence(SilenceInfo info, ClockReading now)
     {
         Info = info;
-        _untilMonoMs = now.MonoMs + Math.Clamp(info.UntilMs - now.WallMs, 0, Math.Max(0, info.UntilMs - info.FromMs));
+        _untilMonotonicMs = now.MonotonicMs + Math.Clamp(info.UntilMs - now.WallMs, 0, Math.Max(0, info.UntilMs - info.FromMs));
     }
 
     public SilenceInfo Info { get; }
@@ -22,7 +22,7 @@ internal sealed class Silence
     /// </summary>
     public SilenceInfo? AdjustForClockChange(ClockReading now)
     {
-        var driftMs = Info.UntilMs - (now.WallMs + _untilMonoMs - now.MonoMs);
+        var driftMs = Info.UntilMs - (now.WallMs + _untilMonotonicMs - now.MonotonicMs);
         if (driftMs < 1000)
         {
             return null;
@@ -40,7 +40,7 @@ internal sealed class Silence
             .Where(part => part.Length > 0)
             .Concat(info.Labels.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => $"{l.Key}={l.Value}")));
 
-    public bool IsExpired(ClockReading now) => now.WallMs >= Info.UntilMs || now.MonoMs >= _untilMonoMs;
+    public bool IsExpired(ClockReading now) => now.WallMs >= Info.UntilMs || now.MonotonicMs >= _untilMonotonicMs;
 
     public bool Matches(AlertInfo alert) =>
         (Info.AlertId.Length == 0 || Info.AlertId == alert.Id)

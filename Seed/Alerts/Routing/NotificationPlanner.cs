@@ -18,7 +18,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
 
     public void Plan(AlertSuppressions suppressions, ClockReading now)
     {
-        NextRunMs = suppressions.NextRemediationWaitMs is var wait and < long.MaxValue ? now.MonoMs + wait : long.MaxValue;
+        NextRunMs = suppressions.NextRemediationWaitMs is var wait and < long.MaxValue ? now.MonotonicMs + wait : long.MaxValue;
         GroupAlerts(suppressions, now);
         foreach (var alertGroup in state.Groups.Values.ToList())
         {
@@ -39,7 +39,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     {
         if (suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
         {
-            ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
+            ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
             return;
         }
 
@@ -88,9 +88,9 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
 
         foreach (var (groupKey, alerts) in groups)
         {
-            _groupWaitStartMs.TryAdd(groupKey, now.MonoMs);
+            _groupWaitStartMs.TryAdd(groupKey, now.MonotonicMs);
             var flushAtMs = GetFlushTimeMs(groupKey, _groupWaitStartMs[groupKey], suppressions);
-            if (now.MonoMs < flushAtMs)
+            if (now.MonotonicMs < flushAtMs)
             {
                 ScheduleRunAt(flushAtMs);
                 continue;
@@ -135,8 +135,9 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     /// </summary>
     private string? FindJoinableGroup(string groupKey, AlertSuppressions suppressions, ClockReading now) => state.Groups.Values
         .Where(i =>
-            i.GroupKey == groupKey && (i.LastNotifiedMonoMs is not { } last || now.MonoMs - last < suppressions.Rules.Grouping.IntervalMs))
-        .MaxBy(i => i.OpenedMonoMs)?.Id;
+            i.GroupKey == groupKey
+                && (i.LastNotifiedMonotonicMs is not { } last || now.MonotonicMs - last < suppressions.Rules.Grouping.IntervalMs))
+        .MaxBy(i => i.OpenedMonotonicMs)?.Id;
 
     private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
         .Any(i => i.GroupKey == destination.GroupKey
@@ -164,8 +165,8 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             ?? destinations.Find(d => d.Steps[0].Receivers.Any(alertGroup.LastNotifications.ContainsKey));
         for (var step = 0; step < destination?.Steps.Length; step++)
         {
-            var due = alertGroup.OpenedMonoMs + destination.Steps[step].AfterMs;
-            if (step > 0 && now.MonoMs < due)
+            var due = alertGroup.OpenedMonotonicMs + destination.Steps[step].AfterMs;
+            if (step > 0 && now.MonotonicMs < due)
             {
                 ScheduleRunAt(due);
                 break;
@@ -199,9 +200,9 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         }
         else if (newAlerts.Count > 0)
         {
-            if (now.MonoMs < lastNotification.MonoMs + suppressions.Rules.Grouping.IntervalMs)
+            if (now.MonotonicMs < lastNotification.MonotonicMs + suppressions.Rules.Grouping.IntervalMs)
             {
-                ScheduleRunAt(lastNotification.MonoMs + suppressions.Rules.Grouping.IntervalMs);
+                ScheduleRunAt(lastNotification.MonotonicMs + suppressions.Rules.Grouping.IntervalMs);
             }
             else
             {
@@ -212,9 +213,9 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         }
         else if (repeatMs > 0)
         {
-            if (now.MonoMs < lastNotification.MonoMs + repeatMs)
+            if (now.MonotonicMs < lastNotification.MonotonicMs + repeatMs)
             {
-                ScheduleRunAt(lastNotification.MonoMs + repeatMs);
+                ScheduleRunAt(lastNotification.MonotonicMs + repeatMs);
             }
             else
             {
@@ -262,7 +263,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         if (!closesAlert && suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet)
             && quiet.ShouldHold(severity, now.WallMs))
         {
-            ScheduleRunAt(now.MonoMs + QuietHoursRecheckMs);
+            ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
             var notifiedAlerts = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
             var deferred = alerts.Select(a => a.Id).Except(notifiedAlerts).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? [])
                 .ToList();
@@ -294,5 +295,5 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     private static bool IsOnCallReceiver(string receiver, AlertSuppressions suppressions) =>
         suppressions.Rules.Channels.ByName.GetValueOrDefault(receiver) is { Channel.TracksIncidents: true };
 
-    private void ScheduleRunAt(long monoMs) => NextRunMs = Math.Min(NextRunMs, monoMs);
+    private void ScheduleRunAt(long monotonicMs) => NextRunMs = Math.Min(NextRunMs, monotonicMs);
 }

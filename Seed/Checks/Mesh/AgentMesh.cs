@@ -18,7 +18,8 @@ internal sealed class AgentMesh(string seedName)
     /// <summary>Recomputes the ping assignments after the set of agents changes or a peer turns out to be unreachable.</summary>
     public void UpdateAssignments(IEnumerable<ProbeLocation> agents, ClockReading now)
     {
-        foreach (var expiredKey in _pings.Where(p => now.MonoMs - p.Value.LastReportMonoMs > RetentionMs).Select(p => p.Key).ToList())
+        foreach (var expiredKey in _pings.Where(p => now.MonotonicMs - p.Value.LastReportMonotonicMs > RetentionMs).Select(p => p.Key)
+            .ToList())
         {
             _pings.Remove(expiredKey);
         }

@@ -29,7 +29,7 @@ internal sealed class Ping(ClockReading createdAt)
 
     public RoundTripStats Latency { get; } = new();
 
-    public long LastReportMonoMs { get; private set; } = createdAt.MonoMs;
+    public long LastReportMonotonicMs { get; private set; } = createdAt.MonotonicMs;
 
     /// <summary>Gets a value indicating whether the peer has never responded and should be replaced.</summary>
     public bool IsUnreachable => _lastResult is { Outcome: CheckOutcome.Bad, InARow: >= UnreachableThreshold } && !Latency.HasResponded;
@@ -51,14 +51,15 @@ internal sealed class Ping(ClockReading createdAt)
             Peer = to.Name,
             IntervalMs = IntervalMs,
             TimeoutMs = TimeoutMs,
-            OffsetMs = (int)(StableHash.Compute(from.NodeId) % IntervalMs), // Use the same offset for all pings from an agent to avoid extra wakeups.
+            // Use the same offset for all pings from an agent to avoid extra wakeups.
+            OffsetMs = (int)(StableHash.Compute(from.NodeId) % IntervalMs),
         };
     }
 
     /// <summary>Records a ping result. Duplicates are ignored because the agent resends its results after each reconnect.</summary>
     public void RecordResult(CheckResult result, ClockReading now)
     {
-        LastReportMonoMs = now.MonoMs;
+        LastReportMonotonicMs = now.MonotonicMs;
         if (_lastResult?.TimeMs == result.TimeMs)
         {
             return;
@@ -75,6 +76,6 @@ internal sealed class Ping(ClockReading createdAt)
     public string GetReason(ClockReading now) =>
         Latency.RoundTripUs > 0 ? ""
         : _lastResult is not null ? _lastResult.Reason
-        : now.MonoMs - LastReportMonoMs < ReportTimeoutMs ? "not measured yet"
+        : now.MonotonicMs - LastReportMonotonicMs < ReportTimeoutMs ? "not measured yet"
         : "no response from the agent; it may be running an older version";
 }

@@ -115,7 +115,7 @@ internal sealed class ProbeLocations(string localNodeName)
     /// <summary>Records that an agent cannot or is not permitted to run a check, so that the check is reassigned.</summary>
     public void RecordRejection(Check check, ProbeLocation location, PlaceSeen result, ClockReading now) =>
         _rejections[(check.Name, location.NodeId)] = new Rejection(
-            check.Task.Revision, location.Incarnation, now.MonoMs + RetryAfterMs, result);
+            check.Task.Revision, location.Incarnation, now.MonotonicMs + RetryAfterMs, result);
 
     /// <summary>Clears the rejection after the agent has run the check. Returns true if there was a rejection to clear.</summary>
     public bool ClearRejection(Check check, string nodeId) => _rejections.Remove((check.Name, nodeId));
@@ -126,7 +126,7 @@ internal sealed class ProbeLocations(string localNodeName)
         .OrderBy(p => p.NodeId, StringComparer.Ordinal);
 
     public bool CanRun(Check check, ProbeLocation location, ClockReading now) =>
-        FindRejection(check, location) is not { } rejection || now.MonoMs >= rejection.RetryAtMonoMs;
+        FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs;
 
     public IEnumerable<PlaceSeen> GetRejectedResults(Check check) => _rejections
         .Where(r => r.Key.Check == check.Name && Find(r.Key.NodeId) is { } location && FindRejection(check, location) is not null)
@@ -152,5 +152,5 @@ internal sealed class ProbeLocations(string localNodeName)
         return end > start ? address[start..end].Trim('[', ']') : "";
     }
 
-    private sealed record Rejection(ulong Revision, ulong Incarnation, long RetryAtMonoMs, PlaceSeen Result);
+    private sealed record Rejection(ulong Revision, ulong Incarnation, long RetryAtMonotonicMs, PlaceSeen Result);
 }

@@ -12,7 +12,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     private const int FailureThreshold = 2;
 
     private int _consecutiveFailures;
-    private long _lastReportMonoMs = now.MonoMs;
+    private long _lastReportMonotonicMs = now.MonotonicMs;
 
     public ProbeLocation Location { get; set; } = location;
 
@@ -32,7 +32,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// <summary>Records a probe result. Returns false if the result is a duplicate.</summary>
     public bool RecordResult(CheckResult result, Check check, ClockReading currentTime)
     {
-        _lastReportMonoMs = currentTime.MonoMs;
+        _lastReportMonotonicMs = currentTime.MonotonicMs;
         if (LastResult is { } last && last.TimeMs == result.TimeMs && last.Outcome == result.Outcome)
         {
             return false;
@@ -65,7 +65,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     /// should then be reassigned.
     /// </summary>
     public bool IsStale(Check check, ClockReading currentTime) =>
-        currentTime.MonoMs - _lastReportMonoMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
+        currentTime.MonotonicMs - _lastReportMonotonicMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
 
     public string GetFailureReason(Check check) => Status == PlaceSays.Slow
         ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of "

@@ -14,9 +14,9 @@ internal sealed class SeedFailureDetector(Config config, EventStream eventStream
     /// The addresses that have refused a connection since their last heartbeat. The table is keyed by event stream because that is a
     /// detector's only reference to its actor system.
     /// </summary>
-    private static readonly ConditionalWeakTable<EventStream, ConcurrentDictionary<string, bool>> s_refusedAddresses = [];
+    private static readonly ConditionalWeakTable<EventStream, ConcurrentDictionary<string, bool>> RefusedAddresses = [];
 
-    private readonly ConcurrentDictionary<string, bool> _refusedAddresses = s_refusedAddresses.GetOrCreateValue(eventStream);
+    private readonly ConcurrentDictionary<string, bool> _refusedAddresses = RefusedAddresses.GetOrCreateValue(eventStream);
 
     /// <inheritdoc/>
     public override bool IsAvailable => !_refusedAddresses.ContainsKey(Address) && base.IsAvailable;
@@ -40,7 +40,7 @@ internal sealed class SeedFailureDetector(Config config, EventStream eventStream
             if (message is AssociationErrorEvent errorEvent
                 && errorEvent.Cause.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
             {
-                s_refusedAddresses.GetOrCreateValue(Context.System.EventStream)[errorEvent.RemoteAddress.ToString()] = true;
+                RefusedAddresses.GetOrCreateValue(Context.System.EventStream)[errorEvent.RemoteAddress.ToString()] = true;
             }
         }
     }

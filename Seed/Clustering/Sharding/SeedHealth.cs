@@ -6,7 +6,7 @@ internal sealed class SeedHealth(TimeProvider clock)
     /// <summary>
     /// The time after which the singleton's last status is considered stale. The singleton normally responds every 500 ms.
     /// </summary>
-    private static readonly TimeSpan s_singletonTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan SingletonTimeout = TimeSpan.FromSeconds(3);
 
     private volatile SingletonReply? _lastReply;
     private volatile bool _isDatabaseDown;
@@ -32,7 +32,7 @@ internal sealed class SeedHealth(TimeProvider clock)
     private bool IsDatabaseFailing => IsDatabaseDown || SingletonStatus is { JournalFailing: true };
 
     private SingletonHere? SingletonStatus =>
-        _lastReply is { } last && clock.GetElapsedTime(last.Timestamp) < s_singletonTimeout ? last.Status : null;
+        _lastReply is { } last && clock.GetElapsedTime(last.Timestamp) < SingletonTimeout ? last.Status : null;
 
     public void RecordSingletonStatus(SingletonHere status) => _lastReply = new SingletonReply(status, clock.GetTimestamp());
 

@@ -14,11 +14,11 @@ internal sealed record RetentionConfig(TimeSpan? Raw, TimeSpan? Minutes, TimeSpa
 internal sealed class SharedRetention(HistoryDatabase database, ArchiveRetention defaults)
 {
     /// <summary>Represents unlimited retention. The value is small enough to avoid overflow in timestamp arithmetic.</summary>
-    private static readonly TimeSpan s_unlimited = TimeSpan.FromDays(36_500);
+    private static readonly TimeSpan Unlimited = TimeSpan.FromDays(36_500);
 
-    private static readonly ArchiveRetention s_keepAll = new(s_unlimited, s_unlimited, s_unlimited);
+    private static readonly ArchiveRetention KeepAll = new(Unlimited, Unlimited, Unlimited);
 
-    private volatile ArchiveRetention _current = s_keepAll;
+    private volatile ArchiveRetention _current = KeepAll;
 
     /// <summary>Gets the retention policy as of the last call to <see cref="Refresh"/>. This property is thread-safe.</summary>
     public ArchiveRetention Current => _current;
@@ -57,7 +57,7 @@ internal sealed class SharedRetention(HistoryDatabase database, ArchiveRetention
         using var reader = command.ExecuteReader();
         reader.Read();
         var issuer = reader.IsDBNull(3) ? null : reader.GetString(3);
-        var fallback = issuer is null ? s_keepAll : defaults;
+        var fallback = issuer is null ? KeepAll : defaults;
         _current = new ArchiveRetention(ReadPeriod(0) ?? fallback.Raw, ReadPeriod(1) ?? fallback.Minutes, ReadPeriod(2) ?? fallback.Hours);
         return issuer;
 

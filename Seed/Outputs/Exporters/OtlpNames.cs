@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Outputs.Exporters;
 /// </summary>
 internal static class OtlpNames
 {
-    private static readonly Dictionary<string, string> s_metricNames = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> MetricNames = new(StringComparer.Ordinal)
     {
         ["system.linux.memory.available"] = "system.memory.linux.available",
         ["system.linux.memory.shared"] = "system.memory.linux.shared",
@@ -18,7 +18,7 @@ internal static class OtlpNames
     };
 
     /// <summary>Attribute name mappings by metric name prefix. The first match wins.</summary>
-    private static readonly (string Metrics, string Key, string Name)[] s_attributeNames =
+    private static readonly (string Metrics, string Key, string Name)[] AttributeNames =
     [
         ("system.cpu.", "state", "cpu.mode"),
         ("system.cpu.", "cpu", "cpu.logical_number"),
@@ -44,7 +44,7 @@ internal static class OtlpNames
     /// <summary>
     /// Attributes that are also exported under an alias. The original name is kept for compatibility with existing queries.
     /// </summary>
-    private static readonly (string Metrics, string Key, string Name)[] s_attributeAliases =
+    private static readonly (string Metrics, string Key, string Name)[] AttributeAliases =
     [
         ("container.disk.io", "direction", "disk.io.direction"),
         ("hw.physical_disk.endurance_utilization", "state", "hw.physical_disk.state"),
@@ -57,7 +57,7 @@ internal static class OtlpNames
         ("", "instance", "exported_instance"),
     ];
 
-    public static string MapMetricName(string name) => s_metricNames.GetValueOrDefault(name, name);
+    public static string MapMetricName(string name) => MetricNames.GetValueOrDefault(name, name);
 
     /// <summary>
     /// Returns the name under which a metric is also exported as a gauge for backward compatibility, or null if there is none.
@@ -79,9 +79,9 @@ internal static class OtlpNames
         || name is "hw.status" or "container.memory.working_set" or "system.memory.linux.available" or "system.memory.linux.shared";
 
     /// <summary>Returns the alias of an attribute, or null if there is none.</summary>
-    public static string? GetAttributeAlias(string metric, string key) => FindMapping(s_attributeAliases, metric, key);
+    public static string? GetAttributeAlias(string metric, string key) => FindMapping(AttributeAliases, metric, key);
 
-    public static string MapAttributeName(string metric, string key) => FindMapping(s_attributeNames, metric, key) ?? key;
+    public static string MapAttributeName(string metric, string key) => FindMapping(AttributeNames, metric, key) ?? key;
 
     /// <summary>Maps the CPU mode <c>irq</c> to its name in the semantic conventions. Other values are returned unchanged.</summary>
     public static string MapAttributeValue(string attribute, string value) =>

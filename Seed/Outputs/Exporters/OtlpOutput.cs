@@ -20,8 +20,8 @@ internal sealed record OtlpOutput(
     /// <summary>Header values may be credentials. Values shorter than this, such as a tenant ID, are not redacted.</summary>
     private const int MinSecretLength = 8;
 
-    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_maxRetryAfter = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxRetryAfter = TimeSpan.FromMinutes(10);
 
     private enum GzipSupport
     {
@@ -107,7 +107,7 @@ internal sealed record OtlpOutput(
             if (HttpPost.GetRetryAfter(response.Headers, run.Time) is { } retryAfter)
             {
                 run.ReportError($"{Description}: {errorMessage}; server requested a retry after {retryAfter.TotalSeconds:0}s");
-                await Task.Delay(retryAfter < s_maxRetryAfter ? retryAfter : s_maxRetryAfter, run.Time, cancellationToken)
+                await Task.Delay(retryAfter < MaxRetryAfter ? retryAfter : MaxRetryAfter, run.Time, cancellationToken)
                     .ConfigureAwait(false);
             }
 
@@ -167,7 +167,7 @@ internal sealed record OtlpOutput(
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new OutputException($"request timed out after {s_requestTimeout.TotalSeconds}s", e);
+            throw new OutputException($"request timed out after {RequestTimeout.TotalSeconds}s", e);
         }
     }
 
@@ -179,7 +179,7 @@ internal sealed record OtlpOutput(
         Proxy = new WebProxies(Dependencies.GetEnvironmentVariable),
     })
     {
-        Timeout = s_requestTimeout,
+        Timeout = RequestTimeout,
         MaxResponseContentBufferSize = 1 << 20,
     };
 

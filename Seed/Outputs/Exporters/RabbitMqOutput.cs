@@ -21,9 +21,9 @@ internal sealed record RabbitMqOutput(
     bool IsRpcEnabled) : IOutput
 {
     /// <summary>The interval at which the history is polled for new events.</summary>
-    private static readonly TimeSpan s_eventPollInterval = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan EventPollInterval = TimeSpan.FromSeconds(0.5);
 
-    private static readonly TimeSpan s_queueRetryDelay = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan QueueRetryDelay = TimeSpan.FromSeconds(30);
 
     public string Description => $"RabbitMQ at {string.Join(", ", Servers)}";
 
@@ -101,7 +101,7 @@ internal sealed record RabbitMqOutput(
                 run.SetDegraded($"{Description}: cannot serve RPC requests: {e.Message}");
             }
 
-            await Task.Delay(s_queueRetryDelay, run.Time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(QueueRetryDelay, run.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -110,7 +110,7 @@ internal sealed record RabbitMqOutput(
 
     private static async Task SendEventsAsync(OutputRun run, RabbitMqSession session, CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(s_eventPollInterval, run.Time);
+        using var timer = new PeriodicTimer(EventPollInterval, run.Time);
         do
         {
             foreach (var batch in CreateBatches(await run.Events.ReadPendingAsync(cancellationToken).ConfigureAwait(false)))

@@ -18,8 +18,8 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     /// <summary>The maximum length of a routing key, from AMQP 0-9-1, section 4.2.5.3.</summary>
     private const int MaxRoutingKeyBytes = 255;
 
-    private static readonly TimeSpan s_confirmTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
 
     private readonly IConnection _connection;
     private readonly string _exchange;
@@ -70,7 +70,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
             ContinuationTimeout = TimeSpan.FromSeconds(10),
         };
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(s_connectTimeout);
+        timeoutSource.CancelAfter(ConnectTimeout);
         try
         {
             var endpoints = output.Servers.Select(CreateEndpoint).ToList();
@@ -94,7 +94,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
             var hint = output.Tls is null ? "if this port requires TLS, set tls = on" : "check that this port serves AMQP";
-            throw new OutputException($"connection timed out after {s_connectTimeout.TotalSeconds}s; {hint}", e);
+            throw new OutputException($"connection timed out after {ConnectTimeout.TotalSeconds}s; {hint}", e);
         }
         catch (Exception e) when (e.GetBaseException() is AuthenticationException tls)
         {
@@ -142,7 +142,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
             await (isPersistent ? _persistentChannel : _transientChannel)
                 .BasicPublishAsync(_exchange, routingKey, mandatory: false, properties, json, cancellationToken)
                 .AsTask()
-                .WaitAsync(s_confirmTimeout, cancellationToken)
+                .WaitAsync(ConfirmTimeout, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException e)
@@ -150,7 +150,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
             throw new OutputException(
                 _blockedReason is { } reason
                     ? $"publishing is blocked by the broker: {reason}"
-                    : $"timed out after {s_confirmTimeout.TotalSeconds}s waiting for a publisher confirmation", e);
+                    : $"timed out after {ConfirmTimeout.TotalSeconds}s waiting for a publisher confirmation", e);
         }
         catch (Exception e) when (GetErrorMessage(e) is { } reason)
         {

@@ -5,11 +5,11 @@ namespace ClusterMonitor.Seed.Outputs.Exporters;
 /// <summary>Parses the <c>samples</c> setting of an output.</summary>
 internal static class SampleIntervalSetting
 {
-    private static readonly TimeSpan s_defaultInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DefaultInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns the sample interval, or null if samples are disabled.</summary>
     public static TimeSpan? Read(ReceiverFields fields) =>
         fields.GetOptionalString("samples") is "off"
             ? null
-            : fields.GetDuration("samples", s_defaultInterval, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
+            : fields.GetDuration("samples", DefaultInterval, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
 }

@@ -75,7 +75,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
 internal static class SeedApiExtensions
 {
-    private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Records an event for a viewer who attempted an operator-only request.</summary>
     /// <returns>The error message for the viewer.</returns>
@@ -89,7 +89,7 @@ internal static class SeedApiExtensions
     /// <exception cref="BadHttpRequestException">The seed rejected the query.</exception>
     public static async Task<T> AskAsync<T>(
         this IActorRef router, object query, CancellationToken cancellationToken, TimeSpan? timeout = null) =>
-            await router.Ask<object>(query, timeout ?? s_defaultTimeout, cancellationToken).ConfigureAwait(false) switch
+            await router.Ask<object>(query, timeout ?? DefaultTimeout, cancellationToken).ConfigureAwait(false) switch
             {
                 T response => response,
                 QueryRefused refusal => throw new BadHttpRequestException(

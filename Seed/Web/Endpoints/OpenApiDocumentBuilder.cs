@@ -11,7 +11,7 @@ internal static class OpenApiDocumentBuilder
     /// </summary>
     private const string ExamplesResourceName = "api-answers.txt";
 
-    private static readonly Dictionary<Type, string> s_primitiveTypeNames = new()
+    private static readonly Dictionary<Type, string> PrimitiveTypeNames = new()
     {
         [typeof(string)] = "string",
         [typeof(bool)] = "boolean",
@@ -108,7 +108,7 @@ internal static class OpenApiDocumentBuilder
             _ when underlyingType == typeof(SummaryDto) => CreateTypedSchema("object", "properties", ToJsonObject(
                 SummaryColumn.All, column => column.JsonName, _ => CreateSchema(typeof(double?), true))),
             _ when underlyingType == typeof(DateTimeOffset) => CreateTypedSchema("string", "format", "date-time"),
-            _ => new JsonObject { ["type"] = s_primitiveTypeNames.GetValueOrDefault(underlyingType, "integer") },
+            _ => new JsonObject { ["type"] = PrimitiveTypeNames.GetValueOrDefault(underlyingType, "integer") },
         };
         if (underlyingType != type || (isNullable && !underlyingType.IsValueType))
         {

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 /// <summary>Serves the <c>/ready</c> probe for load balancers and container orchestrators.</summary>
 internal sealed class ReadinessEndpoint(ICanTell router)
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Maps the endpoint. It does not require authentication or TLS, because probes may not support them. The response contains no
@@ -28,7 +28,7 @@ internal sealed class ReadinessEndpoint(ICanTell router)
     {
         try
         {
-            var journal = await router.Ask<JournalWritable>(new ReadyQuery(), s_timeout, cancellationToken).ConfigureAwait(false);
+            var journal = await router.Ask<JournalWritable>(new ReadyQuery(), Timeout, cancellationToken).ConfigureAwait(false);
             return journal.IsWritable ? null : "The seed cannot write to its journal. See the seed log for details.";
         }
         catch (AskTimeoutException)

@@ -25,9 +25,9 @@ internal sealed class FleetColumns
         CreateTextColumn("address", r => r.Identity.Address),
         CreateTextColumn("os", r => r.Identity.Os),
         CreateTextColumn("state", r => r.State.Word()),
-        new Column<long>("since", r => r.Standing.SinceMs, (writer, time) => writer.WriteNumberValue(time)),
-        CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Standing.Reason),
-        new Column<double>("day", r => Math.Floor(r.Standing.Availability24H * 10_000) / 10_000, WriteNumber),
+        new Column<long>("since", r => r.Status.SinceMs, (writer, time) => writer.WriteNumberValue(time)),
+        CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Status.Reason),
+        new Column<double>("day", r => Math.Floor(r.Status.Availability24H * 10_000) / 10_000, WriteNumber),
         .. SummaryColumn.All.Where(IsInTable).Select(CreateNumericColumn),
     ];
 
@@ -86,7 +86,7 @@ internal sealed class FleetColumns
         if (sinceFrame == 0)
         {
             writer.WriteStartArray("trail");
-            _rows.ForEach(r => writer.WriteBase64StringValue(r.Trail.ToArray().AsSpan(^CpuTrail.Minute..)));
+            _rows.ForEach(r => writer.WriteBase64StringValue(r.CpuHistory.ToArray().AsSpan(^CpuTrail.Minute..)));
             writer.WriteEndArray();
         }
 

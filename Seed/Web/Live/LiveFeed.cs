@@ -18,8 +18,8 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     /// <summary>The feed is considered idle if no frame has been produced for this long.</summary>
     private const int IdleThresholdMs = 1_500;
 
-    private static readonly TimeSpan s_fleetTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_alertsTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FleetTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan AlertsTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _stateLock = new();
     private readonly Lock _pollLock = new();
@@ -117,7 +117,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
             }
 
             pull ??= new FleetPull { SeedIncarnation = _fleet.SeedIncarnation, KnownVersion = _fleet.Version };
-            var changes = await router.AskAsync<FleetFrame>(pull, CancellationToken.None, s_fleetTimeout).ConfigureAwait(false);
+            var changes = await router.AskAsync<FleetFrame>(pull, CancellationToken.None, FleetTimeout).ConfigureAwait(false);
             if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.TimeMs / 1_000 != _latestFrame?.TimeMs / 1_000)
             {
                 if (ApplyChanges(changes, await PullAlertsAsync().ConfigureAwait(false)) is { } frame)
@@ -138,7 +138,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     {
         try
         {
-            return await router.Ask<object>(_alerts.State.CreatePull(), s_alertsTimeout).ConfigureAwait(false);
+            return await router.Ask<object>(_alerts.State.CreatePull(), AlertsTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException e)
         {

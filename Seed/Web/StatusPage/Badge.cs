@@ -13,7 +13,7 @@ internal static class Badge
     /// These colors contrast with white text and with both light and dark backgrounds. They are applied as attributes because some sites
     /// block inline styles.
     /// </summary>
-    private static readonly Dictionary<string, string> s_colors = new()
+    private static readonly Dictionary<string, string> Colors = new()
     {
         ["up"] = "#0b6e62",
         ["suspect"] = "#855700",
@@ -28,7 +28,7 @@ internal static class Badge
         var (currentState, text) = component is null
             ? state.GetShortSummary()
             : (state.GetState(component), StatusPageSnapshot.GetDisplayInfo(state.GetState(component)).Label);
-        return RenderSvg(component?.Name ?? state.Settings.Title, text, s_colors[StatusPageSnapshot.GetDisplayInfo(currentState).CssClass]);
+        return RenderSvg(component?.Name ?? state.Settings.Title, text, Colors[StatusPageSnapshot.GetDisplayInfo(currentState).CssClass]);
     }
 
     /// <summary>Renders the availability over the last <paramref name="days"/> days.</summary>

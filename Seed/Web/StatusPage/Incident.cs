@@ -58,7 +58,7 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
 {
     private const int MaxTitleLength = 200;
     private const int MaxTextLength = 4_000;
-    private static readonly TimeSpan s_retention = TimeSpan.FromDays(91);
+    private static readonly TimeSpan Retention = TimeSpan.FromDays(91);
 
     public int Version { get; init; } = 1;
 
@@ -91,7 +91,7 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
             Title = Normalize(incident.Title.ReplaceLineEndings(" ").Trim(), "title", MaxTitleLength),
             Updates = [.. incident.Updates.Select(Normalize)],
         };
-        var retained = Incidents.Where(i => i.EndTime is not { } end || end > now - s_retention);
+        var retained = Incidents.Where(i => i.EndTime is not { } end || end > now - Retention);
         return (this with { Last = opened.Id, Incidents = [.. retained, opened] }, opened);
     }
 

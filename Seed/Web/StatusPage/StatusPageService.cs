@@ -15,17 +15,17 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// </summary>
 internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 {
-    private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// The delay before warnings about unmatched components are logged. On the first startup, the local node and the checks are not
     /// registered immediately.
     /// </summary>
-    private static readonly TimeSpan s_startupGrace = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StartupGrace = TimeSpan.FromSeconds(5);
 
     /// <summary>The supported availability ranges for badges, in days.</summary>
-    private static readonly Dictionary<string, int> s_badgeRangeDays = new() { ["7d"] = 7, ["30d"] = 30, ["90d"] = 90 };
+    private static readonly Dictionary<string, int> BadgeRangeDays = new() { ["7d"] = 7, ["30d"] = 30, ["90d"] = 90 };
 
     private readonly IActorRef _router;
     private readonly TimeProvider _time;
@@ -115,9 +115,9 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         var days = 0;
         var component = name.Length == 0 ? null : Settings.Components.FirstOrDefault(s => s.Name == name)
             ?? throw new BadHttpRequestException($"status page component \"{name}\" not found", StatusCodes.Status404NotFound);
-        if (request.Query["availability"].ToString() is { Length: > 0 } range && !s_badgeRangeDays.TryGetValue(range, out days))
+        if (request.Query["availability"].ToString() is { Length: > 0 } range && !BadgeRangeDays.TryGetValue(range, out days))
         {
-            throw new BadHttpRequestException($"availability must be one of {string.Join(", ", s_badgeRangeDays.Keys)}");
+            throw new BadHttpRequestException($"availability must be one of {string.Join(", ", BadgeRangeDays.Keys)}");
         }
 
         return _responses.GetOrAdd($"badge {days} {name}", state => new CompressedResponse(
@@ -135,7 +135,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(s_refreshInterval, _time);
+        using var timer = new PeriodicTimer(RefreshInterval, _time);
         var lastError = "";
         do
         {
@@ -193,7 +193,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
     private void PublishWarnings()
     {
-        if (_warnings.SequenceEqual(_reportedWarnings) || _time.GetElapsedTime(_startedAt) < s_startupGrace)
+        if (_warnings.SequenceEqual(_reportedWarnings) || _time.GetElapsedTime(_startedAt) < StartupGrace)
         {
             return;
         }
@@ -207,7 +207,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         _router.Tell(new WarningRaised("status-page", string.Join("; ", _reportedWarnings)));
     }
 
-    private Task<T> AskAsync<T>(object query) => _router.AskAsync<T>(query, _shutdown.Token, s_queryTimeout);
+    private Task<T> AskAsync<T>(object query) => _router.AskAsync<T>(query, _shutdown.Token, QueryTimeout);
 
     /// <summary>Resolves open incidents whose linked alert has resolved.</summary>
     private async Task ResolveLinkedIncidentsAsync()

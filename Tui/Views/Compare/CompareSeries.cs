@@ -31,7 +31,7 @@ internal sealed class CompareSeries
 
     public void Append(FleetRow row, SummaryColumn column, ChartRange range)
     {
-        if (_series.IsLoaded && row.HasNumbers && row.Vitals.TimeMs > _series.NewestMs)
+        if (_series.IsLoaded && row.HasCurrentMetrics && row.Vitals.TimeMs > _series.NewestMs)
         {
             _series.Append(row.Vitals.TimeMs, column.Get(row.Vitals), range.Span);
         }

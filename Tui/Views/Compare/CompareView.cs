@@ -136,7 +136,7 @@ internal sealed class CompareView : IView, IMetricView
                 line.Y,
                 nodes[i].Name,
                 Math.Min(maxNameWidth, DisplayWidth.GetTextWidth(nodes[i].Name)),
-                nodes[i].HasNumbers || state.History.IsActive ? style : new Style(theme.Muted)) + 2;
+                nodes[i].HasCurrentMetrics || state.History.IsActive ? style : new Style(theme.Muted)) + 2;
         }
 
         if (state.Nodes.MarkedIds.Count > MaxLines)

@@ -189,15 +189,15 @@ internal sealed class MapView : IView, IMetricView
         var heat = GetHeat(metric, row);
         var style = theme.IsMonochrome
             ? new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None)
-            : new Style(theme.Text, isStale || !row.HasNumbers ? Rgb.Default : theme.GetTileColor(heat));
-        style = !row.HasNumbers ? style with { Foreground = theme.GetStateColor(row.State) } : style;
+            : new Style(theme.Text, isStale || !row.HasCurrentMetrics ? Rgb.Default : theme.GetTileColor(heat));
+        style = !row.HasCurrentMetrics ? style with { Foreground = theme.GetStateColor(row.State) } : style;
         style = isSelected
             ? new Style(
                 theme.IsMonochrome ? 0 : theme.Panel, theme.IsMonochrome ? 0 : theme.Text, theme.SelectionAttributes | TextStyle.Bold)
             : style;
         screen.Fill(bounds, style.Background, style.Attributes);
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        var text = !row.HasNumbers ? ""
+        var text = !row.HasCurrentMetrics ? ""
             : metric.Unit == "1" ? Quantity.Percent(row.GetValue(metric), buffer)
             : Quantity.Short(row.GetValue(metric), buffer);
         if (bounds.Width >= MinWidthForName)
@@ -205,7 +205,7 @@ internal sealed class MapView : IView, IMetricView
             screen.DrawField(bounds.X + 1, bounds.Y, row.Name, bounds.Width - 7, style);
         }
 
-        if (!row.HasNumbers)
+        if (!row.HasCurrentMetrics)
         {
             screen.Put(bounds.Right - (bounds.Width > 2 ? 2 : bounds.Width), bounds.Y, theme.GetStateGlyph(row.State), style);
             return;
@@ -230,9 +230,9 @@ internal sealed class MapView : IView, IMetricView
         screen.Put(x, y, theme.GetStateGlyph(row.State), new Style(theme.GetStateColor(row.State)));
         x = screen.DrawField(x + 2, y, row.Name, Math.Min(DisplayWidth.GetTextWidth(row.Name), width / 3), new Style(theme.Text).Bold);
         x = screen.DrawText(x + 1, y, row.State.Word(), new Style(theme.GetStateColor(row.State)), end - x - 1);
-        if (!row.HasNumbers)
+        if (!row.HasCurrentMetrics)
         {
-            screen.DrawField(x + 2, y, row.Standing.Reason, end - x - 2, new Style(theme.Muted));
+            screen.DrawField(x + 2, y, row.Status.Reason, end - x - 2, new Style(theme.Muted));
             return;
         }
 

@@ -25,8 +25,8 @@ internal static class EvidencePanel
     {
         var lines = new List<(string, string)>
         {
-            ("state", $"{row.State.Word()} since {FormatTimestampWithAge(row.Standing.SinceMs, state)}"),
-            ("reason", row.Standing.Reason.Length > 0 ? row.Standing.Reason : "-"),
+            ("state", $"{row.State.Word()} since {FormatTimestampWithAge(row.Status.SinceMs, state)}"),
+            ("reason", row.Status.Reason.Length > 0 ? row.Status.Reason : "-"),
         };
         if (state.Node.Detail is not { } detail)
         {
@@ -43,7 +43,7 @@ internal static class EvidencePanel
         }
 
         AddEvidence(lines, detail.Evidence ?? new Evidence(), state);
-        lines.Add(("clock skew", FormatClockSkew(row.Standing.ClockSkewMs)));
+        lines.Add(("clock skew", FormatClockSkew(row.Status.ClockSkewMs)));
         lines.Add(("incarnation", row.Identity.Incarnation.ToString("x16", CultureInfo.InvariantCulture)));
         AddCounters(lines, detail);
         foreach (var maintenance in detail.Maintenance)

@@ -66,7 +66,7 @@ internal sealed class NodeCharts
             currentValue,
             nodeState.Range.Span,
             endLabel,
-            state.IsStale || (!state.History.IsActive && !row.HasNumbers));
+            state.IsStale || (!state.History.IsActive && !row.HasCurrentMetrics));
         AlertMarks.Draw(screen, area, chart, index == 0, state, theme);
     }
 }

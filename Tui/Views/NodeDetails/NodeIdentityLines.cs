@@ -50,17 +50,17 @@ internal static class NodeIdentityLines
         var nameWidth = Math.Min(DisplayWidth.GetTextWidth(row.Name), Math.Max(8, (right - x) / 2));
         x = screen.DrawField(x + 2, y, row.Name, nameWidth, new Style(theme.Text).Bold);
         x = screen.DrawText(x + 2, y, row.State.Word(), stateStyle, right - x - 2);
-        if (row.Standing.SinceMs > 0)
+        if (row.Status.SinceMs > 0)
         {
             x = screen.DrawText(x, y, " since ", new Style(theme.Muted), right - x);
-            x = screen.DrawText(x, y, state.Clock.FormatShortTime(row.Standing.SinceMs, buffer), new Style(theme.Muted), right - x);
-            if (row.Standing.Reason.Length > 0 && right - x > 8)
+            x = screen.DrawText(x, y, state.Clock.FormatShortTime(row.Status.SinceMs, buffer), new Style(theme.Muted), right - x);
+            if (row.Status.Reason.Length > 0 && right - x > 8)
             {
                 screen.DrawField(
                     x + 2,
                     y,
-                    row.Standing.Reason,
-                    Math.Min(right - x - 2, DisplayWidth.GetTextWidth(row.Standing.Reason)),
+                    row.Status.Reason,
+                    Math.Min(right - x - 2, DisplayWidth.GetTextWidth(row.Status.Reason)),
                     new Style(theme.Text));
             }
         }
@@ -70,7 +70,7 @@ internal static class NodeIdentityLines
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var identity = row.Identity;
-        var uptimeMs = identity.BootedMs > 0 && row.HasNumbers ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
+        var uptimeMs = identity.BootedMs > 0 && row.HasCurrentMetrics ? state.Clock.ViewTimeMs - identity.BootedMs : 0;
         string[] parts =
         [
             identity.Os,
@@ -90,7 +90,7 @@ internal static class NodeIdentityLines
     private static string FormatNotes(FleetRow row, AppState state, Theme theme)
     {
         var identity = row.Identity;
-        var skewMs = row.Standing.ClockSkewMs;
+        var skewMs = row.Status.ClockSkewMs;
         var skew = string.Create(
             CultureInfo.InvariantCulture, $"clock is {Math.Abs(skewMs) / 1000.0:0.0} s {(skewMs > 0 ? "ahead" : "behind")}");
         string[] parts =
@@ -121,7 +121,7 @@ internal static class NodeIdentityLines
             }
 
             x = screen.DrawText(x, y, name, new Style(theme.Muted)) + 1;
-            var fraction = getAvailability(row.Standing);
+            var fraction = getAvailability(row.Status);
             var color = fraction switch
             {
                 double.NaN => theme.Muted,

@@ -194,7 +194,7 @@ internal sealed class NodesView : IView
         for (var i = 0; i < _columns.Length; i++)
         {
             var position = _table[i + 1];
-            if (position.IsVisible && (row.HasNumbers || _columns[i] == NodeColumn.Name || _columns[i] == NodeColumn.State))
+            if (position.IsVisible && (row.HasCurrentMetrics || _columns[i] == NodeColumn.Name || _columns[i] == NodeColumn.State))
             {
                 _columns[i].Draw(line with { Position = position }, row, freshness);
             }
@@ -204,7 +204,7 @@ internal sealed class NodesView : IView
             }
         }
 
-        if (!row.HasNumbers)
+        if (!row.HasCurrentMetrics)
         {
             DrawNoDataMessage(line, Math.Min(noDataX, _table[_columns.Length].Right + 2), inner.Right - 1, row, state.Clock);
         }
@@ -226,9 +226,9 @@ internal sealed class NodesView : IView
             x = screen.DrawText(x, y, clock.FormatShortTime(row.Vitals.TimeMs, line.Buffer), line.MutedStyle, Math.Max(0, end - x));
         }
 
-        if (row.Standing.Reason.Length > 0 && end - x > 6)
+        if (row.Status.Reason.Length > 0 && end - x > 6)
         {
-            var reason = row.Standing.Reason.AsSpan(0, Math.Min(200, row.Standing.Reason.Length));
+            var reason = row.Status.Reason.AsSpan(0, Math.Min(200, row.Status.Reason.Length));
             var faint = theme.Faint == 0 ? theme.Muted : Rgb.Mix(theme.Muted, theme.Faint, 0.4);
             screen.DrawField(x + 2, y, reason, end - 2 - x, line.GetStyle(faint));
         }

@@ -21,7 +21,7 @@ public sealed class AkkaTrafficFixture : IAsyncLifetime
     public const string Dashboard = "ada";
     public const string Attacker = "thief";
 
-    private static readonly string[] s_hosts = [Seed, Agent, OtherAgent, Dashboard, Attacker];
+    private static readonly string[] Hosts = [Seed, Agent, OtherAgent, Dashboard, Attacker];
 
     private readonly AssociationRegistry _registry;
     private readonly string _registryKey = Guid.NewGuid().ToString("N");
@@ -31,14 +31,14 @@ public sealed class AkkaTrafficFixture : IAsyncLifetime
     /// <summary>All captured payloads, in the order in which they were sent.</summary>
     public IReadOnlyList<CapturedPayload> Payloads { get; private set; } = [];
 
-    public static Address GetAddress(string host) => new("akka.test", AkkaConfig.SystemName, host, 1 + Array.IndexOf(s_hosts, host));
+    public static Address GetAddress(string host) => new("akka.test", AkkaConfig.SystemName, host, 1 + Array.IndexOf(Hosts, host));
 
     public IEnumerable<ReadOnlyMemory<byte>> GetPayloads(string from, string to) =>
         Payloads.Where(s => s.From == from && s.To == to).Select(s => s.Payload);
 
     public async Task InitializeAsync()
     {
-        var systems = s_hosts.ToDictionary(h => h, StartSystem);
+        var systems = Hosts.ToDictionary(h => h, StartSystem);
         try
         {
             var seed = GetAddress(Seed);

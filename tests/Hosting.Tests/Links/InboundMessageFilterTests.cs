@@ -9,9 +9,9 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     private const string ClusterDaemonPath = "/system/cluster/core/daemon";
     private const string ClusterActionPrefix = "Akka.Cluster.InternalClusterAction+";
 
-    private static readonly Address s_seed = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Seed);
-    private static readonly Address s_agent = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Agent);
-    private static readonly Address s_other = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.OtherAgent);
+    private static readonly Address Seed = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Seed);
+    private static readonly Address Agent = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Agent);
+    private static readonly Address Other = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.OtherAgent);
 
     private readonly ActorSystem _system = ActorSystem.Create(
         "reader",
@@ -49,7 +49,7 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     public void Relays_cluster_traffic_between_agents()
     {
         var payloads = traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.OtherAgent).ToList();
-        Assert.All(payloads, p => Assert.True(InboundMessageFilter.CanRelay(p, s_agent, s_other), DecodedAkkaPayload.Decode(p).Kind));
+        Assert.All(payloads, p => Assert.True(InboundMessageFilter.CanRelay(p, Agent, Other), DecodedAkkaPayload.Decode(p).Kind));
         Assert.Empty(
             new[] { "Associate", "Heartbeat", "5 GossipStatus", "5 HB", "5 HBR" }.Except(
                 GetPayloadKinds(AkkaTrafficFixture.Agent, AkkaTrafficFixture.OtherAgent)));
@@ -58,11 +58,11 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
         Assert.DoesNotContain(
             payloads,
             p => DecodedAkkaPayload.Decode(p).Kind is not ("Heartbeat" or "ack" or "Disassociate" or "DisassociateShuttingDown")
-                && InboundMessageFilter.CanRelay(p, s_other, s_agent));
+                && InboundMessageFilter.CanRelay(p, Other, Agent));
         Assert.All(
             traffic.GetPayloads(AkkaTrafficFixture.Agent, AkkaTrafficFixture.Seed)
                 .Where(p => DecodedAkkaPayload.Decode(p) is { Command: null, SerializerId: > 0 }),
-            p => Assert.False(InboundMessageFilter.CanRelay(p, s_agent, s_other)));
+            p => Assert.False(InboundMessageFilter.CanRelay(p, Agent, Other)));
     }
 
     [Theory]
@@ -116,7 +116,7 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
         Assert.NotEmpty(joinRequests);
         Assert.All(joinRequests, p => Assert.Equal("5 InternalClusterAction+InitJoin", DecodedAkkaPayload.Decode(p).Kind));
         Assert.All(
-            joinRequests, p => Assert.StartsWith($"{s_agent}{ClusterDaemonPath}", filter.Inspect(p).Sender, StringComparison.Ordinal));
+            joinRequests, p => Assert.StartsWith($"{Agent}{ClusterDaemonPath}", filter.Inspect(p).Sender, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -129,31 +129,31 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
             .ToList();
         Assert.NotEmpty(payloadsWithSender);
         Assert.All(payloadsWithSender, p => Assert.True(filter.Inspect(p).ShouldCloseLink, DecodedAkkaPayload.Decode(p).Kind));
-        Assert.True(filter.Inspect(AkkaPayloadBuilder.Associate(s_agent)).ShouldCloseLink);
-        Assert.True(filter.Inspect(AkkaPayloadBuilder.Associate(s_other)).IsAllowed);
+        Assert.True(filter.Inspect(AkkaPayloadBuilder.Associate(Agent)).ShouldCloseLink);
+        Assert.True(filter.Inspect(AkkaPayloadBuilder.Associate(Other)).IsAllowed);
     }
 
     [Fact]
     public void Allows_a_member_to_send_join_and_exit_messages_only_for_itself()
     {
-        var sender = $"{s_agent}{ClusterDaemonPath}";
-        Assert.True(IsAllowed("ExitingConfirmed", AkkaPayloadBuilder.UniqueAddress(s_agent)));
-        Assert.False(IsAllowed("ExitingConfirmed", AkkaPayloadBuilder.UniqueAddress(s_other)));
-        Assert.True(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "agent"))));
-        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_other)), (2, "agent"))));
-        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "seed"))));
+        var sender = $"{Agent}{ClusterDaemonPath}";
+        Assert.True(IsAllowed("ExitingConfirmed", AkkaPayloadBuilder.UniqueAddress(Agent)));
+        Assert.False(IsAllowed("ExitingConfirmed", AkkaPayloadBuilder.UniqueAddress(Other)));
+        Assert.True(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(Agent)), (2, "agent"))));
+        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(Other)), (2, "agent"))));
+        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(Agent)), (2, "seed"))));
         Assert.False(
-            IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)), (2, "agent"), (2, "seed"))));
-        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)))));
-        Assert.False(IsAllowed("Welcome", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(s_agent)))));
+            IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(Agent)), (2, "agent"), (2, "seed"))));
+        Assert.False(IsAllowed("Join", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(Agent)))));
+        Assert.False(IsAllowed("Welcome", AkkaPayloadBuilder.Message((1, AkkaPayloadBuilder.UniqueAddress(Agent)))));
         foreach (var action in new[] { "Down", "Leave" })
         {
             var command = AkkaPayloadBuilder.Tell(
-                $"{s_seed}{ClusterDaemonPath}",
+                $"{Seed}{ClusterDaemonPath}",
                 sender,
                 5,
                 $"Akka.Cluster.ClusterUserAction+{action}, Akka.Cluster",
-                AkkaPayloadBuilder.UniqueAddress(s_agent));
+                AkkaPayloadBuilder.UniqueAddress(Agent));
             Assert.Equal(
                 "an agent is not allowed to send AkkaInternalMessage to this actor", CreateFilter(PeerRoles.Agent).Inspect(command).Reason);
         }
@@ -161,18 +161,18 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
         bool IsAllowed(string action, byte[] content) =>
             CreateFilter(PeerRoles.Agent)
                 .Inspect(AkkaPayloadBuilder.Tell(
-                    $"{s_seed}{ClusterDaemonPath}", sender, 5, $"{ClusterActionPrefix}{action}, Akka.Cluster", content)).IsAllowed;
+                    $"{Seed}{ClusterDaemonPath}", sender, 5, $"{ClusterActionPrefix}{action}, Akka.Cluster", content)).IsAllowed;
     }
 
     [Fact]
     public void Allows_a_watch_only_from_the_peer_for_the_recipient_actor()
     {
-        string nodes = $"{s_seed}/user/nodes#5", watcher = $"{s_agent}/system/remote-watcher#6";
+        string nodes = $"{Seed}/user/nodes#5", watcher = $"{Agent}/system/remote-watcher#6";
         Assert.True(FilterWatch(nodes, watcher).IsAllowed);
         Assert.True(FilterWatch(watcher, nodes).ShouldCloseLink);
         Assert.True(FilterWatch(nodes, nodes).ShouldCloseLink);
-        Assert.True(FilterWatch(nodes, $"{s_other}/system/remote-watcher#6").ShouldCloseLink);
-        Assert.True(FilterWatch($"{s_seed}/user/alerts#5", watcher).ShouldCloseLink);
+        Assert.True(FilterWatch(nodes, $"{Other}/system/remote-watcher#6").ShouldCloseLink);
+        Assert.True(FilterWatch($"{Seed}/user/alerts#5", watcher).ShouldCloseLink);
 
         FilterResult FilterWatch(string watchee, string watcherPath) => CreateFilter(PeerRoles.Agent).Inspect(AkkaPayloadBuilder.Tell(
             nodes, "", 22, "Akka.Dispatch.SysMsg.Watch, Akka",
@@ -208,7 +208,7 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     [InlineData("/", null)]
     public void Passes_only_canonical_recipient_paths_to_the_policy(string path, string? expectedRecipient)
     {
-        var payload = AkkaPayloadBuilder.Tell($"{s_seed}{path}", "", 4053, "a6", new LiveSample().ToByteArray());
+        var payload = AkkaPayloadBuilder.Tell($"{Seed}{path}", "", 4053, "a6", new LiveSample().ToByteArray());
         Assert.True(CreateFilter(PeerRoles.Agent).Inspect(payload).IsAllowed);
         Assert.Equal(expectedRecipient, _policyCalls.Single().To is { } to ? string.Join('/', to.Elements) : null);
     }
@@ -217,14 +217,14 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     public void Passes_a_null_recipient_to_the_policy_for_a_foreign_address()
     {
         CreateFilter(PeerRoles.Agent)
-            .Inspect(AkkaPayloadBuilder.Tell($"{s_other}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray()));
+            .Inspect(AkkaPayloadBuilder.Tell($"{Other}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray()));
         Assert.Null(_policyCalls.Single().To);
     }
 
     [Fact]
     public void Rejects_an_unknown_manifest_without_closing_the_link()
     {
-        var payload = AkkaPayloadBuilder.Tell($"{s_seed}/user/nodes", "", 4053, "a999", [8, 1]);
+        var payload = AkkaPayloadBuilder.Tell($"{Seed}/user/nodes", "", 4053, "a999", [8, 1]);
         var result = CreateFilter(PeerRoles.Agent).Inspect(payload);
         Assert.False(result.IsAllowed || result.ShouldCloseLink);
         Assert.Contains("newer version", result.Reason, StringComparison.Ordinal);
@@ -235,7 +235,7 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     {
         // Akka.NET would buffer this message indefinitely while waiting for the earlier sequence numbers.
         var payload = AkkaPayloadBuilder.Tell(
-            $"{s_seed}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray(), sequenceNumber: 1_000);
+            $"{Seed}/user/nodes", "", 4053, "a6", new LiveSample().ToByteArray(), sequenceNumber: 1_000);
         Assert.True(CreateFilter(PeerRoles.Agent).Inspect(payload).ShouldCloseLink);
     }
 
@@ -253,7 +253,7 @@ public sealed class InboundMessageFilterTests(AkkaTrafficFixture traffic) : ICla
     private InboundMessageFilter CreateFilter(string role, string host = AkkaTrafficFixture.Agent) => new(
         new PeerIdentity(host, role, "id-1", "01", null),
         AkkaTrafficFixture.GetAddress(host),
-        s_seed,
+        Seed,
         ((ExtendedActorSystem)_system).Serialization,
         (_, to, message) =>
         {

@@ -16,7 +16,7 @@ public sealed class SystemLinkTrustTests() : LinkTrustTests(LinkSecurity.Default
 /// <param name="clientSecurity">The client's TLS implementation. The seed always uses the system implementation.</param>
 public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly TestCertificates _clusterCa = new();
     private readonly TestCertificates _foreignCa = new();
@@ -40,7 +40,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
         var (stream, peer, address, reader) = await DialAsync(seed, _clusterCa.CreateFiles("web-1", PeerRoles.Agent));
         Assert.Equal(("north", PeerRoles.Seed, IPAddress.Parse(host)), (peer.Name, peer.Role, peer.Address));
         Assert.Equal(new LinkAddress("north", 1), address);
-        var agent = await _accepted.Task.WaitAsync(s_timeout);
+        var agent = await _accepted.Task.WaitAsync(Timeout);
         Assert.Equal(("web-1", PeerRoles.Agent, IPAddress.Parse(host)), (agent.Name, agent.Role, agent.Address));
         stream.Close();
         reader.Dispose();
@@ -73,7 +73,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
         Assert.Equal($"cannot connect to {seed}: rejected by the seed: certificate not signed by this cluster's CA", error);
         Assert.Equal(
             "connection from web-x (agent at 127.0.0.1) rejected: certificate not signed by this cluster's CA",
-            await _rejected.Task.WaitAsync(s_timeout));
+            await _rejected.Task.WaitAsync(Timeout));
         Assert.False(_accepted.Task.IsCompleted);
     }
 
@@ -101,7 +101,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
             EnabledSslProtocols = SslProtocols.Tls12,
             ClientCertificates = [certificate],
         }));
-        await _rejected.Task.WaitAsync(s_timeout);
+        await _rejected.Task.WaitAsync(Timeout);
         Assert.False(_accepted.Task.IsCompleted);
     }
 
@@ -134,7 +134,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     }
 
     private static LinkSettings CreateSettings(CertificateFiles files, string host = "127.0.0.1", TimeSpan? timeout = null) =>
-        new(host, 0, "", true, files, 1 << 20, TimeSpan.FromSeconds(1), timeout ?? s_timeout);
+        new(host, 0, "", true, files, 1 << 20, TimeSpan.FromSeconds(1), timeout ?? Timeout);
 
     private async Task<(LinkStream Stream, PeerIdentity Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
         HostPort seed, CertificateFiles files, TimeSpan? timeout = null) =>

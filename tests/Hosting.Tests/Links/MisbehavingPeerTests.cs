@@ -10,7 +10,7 @@ namespace ClusterMonitor.Hosting.Tests.Links;
 /// <summary>Verifies that malformed input from a peer with a valid certificate closes only that peer's link.</summary>
 public sealed class MisbehavingPeerTests : IAsyncLifetime
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly TemporaryFolder _folder = new();
     private readonly TestCertificates _certificates = new();
@@ -61,10 +61,10 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     public void Only_the_connecting_side_reports_the_round_trip_time()
     {
         var healthyPeer = PeerLinks.Get(_systems[1]);
-        Assert.True(SpinWait.SpinUntil(() => healthyPeer.RoundTrips.Any(), s_timeout));
+        Assert.True(SpinWait.SpinUntil(() => healthyPeer.RoundTrips.Any(), Timeout));
         var (peer, microseconds) = healthyPeer.RoundTrips.Single();
         Assert.Equal("north", peer);
-        Assert.InRange(microseconds, 1, s_timeout.TotalMicroseconds);
+        Assert.InRange(microseconds, 1, Timeout.TotalMicroseconds);
         Assert.Empty(PeerLinks.Get(_systems[0]).RoundTrips);
     }
 
@@ -137,7 +137,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         [.. BitConverter.GetBytes(5 + payload.Length), (byte)FrameKind.Data, .. BitConverter.GetBytes(channel), .. payload];
 
     private async Task AssertHealthyPeerUnaffectedAsync() =>
-        Assert.Equal("north", (await _nodes.Ask<HelloAccepted>(new NodeHello { Name = "friend" }, s_timeout)).SeedName);
+        Assert.Equal("north", (await _nodes.Ask<HelloAccepted>(new NodeHello { Name = "friend" }, Timeout)).SeedName);
 
     /// <summary>
     /// Sends the frames with the attacker's certificate and returns the reason that the seed gives when it closes the link.
@@ -163,7 +163,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
                 reason = frame.Kind == FrameKind.Goodbye ? LinkFrame.ReadStrings(frame.Body[1..], 1)[0] : reason;
             }
         }
-        while (await reader.FillAsync().AsTask().WaitAsync(s_timeout));
+        while (await reader.FillAsync().AsTask().WaitAsync(Timeout));
 
         return reason;
     }

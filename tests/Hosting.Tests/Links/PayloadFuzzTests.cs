@@ -10,8 +10,8 @@ namespace ClusterMonitor.Hosting.Tests.Links;
 /// </summary>
 public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture<AkkaTrafficFixture>, IDisposable
 {
-    private static readonly Address s_seed = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Seed);
-    private static readonly Address s_agent = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Agent);
+    private static readonly Address Seed = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Seed);
+    private static readonly Address Agent = AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Agent);
 
     private readonly ActorSystem _system = ActorSystem.Create(
         "reader",
@@ -43,13 +43,13 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
             if (filter.Inspect(payload).IsAllowed)
             {
                 passed++;
-                AssertAllowed(payload, s_seed, toSeed: true);
+                AssertAllowed(payload, Seed, toSeed: true);
             }
 
-            if (InboundMessageFilter.CanRelay(payload, s_agent, s_seed))
+            if (InboundMessageFilter.CanRelay(payload, Agent, Seed))
             {
                 relayed++;
-                AssertAllowed(payload, s_seed, toSeed: false);
+                AssertAllowed(payload, Seed, toSeed: false);
             }
         }
 
@@ -86,7 +86,7 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
         var failureMessage = $"{decoded} {Convert.ToHexString(payload)}";
         if (decoded.Command is not null)
         {
-            Assert.True(decoded.Command != "Associate" || decoded.Origin == s_agent.HostPort().Split('@')[1], failureMessage);
+            Assert.True(decoded.Command != "Associate" || decoded.Origin == Agent.HostPort().Split('@')[1], failureMessage);
             return;
         }
 
@@ -95,7 +95,7 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
             return;
         }
 
-        Assert.True(string.IsNullOrEmpty(decoded.Sender) || s_agent.Equals(sender?.Address), failureMessage);
+        Assert.True(string.IsNullOrEmpty(decoded.Sender) || Agent.Equals(sender?.Address), failureMessage);
         var isMonitorMessage = decoded.SerializerId == MonitorSerializer.SerializerIdentifier;
         if (isMonitorMessage)
         {
@@ -127,7 +127,7 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
     {
         try
         {
-            return DecodedAkkaPayload.GetMemberAddress(decoded) == s_agent.HostPort().Split('@')[1];
+            return DecodedAkkaPayload.GetMemberAddress(decoded) == Agent.HostPort().Split('@')[1];
         }
         catch (InvalidProtocolBufferException)
         {
@@ -177,15 +177,15 @@ public sealed class PayloadFuzzTests(AkkaTrafficFixture traffic) : IClassFixture
 
     private static ReadOnlyMemory<byte> RewriteAsAgent(ReadOnlyMemory<byte> payload)
     {
-        var (from, to) = (AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Attacker).ToString(), s_agent.ToString());
+        var (from, to) = (AkkaTrafficFixture.GetAddress(AkkaTrafficFixture.Attacker).ToString(), Agent.ToString());
         Assert.Equal(from.Length, to.Length);
         return Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(payload.Span).Replace(from, to, StringComparison.Ordinal));
     }
 
     private InboundMessageFilter CreateFilter() => new(
         new PeerIdentity(AkkaTrafficFixture.Agent, PeerRoles.Agent, "id-1", "01", null),
-        s_agent,
-        s_seed,
+        Agent,
+        Seed,
         ((ExtendedActorSystem)_system).Serialization,
         (_, _, _) => null);
 }

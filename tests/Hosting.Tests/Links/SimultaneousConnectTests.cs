@@ -5,7 +5,7 @@ namespace ClusterMonitor.Hosting.Tests.Links;
 /// <summary>Seeds connect as soon as they discover each other, so two seeds often connect to each other at the same time.</summary>
 public sealed class SimultaneousConnectTests : IAsyncLifetime
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly TemporaryFolder _folder = new();
     private readonly TestCertificates _certificates = new();
@@ -29,7 +29,7 @@ public sealed class SimultaneousConnectTests : IAsyncLifetime
         Task<Link>[] connectTasks = [ConnectAsync(north, south), ConnectAsync(south, north)];
         north.StartAccepting(AllowAllEnrollmentHandler.Authorizer);
         south.StartAccepting(AllowAllEnrollmentHandler.Authorizer);
-        var links = await Task.WhenAll(connectTasks).WaitAsync(s_timeout);
+        var links = await Task.WhenAll(connectTasks).WaitAsync(Timeout);
         Assert.Equal([false, true], links.Select(link => link.IsOutbound).Order());
     }
 
@@ -51,7 +51,7 @@ public sealed class SimultaneousConnectTests : IAsyncLifetime
         var secondChannel = link.OpenChannel(new NullChannelEnd(), north.LocalAddress.ToString(), south.LocalAddress.ToString());
         var uid = unchecked((ulong)AddressUidExtension.Uid(_seeds[1]));
         link.Send(FrameKind.Data, secondChannel, AkkaPayloadBuilder.Associate(south.LocalAddress.ToAddress(), uid, LinkTransport.Scheme));
-        await associated.Task.WaitAsync(s_timeout);
+        await associated.Task.WaitAsync(Timeout);
         link.CloseChannel(secondChannel);
 
         await WaitUntilReachableAsync(_seeds[1], south.ResolveAddress(new HostPort(north.LocalAddress.Host, north.LocalAddress.Port)));
@@ -62,7 +62,7 @@ public sealed class SimultaneousConnectTests : IAsyncLifetime
         var identified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var probe = system.ActorOf(
             actor => actor.Receive<ActorIdentity>(i => i.Subject is not null, (_, _) => identified.TrySetResult()));
-        using var cts = new CancellationTokenSource(s_timeout);
+        using var cts = new CancellationTokenSource(Timeout);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (!identified.Task.IsCompleted)
         {

@@ -14,7 +14,7 @@ public sealed class MetricsReferenceTests : IDisposable
 {
     private const string TableHeader = "| metric | unit | kind | attributes | source | on Windows |\n|---|---|---|---|---|---|\n";
 
-    private static readonly string s_documentPath = Path.Combine(RepositoryPaths.Root, "docs/MEASUREMENTS.md");
+    private static readonly string DocumentPath = Path.Combine(RepositoryPaths.Root, "docs/MEASUREMENTS.md");
 
     private static readonly LinuxProgramRunner Programs = new("");
 
@@ -29,13 +29,13 @@ public sealed class MetricsReferenceTests : IDisposable
             .Select(m => FormatRow(m.Key, GetSources(m), GetSources(windows[m.Key]), [.. m.Select(s => s.Metric)]))
             .Order(StringComparer.Ordinal)
             .ToList();
-        var text = File.ReadAllText(s_documentPath);
+        var text = File.ReadAllText(DocumentPath);
         var start = text.IndexOf(TableHeader, StringComparison.Ordinal) + TableHeader.Length;
         var expectedTable = string.Concat(lines.Select(l => l + "\n"));
         if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
         {
             text = text[..start] + expectedTable;
-            File.WriteAllText(s_documentPath, text);
+            File.WriteAllText(DocumentPath, text);
         }
 
         Assert.Equal(expectedTable, text[start..]);
@@ -44,7 +44,7 @@ public sealed class MetricsReferenceTests : IDisposable
     [Fact]
     public void Documentation_has_a_table_entry_for_every_collector()
     {
-        var text = File.ReadAllText(s_documentPath);
+        var text = File.ReadAllText(DocumentPath);
         ICollector[] additionalCollectors =
         [
             CreateCustomMetricsCollector(),

@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 public sealed class SlowCounterTests : IDisposable
 {
-    private static readonly MetricDescriptor s_requests = MetricDescriptor.Of("requests_total", "", MetricKind.Counter, 0);
+    private static readonly MetricDescriptor Requests = MetricDescriptor.Of("requests_total", "", MetricKind.Counter, 0);
 
     private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
     private readonly FakeSlowCollector _source = new();
@@ -47,7 +47,7 @@ public sealed class SlowCounterTests : IDisposable
     {
         ReportAndCollectRates(0, seconds: 5);
         ReportAndCollectRates(50, seconds: 5);
-        _source.Descriptors = [MetricDescriptor.Of("queue", "", MetricKind.Gauge, 0), s_requests];
+        _source.Descriptors = [MetricDescriptor.Of("queue", "", MetricKind.Gauge, 0), Requests];
         Assert.Equal([10], ReportAndCollectRates(100, seconds: 5).Distinct());
         Assert.Equal(3, _set.Schema.Count);
     }
@@ -90,7 +90,7 @@ public sealed class SlowCounterTests : IDisposable
     {
         var (schema, values, _) = _set.Collect();
         _clock.Advance(TimeSpan.FromSeconds(1));
-        var column = schema.Rates.Of(schema.IndexOf(s_requests));
+        var column = schema.Rates.Of(schema.IndexOf(Requests));
         return schema.Descriptors[column].ToDouble(values[column]);
     }
 
@@ -98,7 +98,7 @@ public sealed class SlowCounterTests : IDisposable
     {
         public string Name => "slow";
 
-        public ImmutableArray<MetricDescriptor> Descriptors { get; set; } = [s_requests];
+        public ImmutableArray<MetricDescriptor> Descriptors { get; set; } = [Requests];
 
         public long Total { get; set; }
 

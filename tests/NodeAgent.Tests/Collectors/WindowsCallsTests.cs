@@ -53,14 +53,14 @@ public sealed class WindowsCallsTests
         }
         """;
 
-    private static readonly Lazy<nint> s_library = new(CompileAndLoadLibrary);
+    private static readonly Lazy<nint> Library = new(CompileAndLoadLibrary);
 
     [FactRequires("cc")]
     public void Reads_all_cores_with_a_small_buffer()
     {
         foreach (var cores in new[] { 8, 96, 512 })
         {
-            Marshal.WriteInt32(NativeLibrary.GetExport(s_library.Value, "cores"), cores);
+            Marshal.WriteInt32(NativeLibrary.GetExport(Library.Value, "cores"), cores);
             byte[] buffer = [];
             Assert.Equal(48 * cores, new WindowsCalls().Query(WindowsInfoClass.Processors, ref buffer).Bytes.Length);
             Assert.InRange(buffer.Length, 0, 32 * 1024);
@@ -70,7 +70,7 @@ public sealed class WindowsCallsTests
     [FactRequires("cc")]
     public void Query_fails_at_the_size_limit_when_every_buffer_is_rejected()
     {
-        _ = s_library.Value;
+        _ = Library.Value;
         byte[] buffer = [];
         var error = Assert.Throws<IOException>(() => new WindowsCalls().Query(WindowsInfoClass.Processes, ref buffer).Address);
         Assert.Contains("64 MiB", error.Message, StringComparison.Ordinal);
@@ -79,7 +79,7 @@ public sealed class WindowsCallsTests
     [FactRequires("cc")]
     public void Reads_a_service_list_larger_than_256_KiB_in_pages()
     {
-        _ = s_library.Value;
+        _ = Library.Value;
         byte[] buffer = [];
         var services = WindowsServiceWatcher.Parse(new WindowsCalls().Query(WindowsInfoClass.Services, ref buffer));
         Assert.Equal(Enumerable.Range(0, 9000).Select(n => $"service{n}"), services.Select(s => s.Name));

@@ -47,7 +47,7 @@ public sealed class AgentMeshTests
         for (var second = 0; second <= seconds; second++)
         {
             Assert.Empty(_mesh.GetTasks($"id-{agents}"));
-            Assert.Equal(second == 0 || second == seconds, engine.Tick(_now with { MonoMs = _now.MonoMs + (second * 1000) }));
+            Assert.Equal(second == 0 || second == seconds, engine.Tick(_now with { MonotonicMs = _now.MonotonicMs + (second * 1000) }));
         }
 
         Assert.Equal(MeshPlan.PeersPerAgent, engine.GetAssignments([])[$"id-{agents}"].Peers.Count);
@@ -137,7 +137,7 @@ public sealed class AgentMeshTests
     /// <summary>Reports one round of ping results from all agents, plus the round-trip time from agent "a" to the seed.</summary>
     private void RunPingRound(Func<string, string, long> getRoundTripUs)
     {
-        _now = new ClockReading(_now.WallMs + IntervalMs, _now.MonoMs + IntervalMs);
+        _now = new ClockReading(_now.WallMs + IntervalMs, _now.MonotonicMs + IntervalMs);
         foreach (var from in new[] { "a", "b", "c" })
         {
             foreach (var task in _mesh.GetTasks("id-" + from))

@@ -112,9 +112,9 @@ public sealed class ChecksActorTests : DataFolderTestBase
             var membership = CreateTestProbe();
             var file = new ChecksFile(Path.Combine(folder, "checks.conf"), _ => null);
             var dependencies = new ChecksDependencies(membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, TimeProvider.System)
-        {
-            Peers = null,
-        };
+            {
+                Peers = null,
+            };
             var settings = new ChecksSettings("seed", 9, "")
             {
                 TickInterval = TimeSpan.FromMilliseconds(20),

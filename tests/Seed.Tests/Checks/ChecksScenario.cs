@@ -74,7 +74,7 @@ internal sealed class ChecksScenario
     /// <summary>Advances the clock without reporting any results.</summary>
     public ChecksScenario Advance(long ms = 0)
     {
-        Now = new ClockReading(Now.WallMs + ms, Now.MonoMs + ms);
+        Now = new ClockReading(Now.WallMs + ms, Now.MonotonicMs + ms);
         Engine.Tick(Now);
         Events.AddRange(Engine.DrainEvents());
         return this;

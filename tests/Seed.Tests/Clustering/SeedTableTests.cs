@@ -10,8 +10,8 @@ public sealed class SeedTableTests
 {
     private const string HeartbeatSql = "UPDATE seed_member SET heard = clock_timestamp() WHERE name = 'b'";
 
-    private static readonly StoredSeed s_a = new("a", "a:1", 1);
-    private static readonly StoredSeed s_b = new("b", "b:1", 2);
+    private static readonly StoredSeed A = new("a", "a:1", 1);
+    private static readonly StoredSeed B = new("b", "b:1", 2);
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public async Task An_abandoned_transaction_does_not_block_lease_acquisition()
@@ -21,11 +21,11 @@ public sealed class SeedTableTests
         using var abandoned = BeginSession(schema, HeartbeatSql);
         using var readOnly = BeginSession(schema, "SELECT * FROM seed_member");
 
-        var acquireTask = Task.Run(() => table.TryAcquireLease("lease", s_a, [s_b]));
-        await NodeRegistryHarness.WaitUntilAsync(() => table.Heartbeat(s_a) is not null && acquireTask.IsCompleted);
+        var acquireTask = Task.Run(() => table.TryAcquireLease("lease", A, [B]));
+        await NodeRegistryHarness.WaitUntilAsync(() => table.Heartbeat(A) is not null && acquireTask.IsCompleted);
 
         Assert.True(await acquireTask);
-        Assert.Null(table.Heartbeat(s_b));
+        Assert.Null(table.Heartbeat(B));
         Assert.ThrowsAny<DbException>(() => HistoryDatabase.Execute(abandoned, "COMMIT"));
         HistoryDatabase.Execute(readOnly, "COMMIT");
     }
@@ -42,7 +42,7 @@ public sealed class SeedTableTests
         await NodeRegistryHarness.WaitUntilAsync(() => HistoryDatabase.QueryInt64(
             observer, $"SELECT COUNT(*) FROM pg_stat_activity WHERE pid = {pid} AND state_change < now() - interval '3 seconds'") == 1);
 
-        var restarted = s_b with { Uid = 3 };
+        var restarted = B with { Uid = 3 };
         table.Register(restarted);
 
         Assert.Contains(restarted, table.Heartbeat(restarted)!.Seeds);
@@ -55,19 +55,19 @@ public sealed class SeedTableTests
         using var schema = new PostgresSchema();
         var table = CreateTable(schema);
         table.Revoke("b", "01");
-        Assert.False(table.TryAcquireLease("lease", s_b, [s_a]));
-        Assert.Throws<UserError>(() => table.Register(s_b, "01"));
+        Assert.False(table.TryAcquireLease("lease", B, [A]));
+        Assert.Throws<UserError>(() => table.Register(B, "01"));
 
-        table.Register(s_b, "02");
+        table.Register(B, "02");
         table.Revoke("b", "01");
-        Assert.Equal([s_a, s_b], table.Heartbeat(s_a)!.Seeds);
+        Assert.Equal([A, B], table.Heartbeat(A)!.Seeds);
     }
 
     private static SeedTable CreateTable(PostgresSchema schema)
     {
         var table = new SeedTable(HistoryDatabase.CreatePostgres(schema.ConnectionString));
-        table.Register(s_a);
-        table.Register(s_b);
+        table.Register(A);
+        table.Register(B);
         return table;
     }
 

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Tests.Clustering;
 
 public sealed class SharedRetentionTests
 {
-    private static readonly ArchiveRetention s_defaults = new(Days(1), Days(30), Days(730));
+    private static readonly ArchiveRetention Defaults = new(Days(1), Days(30), Days(730));
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]
     public void Uses_the_longest_configured_period_and_defaults_only_after_the_first_seed_starts()
@@ -16,7 +16,7 @@ public sealed class SharedRetentionTests
         var metadata = new StoreMetadata(database);
         metadata.Set(StoreMetadata.SharedSeedNameKey, "a");
         new SeedTable(database).Register(new StoredSeed("b", "b:1", 1));
-        var retention = new SharedRetention(database, s_defaults);
+        var retention = new SharedRetention(database, Defaults);
 
         retention.Publish("b", new RetentionConfig(null, Days(5), null));
         Assert.Null(retention.Refresh());
@@ -29,7 +29,7 @@ public sealed class SharedRetentionTests
 
         retention.Publish("a", new RetentionConfig(null, null, null));
         retention.Refresh();
-        Assert.Equal(s_defaults with { Minutes = Days(5) }, retention.Current);
+        Assert.Equal(Defaults with { Minutes = Days(5) }, retention.Current);
     }
 
     private static TimeSpan Days(int count) => TimeSpan.FromDays(count);

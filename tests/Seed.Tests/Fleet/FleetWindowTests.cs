@@ -34,7 +34,7 @@ public sealed class FleetWindowTests(ITestOutputHelper output)
         Assert.All(fleet.List.Rows, row => Assert.InRange(fleet.Second - (row.Vitals.TimeMs / 1000), 0, 15));
 
         // A row that becomes visible receives its complete CPU trail.
-        Assert.Equal(fleet.Table.GetTrail("n9876").ToByteArray()[^Seconds..], fleet.List.Rows[0].Trail.ToArray()[^Seconds..]);
+        Assert.Equal(fleet.Table.GetTrail("n9876").ToByteArray()[^Seconds..], fleet.List.Rows[0].CpuHistory.ToArray()[^Seconds..]);
     }
 
     [Fact]

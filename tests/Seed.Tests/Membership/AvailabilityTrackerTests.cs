@@ -56,7 +56,7 @@ public sealed class AvailabilityTrackerTests
     {
         for (var remainingMs = ms; remainingMs > 0; remainingMs -= 200)
         {
-            _now = new ClockReading(_now.WallMs + 200, _now.MonoMs + 200);
+            _now = new ClockReading(_now.WallMs + 200, _now.MonotonicMs + 200);
             onTick?.Invoke();
             RecordEffects(_tracker.Tick(_evidence, _now));
         }
@@ -163,7 +163,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b"), AddressB);
         Assert.Equal(AvailabilityJoining, GetState("id-b"));
         SendSample("id-b");
-        _tracker.Members.SetReachability(AddressB, _now.MonoMs);
+        _tracker.Members.SetReachability(AddressB, _now.MonotonicMs);
         Advance(60_000, () => SendSample("id-b"));
         Assert.Equal(AvailabilityUp, GetState("id-b"));
         Assert.Equal("Up", _changes[^1].Evidence.MemberStatus);
@@ -331,7 +331,7 @@ public sealed class AvailabilityTrackerTests
     public void Downs_an_unreachable_member_that_never_registered()
     {
         _tracker.Members.SetStatus(AddressB, MemberStatus.Joining, isSeed: false);
-        _tracker.Members.SetReachability(AddressB, _now.MonoMs);
+        _tracker.Members.SetReachability(AddressB, _now.MonotonicMs);
         Advance(20_200);
         Assert.Equal([AddressB], _downedAddresses);
     }
@@ -341,7 +341,7 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-s", "s"), AddressB);
         _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: true);
-        _tracker.Members.SetReachability(AddressB, _now.MonoMs);
+        _tracker.Members.SetReachability(AddressB, _now.MonotonicMs);
         Advance(60_000);
         Assert.Empty(_downedAddresses);
     }
@@ -351,7 +351,7 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-b", "b"), AddressB);
         SendSample("id-b");
-        _now = new ClockReading(_now.WallMs + 6_000, _now.MonoMs + 6_000);
+        _now = new ClockReading(_now.WallMs + 6_000, _now.MonotonicMs + 6_000);
         RecordEffects(_tracker.Tick(new NullPeerEvidence(), _now));
         Assert.Equal(AvailabilityUp, GetState("id-b"));
     }
@@ -362,7 +362,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b"), AddressB);
         SendSample("id-b");
         var pausedAtMs = _now.WallMs;
-        _now = new ClockReading(_now.WallMs + 60_000, _now.MonoMs + 60_000);
+        _now = new ClockReading(_now.WallMs + 60_000, _now.MonotonicMs + 60_000);
         SendSample("id-b");
         Assert.Equal([AvailabilityUnknown, AvailabilityUp], _changes.TakeLast(2).Select(c => c.To));
         Assert.Equal(pausedAtMs, _changes[^2].TimeMs);

@@ -49,7 +49,7 @@ public sealed class MultiSeedAvailabilityTests
     {
         for (var remainingMs = ms; remainingMs > 0; remainingMs -= 200)
         {
-            _now = new ClockReading(_now.WallMs + 200, _now.MonoMs + 200);
+            _now = new ClockReading(_now.WallMs + 200, _now.MonotonicMs + 200);
             Array.ForEach(receivingSeeds, SendSample);
             foreach (var seed in new[] { _seedA, _seedB })
             {
@@ -103,7 +103,7 @@ public sealed class MultiSeedAvailabilityTests
         _seedB.HandlePeerLost("a", _now);
         for (var i = 0; i < 200; i++)
         {
-            _now = new ClockReading(_now.WallMs + 200, _now.MonoMs + 200);
+            _now = new ClockReading(_now.WallMs + 200, _now.MonotonicMs + 200);
             _seedB.Tick(new NullPeerEvidence(), _now);
         }
 
@@ -119,7 +119,7 @@ public sealed class MultiSeedAvailabilityTests
         _seedB.Members.SetStatus(AgentAddress, MemberStatus.Up, isSeed: false);
         Advance(1_000, _seedA, _seedB);
         _seedB.HandleLinkClosed(AgentAddress, "connection lost", _now);
-        _seedB.Members.SetReachability(AgentAddress, _now.MonoMs);
+        _seedB.Members.SetReachability(AgentAddress, _now.MonotonicMs);
         Advance(15_000, _seedA);
         Assert.Empty(_downedAddresses);
         Advance(10_000, _seedA);

@@ -51,7 +51,7 @@ internal sealed class NodeScenario
     /// <summary>Advances the wall clock and the monotonic clock without evaluating timeouts.</summary>
     public NodeScenario AdvanceWithoutTicks(long ms)
     {
-        Now = new ClockReading(Now.WallMs + ms, Now.MonoMs + ms);
+        Now = new ClockReading(Now.WallMs + ms, Now.MonotonicMs + ms);
         return this;
     }
 

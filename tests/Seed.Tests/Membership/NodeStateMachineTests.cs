@@ -54,7 +54,7 @@ public sealed class NodeStateMachineTests
     public void Any_frame_counts_as_a_heartbeat()
     {
         var node = NodeScenario.CreateUp();
-        node.Advance(30_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonoMs - 100)));
+        node.Advance(30_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs - 100)));
         Assert.Equal(AvailabilityUp, node.State);
     }
 
@@ -139,7 +139,7 @@ public sealed class NodeStateMachineTests
     {
         var node = NodeScenario.CreateUp().Advance(26_200);
         Assert.Equal(LinkState.LinkSilent, node.LastChange.Evidence.Link);
-        node.Advance(3_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonoMs)));
+        node.Advance(3_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs)));
         Assert.Equal(AvailabilityDown, node.State);
         node.Apply(node.CreateSample());
         Assert.Equal(AvailabilityUp, node.State);
@@ -214,13 +214,13 @@ public sealed class NodeStateMachineTests
             .AdvanceWithoutTicks(600_000)
             .Apply(new NodeInput.SeedOffline(NodeScenario.StartMs, node.Now.WallMs))
             .Apply(new NodeInput.Hello(NodeScenario.FirstIncarnation));
-        node.Advance(24_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonoMs)));
+        node.Advance(24_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs)));
         Assert.Equal(AvailabilityJoining, node.State);
 
         var departed = NodeScenario.CreateUp().Apply(new NodeInput.Goodbye()).Advance(10_000).Apply(new NodeInput.Hello(12));
-        departed.Advance(2_600, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonoMs)));
+        departed.Advance(2_600, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs)));
         Assert.Equal(AvailabilityLeft, departed.State);
-        departed.Advance(400, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonoMs)));
+        departed.Advance(400, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs)));
         Assert.Equal(AvailabilityJoining, departed.State);
     }
 

@@ -94,7 +94,7 @@ public sealed class RecurringMaintenanceTests
         _tracker.HandleGoodbye(node.Address!, _now);
         for (var second = 0; second < 240; second++)
         {
-            _now = new ClockReading(_now.WallMs + 1_000, _now.MonoMs + 1_000);
+            _now = new ClockReading(_now.WallMs + 1_000, _now.MonotonicMs + 1_000);
             _tracker.Tick(new NullPeerEvidence(), _now);
             Assert.Equal(AvailabilityExpectedOff, node.Observations.State);
             Poll();

@@ -5,8 +5,8 @@ namespace ClusterMonitor.Seed.Tests.Metrics;
 /// <summary>The custom metric <c>orders</c> is a gauge for 10 seconds and then becomes a counter that increases by 2 per second.</summary>
 public sealed class ChangedMetricTypeTests : ArchiveTestBase
 {
-    private static readonly MetricDescriptor s_gauge = MetricDescriptor.Of("orders", "", MetricKind.Gauge, 0);
-    private static readonly MetricDescriptor s_counter = s_gauge with { Kind = MetricKind.Counter };
+    private static readonly MetricDescriptor Gauge = MetricDescriptor.Of("orders", "", MetricKind.Gauge, 0);
+    private static readonly MetricDescriptor Counter = Gauge with { Kind = MetricKind.Counter };
 
     [Theory]
     [InlineData(false)]
@@ -14,10 +14,10 @@ public sealed class ChangedMetricTypeTests : ArchiveTestBase
     public async Task History_returns_only_values_of_the_current_metric_type(bool agentKeepsOldColumn)
     {
         var aggregate = Harness.ConnectAgent();
-        Send(1, new MetricSchema([s_gauge]), second => [second * 100]);
+        Send(1, new MetricSchema([Gauge]), second => [second * 100]);
         Send(
             2,
-            new MetricSchema(agentKeepsOldColumn ? [s_gauge, s_counter] : [s_counter]),
+            new MetricSchema(agentKeepsOldColumn ? [Gauge, Counter] : [Counter]),
             second => agentKeepsOldColumn ? [MetricValue.Missing, second * 2] : [second * 2]);
 
         var query = NodeTestData.CreateQuery(NodeTestData.T0, NodeTestData.T0 + 20_000, 1_000, NodeTestData.CreateSelector("orders"));

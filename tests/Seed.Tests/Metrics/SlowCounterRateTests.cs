@@ -14,19 +14,19 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
 {
     private const string DiskIoMetric = "container.disk.io";
 
-    private static readonly MetricDescriptor s_read = CreateCounter("read");
-    private static readonly MetricDescriptor s_write = CreateCounter("write");
-    private static readonly MetricSchema s_schema = new([s_read, s_write, RateColumns.Describe(s_read), RateColumns.Describe(s_write)]);
+    private static readonly MetricDescriptor Read = CreateCounter("read");
+    private static readonly MetricDescriptor Write = CreateCounter("write");
+    private static readonly MetricSchema Schema = new([Read, Write, RateColumns.Describe(Read), RateColumns.Describe(Write)]);
 
     [Fact]
     public async Task History_returns_the_steady_rate_from_raw_samples_and_rollups()
     {
         var aggregate = Harness.ConnectAgent();
-        aggregate.Tell(s_schema.ToProto(), Harness.Agent.Ref);
+        aggregate.Tell(Schema.ToProto(), Harness.Agent.Ref);
         for (var block = 0; block < 12; block++)
         {
             aggregate.Tell(NodeTestData.CreateBlock(
-                7, block + 1, [.. Enumerable.Range(block * 10, 10).Select(CreateSample)], s_schema), Harness.Agent.Ref);
+                7, block + 1, [.. Enumerable.Range(block * 10, 10).Select(CreateSample)], Schema), Harness.Agent.Ref);
             Harness.WaitForAck(block + 1);
         }
 
@@ -35,7 +35,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         using (var session = History.Open())
         {
             var job = new CompactionJob(
-                "n1", await WaitForCompactionLimitAsync(NextDayMs), new Dictionary<ulong, MetricSchema> { [s_schema.Hash] = s_schema });
+                "n1", await WaitForCompactionLimitAsync(NextDayMs), new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema });
             change = new NodeCompaction(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs)!;
         }
 
@@ -55,7 +55,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
             rules.sum { metric = {{DiskIoMetric}}, sum = on, above = 39, for = 12s }
             rules.burst { metric = {{DiskIoMetric}}, attributes.direction = read, above = 20, clear-for = 10m }
             """,
-            Enumerable.Range(0, 20).Select(second => (s_schema, CreateSample(second))));
+            Enumerable.Range(0, 20).Select(second => (Schema, CreateSample(second))));
         Assert.Equal(["steady", "sum"], state.Open.Values.Select(a => a.Rule).Order());
     }
 
@@ -65,8 +65,8 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         var state = Evaluate(
             $"rules.any {{ metric = {DiskIoMetric}, above = 0 }}",
             [
-                (new([s_read]), new Sample(NodeTestData.T0, [0], [])),
-                (new([s_write, s_read]), new Sample(NodeTestData.T0 + 1000, [0, 1], [])),
+                (new([Read]), new Sample(NodeTestData.T0, [0], [])),
+                (new([Write, Read]), new Sample(NodeTestData.T0 + 1000, [0, 1], [])),
             ]);
         Assert.Equal("read", Assert.Single(state.Open.Values).Attributes["direction"]);
     }
@@ -76,8 +76,8 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     {
         var (buffer, detail) = (new LiveSampleBuffer(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
         buffer.Add(
-            new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, s_schema, VitalsReader.ForSchema(
-                s_schema));
+            new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, Schema, VitalsReader.ForSchema(
+                Schema));
         buffer.PopulateDetail(detail);
         Assert.Equal(
             [(DiskIoMetric, 10, 50), (DiskIoMetric, 30, 150)], new NodeDetailDto(detail).Metrics.Select(m => (m.Name, m.Value, m.Total)));
@@ -87,7 +87,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     public void Outputs_include_the_rate_or_total_but_no_rate_columns()
     {
         var sample = new OutputSample(
-            new NodeIdentity(), CreateSampledEvent(s_schema, CreateSample(7)), CreateSampledEvent(s_schema, CreateSample(6)));
+            new NodeIdentity(), CreateSampledEvent(Schema, CreateSample(7)), CreateSampledEvent(Schema, CreateSample(6)));
         using var json = JsonDocument.Parse(SampleJson.Write(sample));
         Assert.Equal([10, 30], json.RootElement.GetProperty("metrics").EnumerateArray().Select(m => m.GetProperty("value").GetDouble()));
         var metric = Assert.Single(OtlpMetrics.CreateRequests([sample]).Single().ResourceMetrics[0].ScopeMetrics[0].Metrics);

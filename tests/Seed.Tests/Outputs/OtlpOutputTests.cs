@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Outputs;
 
 public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
 {
-    private static readonly MetricSchema s_schema = new(
+    private static readonly MetricSchema Schema = new(
     [
         CreateGauge("system.cpu.utilization", "1", -4, ("state", "user")),
         CreateGauge("system.cpu.utilization", "1", -4, ("cpu", "0"), ("state", "user")),
@@ -197,7 +197,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
     }
 
     private static NodeSampled CreateSampledEvent(long timeMs, long[] values) =>
-        new("n-1", 1, s_schema, new Sample(timeMs, values, []), new NodeVitals());
+        new("n-1", 1, Schema, new Sample(timeMs, values, []), new NodeVitals());
 
     private static MetricDescriptor CreateGauge(string name, string unit, int scale, params (string Key, string Value)[] attributes) =>
         MetricDescriptor.Of(name, unit, MetricKind.Gauge, scale, attributes);

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Outputs;
 
 public sealed class OutputConfigTests : DataFolderTestBase
 {
-    private static readonly ChannelDependencies s_dependencies = new(TimeProvider.System, _ => null);
+    private static readonly ChannelDependencies Dependencies = new(TimeProvider.System, _ => null);
 
     [Fact]
     public void Parses_the_documented_examples()
@@ -54,6 +54,6 @@ public sealed class OutputConfigTests : DataFolderTestBase
         var file = Path.Combine(Folder.Path, "seed.conf");
         File.WriteAllText(file, $"monitor.seed.outputs {{\n{outputs}\n}}");
         var environment = new Dictionary<string, string> { ["MONITOR_CONFIG"] = file };
-        return Output.LoadAll(SettingsLoader.Load(environment, HoconObject.Empty), s_dependencies);
+        return Output.LoadAll(SettingsLoader.Load(environment, HoconObject.Empty), Dependencies);
     }
 }

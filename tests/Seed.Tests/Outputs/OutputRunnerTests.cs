@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Outputs;
 /// <summary>Tests delivery to an output that fails repeatedly while new events are recorded.</summary>
 public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
 {
-    private static readonly string[] s_nodes = ["n-1", "n-2", "n-3"];
+    private static readonly string[] Nodes = ["n-1", "n-2", "n-3"];
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("output-").FullName);
     private readonly FakeEventStore _eventStore = new();
     private readonly OutputSource _source = new();
@@ -95,7 +95,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
             return;
         }
 
-        var id = s_nodes[random.Next(s_nodes.Length)];
+        var id = Nodes[random.Next(Nodes.Length)];
         var state = random.Next(2) == 0 ? AvailabilityUp : AvailabilityDown;
         _eventStore.AddStateChange(id, state, timeMs);
         _source.Tell(new NodeStatusChanged(id, null, new NodeStanding { State = state, SinceMs = timeMs }), null);

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Outputs;
 
 public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
 {
-    private static readonly ChannelDependencies s_channelDependencies = new(TimeProvider.System, _ => null);
+    private static readonly ChannelDependencies ChannelDependencies = new(TimeProvider.System, _ => null);
 
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("rabbitmq-").FullName);
     private readonly ConcurrentQueue<string> _log = [];
@@ -54,7 +54,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
     private static IOutput CreateOutput(FakeAmqpBroker broker)
     {
         var config = HoconReader.Read($"server = \"127.0.0.1:{broker.Port}\", tls = off, samples = 1s, rpc = on", "seed.conf");
-        return RabbitMqOutput.FromConfig(new ReceiverFields("bus", config), s_channelDependencies);
+        return RabbitMqOutput.FromConfig(new ReceiverFields("bus", config), ChannelDependencies);
     }
 
     private async Task RunAsync(FakeAmqpBroker broker, Func<bool> stopCondition)
@@ -70,7 +70,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
             ActorRefs.Nobody,
             ActorRefs.Nobody,
             OutputCheckpoints.CreateStore(_folder),
-            s_channelDependencies)
+            ChannelDependencies)
         {
             Logger = new TestLogger<OutputRunner>(_log.Enqueue),
         };

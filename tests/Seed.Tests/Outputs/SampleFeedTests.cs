@@ -4,10 +4,10 @@ namespace ClusterMonitor.Seed.Tests.Outputs;
 
 public sealed class SampleFeedTests
 {
-    private static readonly MetricDescriptor s_io = MetricDescriptor.Of("system.disk.io", "By", MetricKind.Counter, 0, ("device", "sda"));
-    private static readonly MetricDescriptor s_load = MetricDescriptor.Of("system.cpu.load_average.1m", "{thread}", MetricKind.Gauge, -2);
-    private static readonly MetricSchema s_schema = new([s_io, s_load]);
-    private static readonly MetricSchema s_reorderedSchema = new([s_load, s_io]);
+    private static readonly MetricDescriptor Io = MetricDescriptor.Of("system.disk.io", "By", MetricKind.Counter, 0, ("device", "sda"));
+    private static readonly MetricDescriptor Load = MetricDescriptor.Of("system.cpu.load_average.1m", "{thread}", MetricKind.Gauge, -2);
+    private static readonly MetricSchema Schema = new([Io, Load]);
+    private static readonly MetricSchema ReorderedSchema = new([Load, Io]);
 
     private readonly OutputSource _source = new();
 
@@ -17,7 +17,7 @@ public sealed class SampleFeedTests
         var feed = new SampleFeed(_source, TimeSpan.FromSeconds(10), TimeProvider.System);
         for (var i = 1; i <= 10; i++)
         {
-            PublishSample(i, s_schema, [0, i * 100]);
+            PublishSample(i, Schema, [0, i * 100]);
             feed.Collect();
             feed.Collect(); // No new samples.
         }
@@ -42,11 +42,11 @@ public sealed class SampleFeedTests
     public async Task Computes_counter_rates_across_a_schema_change(long previous, long current, ulong incarnation, double rate)
     {
         var feed = new SampleFeed(_source, TimeSpan.FromSeconds(10), TimeProvider.System);
-        PublishSample(0, s_schema, [previous, 1]);
+        PublishSample(0, Schema, [previous, 1]);
         feed.Collect();
         await feed.PeekBatchAsync(default);
         feed.CompleteBatch();
-        PublishSample(10, s_reorderedSchema, [1, current], incarnation);
+        PublishSample(10, ReorderedSchema, [1, current], incarnation);
         feed.Collect();
         Assert.Equal(rate, Assert.Single(await feed.PeekBatchAsync(default)).GetValue(1));
     }

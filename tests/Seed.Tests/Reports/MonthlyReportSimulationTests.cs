@@ -140,7 +140,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
         var evidence = new NullPeerEvidence();
         for (var i = 0; _now.WallMs < toMs; i++)
         {
-            _now = new ClockReading(_now.WallMs + StepMs, _now.MonoMs + StepMs);
+            _now = new ClockReading(_now.WallMs + StepMs, _now.MonotonicMs + StepMs);
             while (due.TryPeek(out var next) && next.AtMs <= _now.WallMs)
             {
                 due.Dequeue().Handler();

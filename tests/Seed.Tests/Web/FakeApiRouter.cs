@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Tests.Web;
 internal sealed class FakeApiRouter : ReceiveActor
 {
     public const long NowMs = 1_766_094_540_123;
-    private static readonly NodeStanding s_emptyStatus = new()
+    private static readonly NodeStanding EmptyStatus = new()
     {
         Availability1H = double.NaN,
         Availability24H = double.NaN,
@@ -12,7 +12,7 @@ internal sealed class FakeApiRouter : ReceiveActor
         Availability30D = double.NaN,
     };
 
-    private static readonly NodeStanding s_upStatus = new()
+    private static readonly NodeStanding UpStatus = new()
     {
         State = AvailabilityUp,
         SinceMs = NowMs,
@@ -40,7 +40,7 @@ internal sealed class FakeApiRouter : ReceiveActor
                 BootedMs = NowMs - 1,
                 Labels = { ["role"] = "web", ["rack"] = "a5" },
             },
-            Standing = s_upStatus,
+            Standing = UpStatus,
             Vitals = new NodeVitals
             {
                 TimeMs = NowMs + 1,
@@ -55,7 +55,7 @@ internal sealed class FakeApiRouter : ReceiveActor
                 WriteBytesPerS = 1e9,
             },
         };
-        var minimal = new FleetNode { NodeId = "n-2 \"a\\b\"", Standing = s_emptyStatus };
+        var minimal = new FleetNode { NodeId = "n-2 \"a\\b\"", Standing = EmptyStatus };
         ReplyTo<FleetPull>(new FleetFrame
         {
             SeedIncarnation = 1,
@@ -253,14 +253,14 @@ internal sealed class FakeApiRouter : ReceiveActor
             {
                 new ServiceInfo
                 {
-                    Name = "shop", Kind = CheckKind.Http, Target = "https://shop.example/", Machine = "web-1", Standing = s_upStatus,
+                    Name = "shop", Kind = CheckKind.Http, Target = "https://shop.example/", Machine = "web-1", Standing = UpStatus,
                     Places =
                     {
                         new PlaceSeen { Node = "oslo", Says = PlaceSays.Good, SinceMs = NowMs - 1, Last = checkResult },
                         new PlaceSeen { Node = "paris" },
                     },
                 },
-                new ServiceInfo { Name = "mail", Standing = s_emptyStatus },
+                new ServiceInfo { Name = "mail", Standing = EmptyStatus },
             },
         });
         ReplyTo<MaintenanceQuery>(new PlannedMaintenances

@@ -7,10 +7,10 @@ namespace ClusterMonitor.Seed.Tests.Web;
 /// <summary>Tests the HTML, JSON and Atom renderings of a status page snapshot.</summary>
 public sealed class StatusPageSnapshotTests
 {
-    private static readonly TimeZoneInfo s_berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
-    private static readonly StatusComponent s_website = new("Website", new() { Nodes = "role=web", Needs = 1 });
+    private static readonly TimeZoneInfo Berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
+    private static readonly StatusComponent Website = new("Website", new() { Nodes = "role=web", Needs = 1 });
     private static readonly Past EmptyHistory = Past.Empty;
-    private static readonly StatusPageSettings s_settings = new("Nordhafen", [new("Shop", [s_website])]);
+    private static readonly StatusPageSettings Settings = new("Nordhafen", [new("Shop", [Website])]);
 
     [Fact]
     public void Dates_and_times_use_the_UTC_offset_in_effect_at_that_time()
@@ -107,7 +107,7 @@ public sealed class StatusPageSnapshotTests
         Encoding.UTF8.GetString(StatusPageRenderer.Render(CreateState(incidents, history)));
 
     private static StatusPageSnapshot CreateState(StatusIncidents incidents, Past history) =>
-        new(s_settings, history, incidents, At("2026-11-10T12:00+01:00"), s_berlin);
+        new(Settings, history, incidents, At("2026-11-10T12:00+01:00"), Berlin);
 
     private static StatusIncidents OpenIncident(Incident incident) => StatusIncidents.Empty.Open(incident, incident.From).Document;
 

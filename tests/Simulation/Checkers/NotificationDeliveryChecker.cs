@@ -10,10 +10,10 @@ internal sealed class NotificationDeliveryChecker : IChecker
     /// Allows for the rule's 10 s delay and three delivery attempts of up to 8 s each: a failure, another notification sent in between, and
     /// a second failure.
     /// </summary>
-    private static readonly TimeSpan s_deliveryDeadline = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan DeliveryDeadline = TimeSpan.FromSeconds(40);
 
     /// <summary>A notification can refer to an event that failed to persist up to this long before delivery.</summary>
-    private static readonly TimeSpan s_diskFaultWindow = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan DiskFaultWindow = TimeSpan.FromSeconds(25);
 
     public IEnumerable<string> Check(RunRecord run)
     {
@@ -38,7 +38,7 @@ internal sealed class NotificationDeliveryChecker : IChecker
         from notification in notifications
         where !notification.IsResolved
             && !(run.FaultWindows.Any(
-                t => t.Host == FaultWindow.Disk && t.From <= notification.At && t.To >= notification.At - s_diskFaultWindow)
+                t => t.Host == FaultWindow.Disk && t.From <= notification.At && t.To >= notification.At - DiskFaultWindow)
                 && run.FaultWindows.Any(t => t.Host == Fleet.SeedHost && t.To >= notification.At))
         where !notifications.Exists(p => p.IsResolved && p.AlertId == notification.AlertId)
         select $"missing resolved notification for: {notification}";
@@ -59,10 +59,10 @@ internal sealed class NotificationDeliveryChecker : IChecker
                 outageStarts.TryAdd(observation.Node, observation);
             }
             else if (outageStarts.Remove(observation.Node, out var outageStart)
-                && observation.At - outageStart.At > s_deliveryDeadline
-                && run.IsHealthy(Fleet.SeedHost, outageStart.At, outageStart.At + s_deliveryDeadline)
+                && observation.At - outageStart.At > DeliveryDeadline
+                && run.IsHealthy(Fleet.SeedHost, outageStart.At, outageStart.At + DeliveryDeadline)
                 && notifications.FindLast(
-                    p => p.At <= outageStart.At + s_deliveryDeadline && p.Node == observation.Node) is not { IsResolved: false })
+                    p => p.At <= outageStart.At + DeliveryDeadline && p.Node == observation.Node) is not { IsResolved: false })
             {
                 yield return $"no notification within the deadline for outage: {outageStart}";
             }

@@ -167,10 +167,10 @@ internal sealed class AgentSystem : ILinkEndpoint
 /// </summary>
 internal sealed class CountingSource(Random random) : ISampleSource
 {
-    private static readonly MetricDescriptor s_sampleNumber = MetricDescriptor.Of("simulated.number", "1", MetricKind.Gauge, 0);
-    private static readonly MetricDescriptor s_extraMetric = MetricDescriptor.Of("simulated.other", "1", MetricKind.Gauge, 0);
-    private static readonly MetricSchema s_narrowSchema = new([s_sampleNumber]);
-    private static readonly MetricSchema s_wideSchema = new([s_sampleNumber, s_extraMetric]);
+    private static readonly MetricDescriptor SampleNumber = MetricDescriptor.Of("simulated.number", "1", MetricKind.Gauge, 0);
+    private static readonly MetricDescriptor ExtraMetric = MetricDescriptor.Of("simulated.other", "1", MetricKind.Gauge, 0);
+    private static readonly MetricSchema NarrowSchema = new([SampleNumber]);
+    private static readonly MetricSchema WideSchema = new([SampleNumber, ExtraMetric]);
 
     private bool _useWideSchema;
 
@@ -182,7 +182,7 @@ internal sealed class CountingSource(Random random) : ISampleSource
     {
         _useWideSchema ^= random.Next(40) == 0;
         Count++;
-        return _useWideSchema ? new CollectedValues(s_wideSchema, [Count, -Count], []) : new CollectedValues(s_narrowSchema, [Count], []);
+        return _useWideSchema ? new CollectedValues(WideSchema, [Count, -Count], []) : new CollectedValues(NarrowSchema, [Count], []);
     }
 
     public void Dispose()

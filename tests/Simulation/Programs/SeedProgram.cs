@@ -24,7 +24,7 @@ internal sealed class SeedProgram : ILinkEndpoint
     private const long DownAfterMs = 20_000;
     private const long PauseMs = 1_700;
 
-    private static readonly MonitorSettings s_defaultSettings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
+    private static readonly MonitorSettings DefaultSettings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
 
     private readonly Fleet _fleet;
     private readonly Dictionary<Address, Link> _links = [];
@@ -83,7 +83,7 @@ internal sealed class SeedProgram : ILinkEndpoint
     /// <summary>Uses the production registrations and replaces only the settings and the services that access files.</summary>
     private ServiceProvider CreateServices(ulong incarnation, Random random)
     {
-        var options = new SeedOptions(s_defaultSettings, new DataFolder(AppContext.BaseDirectory), Host, Process, random)
+        var options = new SeedOptions(DefaultSettings, new DataFolder(AppContext.BaseDirectory), Host, Process, random)
         {
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,

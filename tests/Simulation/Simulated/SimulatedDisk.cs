@@ -18,12 +18,12 @@ internal enum DiskFailureMode
 
 internal readonly record struct DiskRow(long SequenceNr, string Manifest, byte[] Payload)
 {
-    private static readonly MonitorSerializer s_serializer = new(null!);
+    private static readonly MonitorSerializer Serializer = new(null!);
 
     public static DiskRow Serialize(long sequenceNr, object payload) =>
-        new(sequenceNr, s_serializer.Manifest(payload), s_serializer.ToBinary(payload));
+        new(sequenceNr, Serializer.Manifest(payload), Serializer.ToBinary(payload));
 
-    public IMessage Deserialize() => (IMessage)s_serializer.FromBinary(Payload, Manifest);
+    public IMessage Deserialize() => (IMessage)Serializer.FromBinary(Payload, Manifest);
 }
 
 /// <summary>

@@ -9,7 +9,7 @@ internal sealed class SimulatedSystem
     /// <summary>Each turn is delayed by a random number of 100 ns ticks so that simultaneous turns can run in any order.</summary>
     private const int MaxJitterTicks = 16;
 
-    private static readonly Config s_config = ConfigurationFactory.ParseString(
+    private static readonly Config Config = ConfigurationFactory.ParseString(
         """
         akka {
           loglevel = WARNING
@@ -44,7 +44,7 @@ internal sealed class SimulatedSystem
         t_starting = this;
         try
         {
-            Actors = ActorSystem.Create("clustermonitor", BootstrapSetup.Create().WithConfig(s_config).And(MonitorSerializer.Setup));
+            Actors = ActorSystem.Create("clustermonitor", BootstrapSetup.Create().WithConfig(Config).And(MonitorSerializer.Setup));
         }
         finally
         {

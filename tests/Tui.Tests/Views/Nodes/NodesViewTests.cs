@@ -14,7 +14,7 @@ public sealed class NodesViewTests : ViewTestBase
         var query = (TopQuery)request.Request;
         Assert.Equal(("system.disk.io", "read", TopBy.Last), (query.Selector.Metric, query.Selector.Attributes["direction"], query.By));
 
-        var (low, high) = (_state.Nodes.Rows.First(r => r.HasNumbers), _state.Nodes.Rows.Last(r => r.HasNumbers));
+        var (low, high) = (_state.Nodes.Rows.First(r => r.HasCurrentMetrics), _state.Nodes.Rows.Last(r => r.HasCurrentMetrics));
         request.OnResponse(new TopAnswer
         {
             Unit = "By/s",
