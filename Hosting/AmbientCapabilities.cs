@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.Hosting;
 
 /// <summary>
-/// Keeps CAP_NET_RAW from child processes. The packaged Linux services have it for pings as an ambient capability, which every program
-/// that they start would inherit (capabilities(7)).
+/// Prevents child processes from inheriting CAP_NET_RAW. The packaged Linux services hold it as an ambient capability for ICMP, and ambient
+/// capabilities are inherited across exec. See capabilities(7).
 /// </summary>
 public static class AmbientCapabilities
 {
@@ -13,14 +13,14 @@ public static class AmbientCapabilities
     private const nuint CapNetRaw = 13;
 
     /// <summary>
-    /// Removes CAP_NET_RAW from the ambient set of the calling thread, which can still use it. Capabilities are per thread, so call this
-    /// directly before starting a process, with no <c>await</c> in between.
+    /// Removes CAP_NET_RAW from the ambient set of the calling thread. The thread itself keeps the capability. Capabilities are per thread,
+    /// so call this method immediately before starting a process, with no <c>await</c> in between.
     /// </summary>
     public static void DropNetRaw()
     {
         if (OperatingSystem.IsLinux())
         {
-            // Fails only on kernels before 4.3, which have no ambient capabilities.
+            // This call fails only on kernels older than 4.3, which do not support ambient capabilities.
             _ = Prctl(PrCapAmbient, PrCapAmbientLower, CapNetRaw, 0, 0);
         }
     }

@@ -3,18 +3,17 @@ using System.Runtime.Serialization;
 namespace ClusterMonitor.Messages;
 
 /// <summary>
-/// Bound to <c>object</c>, so that a message type which nobody registered is a clear error. It also takes the place of Akka's JSON
-/// serializer, which makes an object of any type that the bytes name: with that one gone, nobody reads such bytes.
+/// A serializer that always throws. It is bound to <c>object</c> so that an unregistered message type fails with a clear error. It also
+/// replaces Akka's JSON serializer, which would instantiate any type named in the payload.
 /// </summary>
 internal sealed class RejectSerializer : Serializer
 {
-    /// <summary>Makes the serializer of this system.</summary>
     public RejectSerializer(ExtendedActorSystem system)
         : base(system)
     {
     }
 
-    /// <summary>Akka makes the serializer that is called <c>json</c> with its settings.</summary>
+    /// <summary>Akka requires this constructor for the serializer registered as <c>json</c>.</summary>
     public RejectSerializer(ExtendedActorSystem system, Config settings)
         : this(system) => _ = settings;
 
@@ -26,9 +25,9 @@ internal sealed class RejectSerializer : Serializer
 
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj) => throw new NotSupportedException(
-        $"{obj.GetType()} is not registered in {nameof(MonitorSerializer)}: it can neither be sent to another process nor be persisted");
+        $"{obj.GetType()} is not registered in {nameof(MonitorSerializer)} and cannot be sent to another process or persisted");
 
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException($"the bytes name serializer {Identifier}, which writes none");
+        throw new SerializationException($"serializer {Identifier} does not support deserialization");
 }

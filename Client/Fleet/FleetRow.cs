@@ -1,37 +1,44 @@
-namespace ClusterMonitor.Client;
+namespace ClusterMonitor.Client.Fleet;
 
-/// <summary>A node as the lists show it: the newest of each part that the seed has sent.</summary>
+/// <summary>The latest identity, status and metrics that the seed has sent for a node.</summary>
 internal sealed class FleetRow(string id)
 {
-    private static readonly NodeIdentity NoIdentity = new();
-    private static readonly NodeStanding NoStanding = new();
+    private static readonly NodeIdentity EmptyIdentity = new();
+    private static readonly NodeStanding EmptyStatus = new();
 
     public string Id { get; } = id;
 
-    /// <summary>How many rows its fleet had made before it: an index for arrays.</summary>
-    public int Number { get; init; }
+    /// <summary>Gets the zero-based creation order of the row within its fleet, for use as an array index.</summary>
+    public int Index { get; init; }
 
-    public NodeIdentity Identity { get; private set; } = NoIdentity;
-    public NodeStanding Standing { get; private set; } = NoStanding;
+    public NodeIdentity Identity { get; private set; } = EmptyIdentity;
+    public NodeStanding Status { get; private set; } = EmptyStatus;
 
-    /// <summary>Changed in place: in a large fleet each new object would live for seconds, and the collector would move it.</summary>
+    /// <summary>
+    /// Gets the latest metrics. The instance is updated in place. In a large fleet, allocating a new instance per update would cause GC
+    /// promotions.
+    /// </summary>
     public NodeVitals Vitals { get; } = SummaryColumn.NothingKnown();
 
-    /// <summary>More than a minute, as cells of a sparkline start at multiples of their seconds.</summary>
-    public CpuTrail Trail { get; } = new(seconds: 64);
+    /// <summary>
+    /// Gets the recent CPU usage. The buffer holds slightly more than one minute of samples because sparkline cells are aligned to fixed
+    /// time boundaries.
+    /// </summary>
+    public CpuTrail CpuHistory { get; } = new(seconds: 64);
 
     public string Name => Identity.Name.Length > 0 ? Identity.Name : Id;
     public AvailabilityState State { get; private set; }
 
-    public bool IsAway => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
+    public bool IsUnavailable => State is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityUnreachable;
 
-    /// <summary>The numbers are of now; of a node that is neither up nor suspect nothing is known.</summary>
-    public bool HasNumbers => State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
+    /// <summary>Gets a value indicating whether the metrics are current. Only nodes that are up or suspect have current metrics.</summary>
+    public bool HasCurrentMetrics =>
+        State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
 
-    /// <summary>Its number in a column of the summary; NaN when that is not known.</summary>
-    public double ValueOf(SummaryColumn column) => HasNumbers ? column.Get(Vitals) : double.NaN;
+    /// <summary>Returns the value of a summary column, or NaN if the value is unknown.</summary>
+    public double GetValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Vitals) : double.NaN;
 
-    public static FleetRow Of(FleetNode node)
+    public static FleetRow From(FleetNode node)
     {
         var row = new FleetRow(node.NodeId);
         row.Apply(node);
@@ -41,29 +48,29 @@ internal sealed class FleetRow(string id)
     public void Apply(FleetNode change)
     {
         Identity = change.Identity ?? Identity;
-        if (change.Standing is { } standing)
+        if (change.Standing is { } status)
         {
-            Standing = standing;
-            State = standing.State;
+            Status = status;
+            State = status.State;
         }
 
         if (change.Vitals is not null)
         {
-            Copy(change.Vitals);
+            CopyVitals(change.Vitals);
         }
 
         if (change.CpuTrail.Length > 0)
         {
-            Trail.Load(change.CpuTrail.Span, Vitals.TimeMs / 1000);
+            CpuHistory.Load(change.CpuTrail.Span, Vitals.TimeMs / 1000);
         }
 
         if (change.Vitals is { } vitals)
         {
-            Trail.Add(vitals.TimeMs, vitals.Cpu);
+            CpuHistory.Add(vitals.TimeMs, vitals.Cpu);
         }
     }
 
-    private void Copy(NodeVitals vitals)
+    private void CopyVitals(NodeVitals vitals)
     {
         Vitals.TimeMs = vitals.TimeMs;
         Vitals.Cpu = vitals.Cpu;

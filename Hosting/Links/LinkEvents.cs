@@ -1,16 +1,18 @@
 namespace ClusterMonitor.Hosting.Links;
 
-/// <summary>An agent, the sender, asks whom to join.</summary>
-public sealed record JoinAsked
+/// <summary>
+/// Indicates that an agent is requesting to join a cluster. The message is sent on the agent's behalf, with the agent as the sender.
+/// </summary>
+public sealed record JoinRequested
 {
-    /// <summary>The only one.</summary>
-    public static JoinAsked Instance { get; } = new();
+    /// <summary>Gets the singleton instance.</summary>
+    public static JoinRequested Instance { get; } = new();
 }
 
-/// <summary>On the event stream: a link to another machine was opened.</summary>
-public sealed record LinkMade(Address Address, PeerCard Peer);
+/// <summary>Published on the event stream when a link to another host is established.</summary>
+public sealed record LinkEstablished(Address Address, PeerIdentity Peer);
 
-/// <summary>On the event stream: a link has ended, and no other one has taken its place.</summary>
-/// <param name="Address">Address of the peer's actor system.</param>
-/// <param name="End">The reason, and whether the peer sent a goodbye.</param>
-public sealed record LinkEnded(Address Address, PeerCard Peer, LinkEnd End);
+/// <summary>Published on the event stream when a link ends without being replaced.</summary>
+/// <param name="Address">The address of the peer's actor system.</param>
+/// <param name="End">The reason the link ended.</param>
+public sealed record LinkEnded(Address Address, PeerIdentity Peer, LinkEnd End);

@@ -1,14 +1,15 @@
-namespace ClusterMonitor.NodeAgent;
+namespace ClusterMonitor.NodeAgent.Host;
 
 internal static class LocalAddress
 {
     /// <summary>
-    /// Asks the routing table, by connecting a datagram socket, which sends nothing.
-    /// Null when none of the seeds has an address or a route; <paramref name="problem"/> has the reason.
+    /// Returns the local address used to reach a seed. If no seed can be resolved and routed to, returns null and sets
+    /// <paramref name="error"/> to the reason. The address is found by connecting a UDP socket, which queries the routing table without
+    /// sending packets.
     /// </summary>
-    public static string? Toward(IEnumerable<HostPort> seeds, out string problem)
+    public static string? Resolve(IEnumerable<HostPort> seeds, out string error)
     {
-        problem = "";
+        error = "";
         foreach (var seed in seeds)
         {
             try
@@ -25,7 +26,7 @@ internal static class LocalAddress
             }
             catch (SocketException e)
             {
-                problem = $"no way to seed {seed}: {e.Message}";
+                error = $"no route to seed {seed}: {e.Message}";
             }
         }
 

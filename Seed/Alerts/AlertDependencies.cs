@@ -1,30 +1,31 @@
-using ClusterMonitor.Seed.Nodes.History;
+using ClusterMonitor.Seed.Metrics.Query;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-/// <param name="Membership">Publishes all standings again on request.</param>
-/// <param name="History">History of all nodes, for the past of trends; null: trends start with the next samples.</param>
-/// <param name="DiskUsed">Used share of the disk with the seed's data, 0 to 1; NaN = unknown.</param>
+/// <param name="Membership">The actor that republishes all node statuses on request.</param>
+/// <param name="History">The historical data used to backfill trends, or null to disable backfilling.</param>
+/// <param name="GetDiskUsage">Returns the used fraction of the seed's data disk, from 0 to 1, or NaN if unknown.</param>
 internal sealed record AlertDependencies(
     ICanTell Membership,
     ICanTell Nodes,
     ICanTell Fleet,
-    ICanTell Pages,
+    ICanTell NotificationSender,
     INodeHistory? History,
-    Rules.IRulesFile File,
-    Func<double> DiskUsed,
+    Rules.IRulesFile RulesFile,
+    Func<double> GetDiskUsage,
     TimeProvider Clock)
 {
-    public ICanTell Peers { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that replicates alerts to other seeds, or null if they share a database.</summary>
+    public required ICanTell? Peers { get; init; }
 
-    public JournalHealth Journal { get; init; } = new();
+    public required JournalHealth Journal { get; init; }
 
-    /// <summary>Writes the reports that are due.</summary>
-    public ICanTell Reports { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that generates scheduled reports.</summary>
+    public required ICanTell Reports { get; init; }
 
-    /// <summary>Acts on machines.</summary>
-    public ICanTell Actions { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that runs actions on nodes.</summary>
+    public required ICanTell Actions { get; init; }
 
-    /// <summary>Publishes the state of all services on request.</summary>
-    public ICanTell Checks { get; init; } = ActorRefs.Nobody;
+    /// <summary>The actor that republishes the status of all checks on request.</summary>
+    public required ICanTell Checks { get; init; }
 }

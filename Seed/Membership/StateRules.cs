@@ -2,117 +2,125 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Membership;
 
-/// <summary>The rules that make a state of the facts, strongest evidence first.</summary>
+/// <summary>Derives the availability state of a node from its observations. The strongest evidence takes precedence.</summary>
 internal static class StateRules
 {
-    public const string GoodbyeReason = "agent said goodbye";
+    public const string ShutdownReason = "agent shut down";
 
-    /// <summary>The state, were no maintenance announced, and why.</summary>
-    public static (AvailabilityState State, string Reason) Of(NodeFacts f, Moment now, AvailabilityTiming timing)
+    /// <summary>Returns the state and its reason, ignoring maintenance.</summary>
+    public static (AvailabilityState State, string Reason) Evaluate(NodeObservations node, ClockReading now, AvailabilityTiming timing)
     {
-        if (f.Goodbye)
+        if (node.HasLeft)
         {
-            return (AvailabilityLeft, GoodbyeReason);
+            return (AvailabilityLeft, ShutdownReason);
         }
 
-        var alive = f.IsAlive(now.MonoMs, timing);
-        if (alive && f.Confirmed)
+        var isAlive = node.IsAlive(now.MonotonicMs, timing);
+        if (isAlive && node.IsConfirmed)
         {
-            return (AvailabilityUp, UpReason(f, now));
+            return (AvailabilityUp, GetUpReason(node, now));
         }
 
-        if (f.SeenBy is { } seed)
+        if (node.ObservingSeed is { } seed)
         {
-            return (AvailabilityUp, $"its samples reach seed {seed}");
+            return (AvailabilityUp, $"reporting to seed {seed}");
         }
 
-        if (f.LeftElsewhere)
+        if (node.HasLeftPeerSeed)
         {
-            return (AvailabilityLeft, GoodbyeReason);
+            return (AvailabilityLeft, ShutdownReason);
         }
 
-        if (alive)
+        if (isAlive)
         {
-            return f.IsReturning(now.MonoMs, timing) ? (f.Judged, f.JudgedReason)
-                : (AvailabilityJoining, f.Restarted ? "restarted: new incarnation" : "agent said hello");
+            return node.IsReconnecting(now.MonotonicMs, timing) ? (node.EvaluatedState, node.EvaluatedReason)
+                : (AvailabilityJoining, node.HasRestarted ? "agent restarted" : "agent connected");
         }
 
-        if (f.Awaited && now.MonoMs - f.WatchedSinceMono is var waited)
+        if (node.IsAwaitingContact && now.MonotonicMs - node.MonitoredSinceMonotonicMs is var elapsedMs)
         {
-            return f.Judged != AvailabilityUnknown
-                ? waited < AvailabilityTiming.MoveMs ? (f.Judged, f.JudgedReason) : Away(f, now, timing)
-                : waited < timing.ReturnGraceMs
-                    ? (AvailabilityUnknown, f.JudgedReason)
-                    : (AvailabilityDown, "not seen since the seed's start");
+            return node.EvaluatedState != AvailabilityUnknown
+                ? elapsedMs < AvailabilityTiming.FailoverGraceMs
+                    ? (node.EvaluatedState, node.EvaluatedReason)
+                    : EvaluateUnavailable(node, now, timing)
+                : elapsedMs < timing.ReturnGraceMs
+                    ? (AvailabilityUnknown, node.EvaluatedReason)
+                    : (AvailabilityDown, "not seen since the seed started");
         }
 
-        // The link broke again after the hello: an agent restarts its actor system when its seed did.
-        return f.Judged == AvailabilityUnknown && f.IsReturning(now.MonoMs, timing)
-            ? (AvailabilityUnknown, f.JudgedReason)
-            : Away(f, now, timing);
+        // The link can close again after the handshake, because an agent restarts its actor system when its seed restarts.
+        return node.EvaluatedState == AvailabilityUnknown && node.IsReconnecting(now.MonotonicMs, timing)
+            ? (AvailabilityUnknown, node.EvaluatedReason)
+            : EvaluateUnavailable(node, now, timing);
     }
 
-    /// <summary>The displayed state: an announced absence is expected.</summary>
-    public static (AvailabilityState State, string Reason) Show(NodeFacts f, Moment now)
+    /// <summary>Returns the state to display. An unavailable node is shown as <c>ExpectedOff</c> during maintenance.</summary>
+    public static (AvailabilityState State, string Reason) GetDisplayState(NodeObservations node, ClockReading now)
     {
-        var away = f.Judged is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft
-            || (f.Judged == AvailabilityUnknown && f.State == AvailabilityExpectedOff);
-        if (away && f.InMaintenance(now.WallMs))
+        var isUnavailable = node.EvaluatedState is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft
+            || (node.EvaluatedState == AvailabilityUnknown && node.State == AvailabilityExpectedOff);
+        if (isUnavailable && node.IsInMaintenance(now.WallMs))
         {
-            var why = f.MaintenanceWhy.Length > 0 ? ": " + f.MaintenanceWhy : "";
-            return (AvailabilityExpectedOff, $"maintenance until {Words.Time(f.MaintenanceToMs)} UTC{why}");
+            var reasonSuffix = node.MaintenanceReason.Length > 0 ? ": " + node.MaintenanceReason : "";
+            return (AvailabilityExpectedOff, $"maintenance until {TimestampFormat.Format(node.MaintenanceToMs)} UTC{reasonSuffix}");
         }
 
-        return away && f.State == AvailabilityExpectedOff
-            ? (f.Judged, "maintenance is over: " + CurrentReason(f, now))
-            : (f.Judged, f.JudgedReason);
+        return isUnavailable && node.State == AvailabilityExpectedOff
+            ? (node.EvaluatedState, "maintenance ended: " + GetCurrentReason(node, now))
+            : (node.EvaluatedState, node.EvaluatedReason);
     }
 
-    /// <summary><see cref="NodeFacts.JudgedReason"/> dates from the transition, which a maintenance may have hidden for days.</summary>
-    private static string CurrentReason(NodeFacts f, Moment now) =>
-        f.Judged is AvailabilityUnreachable or AvailabilityDown && f.HeardMono != NodeFacts.Never
-            ? $"silent for {Durations.Say(now.MonoMs - f.HeardMono)}"
-            : f.JudgedReason;
+    /// <summary>
+    /// Returns an up-to-date reason. <see cref="NodeObservations.EvaluatedReason"/> is set at the transition and may be days old when
+    /// maintenance ends.
+    /// </summary>
+    private static string GetCurrentReason(NodeObservations node, ClockReading now) =>
+        node.EvaluatedState is AvailabilityUnreachable or AvailabilityDown && node.LastContactMonotonicMs != NodeObservations.Never
+            ? $"no heartbeat for {Durations.Say(now.MonotonicMs - node.LastContactMonotonicMs)}"
+            : node.EvaluatedReason;
 
-    private static (AvailabilityState State, string Reason) Away(NodeFacts f, Moment now, AvailabilityTiming timing)
+    private static (AvailabilityState State, string Reason) EvaluateUnavailable(
+        NodeObservations node, ClockReading now, AvailabilityTiming timing)
     {
-        var silence = now.MonoMs - f.SilentSinceMono;
-        if (f.Judged == AvailabilityDown)
+        var inactiveMs = now.MonotonicMs - node.InactiveSinceMonotonicMs;
+        if (node.EvaluatedState == AvailabilityDown)
         {
-            return (AvailabilityDown, f.JudgedReason);
+            return (AvailabilityDown, node.EvaluatedReason);
         }
 
-        if (f.Judged == AvailabilityUnreachable)
+        if (node.EvaluatedState == AvailabilityUnreachable)
         {
-            return now.MonoMs - f.JudgedMono >= timing.DownAfterMs
-                ? (AvailabilityDown, $"silent for {Durations.Say(silence)}")
-                : (AvailabilityUnreachable, f.JudgedReason);
+            return now.MonotonicMs - node.EvaluatedSinceMonotonicMs >= timing.DownAfterMs
+                ? (AvailabilityDown, $"no heartbeat for {Durations.Say(inactiveMs)}")
+                : (AvailabilityUnreachable, node.EvaluatedReason);
         }
 
-        var unreachable = silence >= timing.UnreachableAfterMs
-            || (f.BrokenMono != NodeFacts.Never && now.MonoMs - f.BrokenMono >= timing.BrokenAfterMs);
+        var isUnreachable = inactiveMs >= timing.UnreachableAfterMs
+            || (node.DisconnectedMonotonicMs != NodeObservations.Never
+                && now.MonotonicMs - node.DisconnectedMonotonicMs >= timing.ReconnectTimeoutMs);
 
-        // Every step is shown: who is unreachable was suspect before, if only for a moment.
-        return unreachable && f.Judged == AvailabilitySuspect
-            ? (AvailabilityUnreachable, Gone(f, now, silence))
-            : (AvailabilitySuspect, Because(f, silence));
+        // A node always passes through the suspect state before it becomes unreachable.
+        return isUnreachable && node.EvaluatedState == AvailabilitySuspect
+            ? (AvailabilityUnreachable, GetUnreachableReason(node, now, inactiveMs))
+            : (AvailabilitySuspect, GetSuspectReason(node, inactiveMs));
     }
 
-    private static string Gone(NodeFacts f, Moment now, long silence) =>
-        f.BrokenMono != NodeFacts.Never
-            ? $"not back after {Durations.Say(now.MonoMs - f.BrokenMono)}: {f.LinkDetail}"
-            : Because(f, silence);
+    private static string GetUnreachableReason(NodeObservations node, ClockReading now, long inactiveMs) =>
+        node.DisconnectedMonotonicMs != NodeObservations.Never
+            ? $"agent connection lost for {Durations.Say(now.MonotonicMs - node.DisconnectedMonotonicMs)}: {node.LinkDetail}"
+            : GetSuspectReason(node, inactiveMs);
 
-    private static string Because(NodeFacts f, long silence) =>
-        f.BrokenMono != NodeFacts.Never
-            ? f.LinkDetail
-            : $"no frame for {Durations.Say(silence)}";
+    private static string GetSuspectReason(NodeObservations node, long inactiveMs) =>
+        node.DisconnectedMonotonicMs != NodeObservations.Never
+            ? node.LinkDetail
+            : $"no heartbeat for {Durations.Say(inactiveMs)}";
 
-    private static string UpReason(NodeFacts f, Moment now) => f.Judged switch
+    private static string GetUpReason(NodeObservations node, ClockReading now) => node.EvaluatedState switch
     {
-        _ when f.Restarted => "restarted: new incarnation",
-        AvailabilitySuspect or AvailabilityUnreachable => $"heard again after {Durations.Say(now.MonoMs - f.SuspectMono)}",
-        AvailabilityDown or AvailabilityUnknown => "samples arrive again",
-        _ => "samples arrive",
+        _ when node.HasRestarted => "agent restarted",
+        AvailabilitySuspect or AvailabilityUnreachable =>
+            $"recovered after {Durations.Say(now.MonotonicMs - node.SuspectSinceMonotonicMs)}",
+        AvailabilityDown or AvailabilityUnknown => "reporting resumed",
+        _ => "reporting",
     };
 }

@@ -1,63 +1,75 @@
 using System.CommandLine;
+using ClusterMonitor.Hosting.Enrollment;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 /// <summary>
-/// <c>Tui join HOST:PORT --token …</c>: gets a dashboard's (or operator's) certificate from the seed and remembers where it is.
+/// Implements <c>Tui join HOST:PORT --token TOKEN</c>, which obtains a dashboard or operator certificate from a seed and saves the seed
+/// address.
 /// </summary>
 internal static class JoinDashboardCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb(
-            "join", "Joins a seed to watch it from this machine; Seed token create --role dashboard there prints the line to paste");
-        var seed = new Argument<string>("HOST:PORT") { Description = "The seed" };
+        var command = runner.Root.AddCommand(
+            "join", "Join a remote seed. To get the join command, run `Seed token create --role dashboard` on the seed");
+        var seed = new Argument<string>("HOST:PORT") { Description = "Seed address" };
         seed.Validators.Add(result =>
         {
-            if (result.Tokens is [var given] && OptionChecks.Address(given.Value) is { } problem)
+            if (result.Tokens is [var argument] && OptionValidators.ValidateAddress(argument.Value) is { } error)
             {
-                result.AddError($"the seed is \"{given.Value}\"; it {problem}");
+                result.AddError($"invalid seed address \"{argument.Value}\": {error}");
             }
         });
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "The token, from Seed token create --role dashboard",
+            Description = "Join token from `Seed token create --role dashboard`",
             Required = true,
         };
-        verb.Add(seed, token);
-        verb.Option(
-            "--name", "monitor.name", "NAME", "Name of this certificate in the seed's lists [default: user-machine]", OptionChecks.Name);
-        verb.OnRun(run =>
+        command.Add(seed, token);
+        command.AddOption(
+            "--name",
+            "monitor.name",
+            "NAME",
+            "Certificate name shown on the seed [default: USER-HOSTNAME]",
+            OptionValidators.ValidateNodeName);
+        command.SetHandler(run =>
         {
-            HostPort.TryParse(run.Arguments.GetValue(seed)!, JoinedSeed.DefaultPort, out var at, out _);
-            return JoinToken.TryParse(run.Arguments.GetValue(token)!, out var parsed, out var problem)
-                ? JoinAsync(run, at, parsed)
-                : throw new UsageError(problem);
+            HostPort.TryParse(run.Arguments.GetValue(seed)!, JoinedSeed.DefaultPort, out var seedAddress, out _);
+            return JoinToken.TryParse(run.Arguments.GetValue(token)!, out var joinToken, out var error)
+                ? JoinAsync(run, seedAddress, joinToken)
+                : throw new UsageError(error);
         });
     }
 
     private static async Task<int> JoinAsync(ProgramRun run, HostPort seed, JoinToken token)
     {
-        var (context, data) = (run.Context, new DataFolder(run.Settings.Text("monitor.data")));
-        if (Directory.Exists(data.Ca) || File.Exists(data.SeedCertificate.Certificate))
+        var context = run.Context;
+        var dataFolder = new DataFolder(run.Settings.GetString("monitor.data"));
+        if (Directory.Exists(dataFolder.CaDirectory) || File.Exists(dataFolder.SeedCertificate.Certificate))
         {
             throw new UserError(
-                $"{data.Path} is a seed's own data folder: its dashboards need no token, plain Tui {data.Option} is enough; to watch "
-                    + "another seed from here, give --data another folder");
+                $"{dataFolder.Path} is a seed data directory and does not require a token; run `Tui {dataFolder.CommandLineOption}`. "
+                    + $"To join "
+                    + "another seed, specify a different directory with --data");
         }
 
-        data.Create(data.Dashboard);
-        var user = context.Environment.GetValueOrDefault("USER") is { Length: > 0 } u ? u : Environment.UserName;
-        var name = run.Settings.Name("monitor.name", $"{user}-{Environment.MachineName}");
-        using var enrolled = await SeedEnrolment
-            .RunAsync(new EnrolmentWish(seed, token, name, "", AkkaConfig.DashboardRole), context.Time, CancellationToken.None)
+        dataFolder.Create(dataFolder.DashboardDirectory);
+        var user = context.Environment.GetValueOrDefault("USER") is { Length: > 0 } environmentUser
+            ? environmentUser
+            : Environment.UserName;
+        var name = run.Settings.GetNodeName("monitor.name", $"{user}-{Environment.MachineName}");
+        using var enrollment = await EnrollmentClient
+            .RunAsync(new EnrollmentOptions(seed, token, name, "", AkkaConfig.DashboardRole), context.Time, CancellationToken.None)
             .ConfigureAwait(false);
-        OwnCertificate.Write(data.DashboardCertificate, enrolled.Certificate, enrolled.Key, enrolled.Authority, FileModes.GroupFile);
-        FileModes.WriteAtomically(JoinedSeed.FileIn(data), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
-        context.Complain(
-            $"joined as {name} ({Printable.Escape(enrolled.Role)}); key and certificate are in {data.Dashboard}, and from now on plain Tui "
-                + "with the same --data is enough");
-        return ExitCodes.Done;
+        LocalCertificateFile.Write(
+            dataFolder.DashboardCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.GroupFile);
+        FileModes.WriteAtomically(JoinedSeed.GetFilePath(dataFolder), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
+        context.WriteError(
+            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}) and saved the key and certificate in "
+                + $"{dataFolder.DashboardDirectory}. To connect, run `Tui` "
+                + "with the same --data directory");
+        return ExitCodes.Success;
     }
 }

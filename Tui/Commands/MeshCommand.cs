@@ -1,28 +1,26 @@
-using System.CommandLine;
-
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 internal static class MeshCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("mesh", "Lists distances between agents, and to the seed, worst first");
-        var json = JsonLines.Option();
-        verb.Command.Add(json);
-        verb.OnRun(async run =>
+        var command = runner.Root.AddCommand("mesh", "Show latency between agents and to the seed, worst first");
+        var json = JsonLines.CreateOption();
+        command.Command.Add(json);
+        command.SetHandler(async run =>
         {
             await using var link = SeedLink.Open(run);
             var frame = await link.AskAsync<MeshFrame>(new MeshPull()).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, frame.Pairs.Select(pair => new DistanceReport(pair)));
+                JsonLines.Write(run, frame.Pairs.Select(pair => new LatencyDto(pair)));
             }
             else
             {
                 WriteTable(run.Context, frame, new Clock(run.Context.Time));
             }
 
-            return ExitCodes.Done;
+            return ExitCodes.Success;
         });
     }
 
@@ -30,22 +28,26 @@ internal static class MeshCommand
     {
         if (frame.Pairs.Count == 0)
         {
-            context.Out.WriteLine("nothing was measured yet: agents start within 10 s");
+            context.Out.WriteLine("no measurements yet; agents start measuring within 10 s");
             return;
         }
 
         var buffer = new char[Quantity.BufferSize];
-        var rows = frame.Pairs.Select(p => new[]
+        var rows = frame.Pairs.Select(pair => new[]
         {
-            p.From,
-            p.To,
-            new DistanceReport(p).By,
-            CheckTables.Phase(p.RoundTripUs, buffer).ToString(),
-            p.SinceMs > 0 ? clock.Moment(p.SinceMs, buffer).ToString() : "",
-            CheckTables.Phase(p.BeforeUs, buffer).ToString(),
-            p.Reason,
+            pair.From,
+            pair.To,
+            new LatencyDto(pair).By,
+            CheckTables.FormatLatency(pair.RoundTripUs, buffer).ToString(),
+            pair.SinceMs > 0 ? clock.FormatShortTime(pair.SinceMs, buffer).ToString() : "",
+            CheckTables.FormatLatency(pair.BeforeUs, buffer).ToString(),
+            pair.Reason,
         }).ToList();
         ReportTables.Write(
-            context, ["FROM", "TO", "BY", "ROUND TRIP", "SINCE", "BEFORE", "REASON"], rows, numbersFrom: 3, numbersTo: 3);
+            context,
+            ["FROM", "TO", "METHOD", "ROUND TRIP", "SINCE", "PREVIOUS", "REASON"],
+            rows,
+            firstNumericColumn: 3,
+            lastNumericColumn: 3);
     }
 }

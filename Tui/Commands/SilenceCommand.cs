@@ -1,62 +1,72 @@
 using System.CommandLine;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Commands;
 
 internal static class SilenceCommand
 {
-    public static void Add(ProgramRunner runner)
+    public static void Register(ProgramRunner runner)
     {
-        var verb = runner.Root.Verb("silence", "Mutes alerts that match all given options");
-        var id = new Argument<string?>("ID") { Description = "Id of an alert; with --end, of a silence", Arity = ArgumentArity.ZeroOrOne };
-        var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rules, such as filesystem-*" };
-        var node = new Option<string>("--node") { HelpName = "PATTERN", Description = "Names of nodes, such as web-*" };
+        var command = runner.Root.AddCommand("silence", "Silence alerts that match all specified options");
+        var id = new Argument<string?>("ID") { Description = "Alert ID, or silence ID with --end", Arity = ArgumentArity.ZeroOrOne };
+        var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rule name pattern, such as filesystem-*" };
+        var node = new Option<string>("--node") { HelpName = "PATTERN", Description = "Node name pattern, such as web-*" };
         var labels = new Option<string[]>("--label")
         {
             HelpName = "K=V",
-            Description = "A label or attribute with a pattern, such as rack=a* (may be repeated)",
+            Description = "Label or attribute matcher, such as rack=a* (repeatable)",
         };
-        var length = new Option<string>("--for") { HelpName = "TIME", Description = "Duration: 30m, 2h, 1d" };
-        length.Validators.Add(OptionChecks.Validator(length.Name, OptionChecks.DurationUnit));
-        var why = new Option<string>("--why") { HelpName = "TEXT", Description = "A reason, shown with it", DefaultValueFactory = _ => "" };
-        var end = new Option<bool>("--end") { Description = "End the silence ID instead" };
-        verb.Add(id, rule, node, labels, length, why, end);
-        verb.OnRun(run =>
+        var durationOption = new Option<string>(
+            "--for")
+        { HelpName = "DURATION", Description = "Silence duration, for example 30m, 2h or 1d" };
+        durationOption.Validators.Add(OptionValidators.CreateValidator(durationOption.Name, OptionValidators.ValidateDurationUnit));
+        var reason = new Option<string>(
+            "--reason")
+        { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
+        var end = new Option<bool>("--end") { Description = "Expire the silence with the specified ID" };
+        command.Add(id, rule, node, labels, durationOption, reason, end);
+        command.SetHandler(run =>
         {
             var arguments = run.Arguments;
-            var which = arguments.GetValue(id) ?? "";
+            var targetId = arguments.GetValue(id) ?? "";
             if (arguments.GetValue(end))
             {
-                return OperatorVerb.RunAsync(
-                    run, who => new EndSilence { Id = Given(which, "name the silence: Tui alerts lists them"), Who = who });
+                return OperatorCommandRunner.RunAsync(
+                    run, userName => new EndSilence
+                    {
+                        Id = RequireNonEmpty(targetId, "a silence ID is required; run `Tui alerts` to list silences"),
+                        Who = userName,
+                    });
             }
 
             var silence = new SetSilence
             {
-                AlertId = which,
+                AlertId = targetId,
                 Rule = arguments.GetValue(rule) ?? "",
                 Node = arguments.GetValue(node) ?? "",
-                Why = arguments.GetValue(why),
+                Why = arguments.GetValue(reason),
             };
             foreach (var label in arguments.GetValue(labels) ?? [])
             {
                 var (key, value) = label.Split('=', 2) is [{ Length: > 0 } k, { Length: > 0 } v]
                     ? (k, v)
-                    : throw new UsageError($"--label is \"{label}\"; it must be K=V");
+                    : throw new UsageError($"invalid --label \"{label}\": expected K=V");
                 silence.Labels[key] = value;
             }
 
-            Given(
+            RequireNonEmpty(
                 silence.AlertId + silence.Rule + silence.Node + string.Concat(silence.Labels.Keys),
-                "name what to silence: an alert's ID, --rule, --node or --label");
-            var time = TimeSpanOptions.Duration("--for", Given(arguments.GetValue(length) ?? "", "add a time: --for 2h"), default);
-            silence.ForMs = (long)time.TotalMilliseconds;
-            return OperatorVerb.RunAsync(run, who =>
+                "specify an alert ID, --rule, --node or --label");
+            var duration = TimeRangeOptions.ParseDuration(
+                "--for", RequireNonEmpty(arguments.GetValue(durationOption) ?? "", "--for is required, for example --for 2h"), default);
+            silence.ForMs = (long)duration.TotalMilliseconds;
+            return OperatorCommandRunner.RunAsync(run, userName =>
             {
-                silence.Who = who;
+                silence.Who = userName;
                 return silence;
             });
         });
     }
 
-    private static string Given(string value, string otherwise) => value.Length > 0 ? value : throw new UsageError(otherwise);
+    private static string RequireNonEmpty(string value, string errorMessage) =>
+        value.Length > 0 ? value : throw new UsageError(errorMessage);
 }

@@ -1,18 +1,18 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>Asked before what others need is ended.</summary>
+/// <summary>Asks for confirmation if quitting would also stop a process that other users depend on.</summary>
 internal sealed class QuitForm : Form
 {
-    public QuitForm(string question) => Word = new FormWord(question);
+    public QuitForm(string prompt) => Message = new FormMessage(prompt);
 
-    public override string Title => "quit";
+    public override string Title => "Quit";
 
     public override IReadOnlyList<FormField> Fields => [];
 
-    /// <summary>Enter alone ends nothing.</summary>
-    public override IReadOnlyList<FormAct> Acts { get; } =
+    /// <summary>Gets the actions. "No" comes first so that pressing Enter does not quit by accident.</summary>
+    public override IReadOnlyList<FormAction> Actions { get; } =
         [
-            new FormAct("no", state => state.Form = null) { Letters = "nNq" },
-            new FormAct("yes", state => state.Quit = true) { Letters = "yY" },
+            new FormAction("No", state => state.Form = null) { ShortcutKeys = "nNq" },
+            new FormAction("Yes", state => state.QuitRequested = true) { ShortcutKeys = "yY" },
         ];
 }

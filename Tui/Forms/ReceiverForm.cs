@@ -1,46 +1,48 @@
 using Hocon;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class ReceiverForm : Form
 {
     private readonly FormField _type = new(
-        "by", "email", "Space chooses: a mail, a push message to a phone by ntfy, or JSON to an address of a chat or program")
+        "Type", "email", "Press Space to select email, ntfy (push notification) or webhook (JSON)")
     {
         Options = ["email", "ntfy", "webhook"],
     };
-    private readonly FormField _name = new("called", "ops", "how rules and routes name it");
+    private readonly FormField _name = new("Name", "ops", "Name used in rules and routes");
     private readonly FormField _to;
     private readonly FormField _from;
     private readonly FormField _server;
 
     public ReceiverForm(AppState state)
     {
-        _to = new FormField("to", "", "you@example.org; for ntfy a topic; for a webhook https://chat.example.org/hook");
+        _to = new FormField("To", "", "Email address, ntfy topic or webhook URL");
         _from = new FormField(
-            "from", $"monitor@{(state.Live.Seed.Name.Length > 0 ? state.Live.Seed.Name : "localhost")}", "the mail's sender")
+            "From", $"monitor@{(state.LiveFleet.Seed.Name.Length > 0 ? state.LiveFleet.Seed.Name : "localhost")}", "Sender address")
         {
-            Matters = () => _type.Text == "email",
+            IsApplicable = () => _type.Text == "email",
         };
         _server = new FormField(
-            "server", "localhost:25", "the mail server that takes it: localhost:25, mx.example.org:587; for ntfy empty, or your own")
+            "Server", "localhost:25", "SMTP server as host:port, or ntfy server (empty for the default)")
         {
-            Matters = () => _type.Text != "webhook",
+            IsApplicable = () => _type.Text != "webhook",
         };
         Fields = [_type, _to, _server, _from, _name];
-        Acts = [new FormAct("send a test", Test), new FormAct("keep it", Keep)];
-        Word = new FormWord("Without a receiver nobody is notified of alerts. Send a test first: it shows what is wrong.");
+        Actions = [new FormAction("Send test", SendTest), new FormAction("Save", Save)];
+        Message = new FormMessage("A receiver is required for alert notifications. Send a test to verify the settings.");
     }
 
-    public override string Title => "who is told";
+    public override string Title => "New receiver";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAct> Acts { get; }
+    public override IReadOnlyList<FormAction> Actions { get; }
 
     public string ToHocon()
     {
-        var (here, to, server) = (new HoconOrigin("receiver", 1, 1), _to.Text.Trim(), _server.Text.Trim());
+        var origin = new HoconOrigin("receiver", 1, 1);
+        var to = _to.Text.Trim();
+        var server = _server.Text.Trim();
         var isLocal = server.Split(':')[0] is "localhost" or "127.0.0.1" or "[";
         (string Key, string Value)[] fields = _type.Text switch
         {
@@ -52,30 +54,30 @@ internal sealed class ReceiverForm : Form
             [.. fields
                 .Prepend(("type", _type.Text))
                 .Where(f => f.Item2.Length > 0)
-                .Select(f => new KeyValuePair<string, HoconValue>(f.Item1, new HoconScalar(f.Item2, quoted: true, here)))],
-            here).ToHocon();
+                .Select(f => new KeyValuePair<string, HoconValue>(f.Item1, new HoconScalar(f.Item2, quoted: true, origin)))],
+            origin).ToHocon();
     }
 
-    private void Test(AppState state)
+    private void SendTest(AppState state)
     {
-        if (IsFilled())
+        if (Validate())
         {
-            Order(state, new TestReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
+            SendCommand(state, new TestReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
         }
     }
 
-    private void Keep(AppState state)
+    private void Save(AppState state)
     {
-        if (IsFilled())
+        if (Validate())
         {
-            Order(state, new KeepReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
+            SendCommand(state, new KeepReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
         }
     }
 
-    private bool IsFilled()
+    private bool Validate()
     {
-        var isFilled = _to.Text.Trim().Length > 0;
-        Word = isFilled ? Word : new FormWord("say to whom", false);
-        return isFilled;
+        var hasRecipient = _to.Text.Trim().Length > 0;
+        Message = hasRecipient ? Message : new FormMessage("a recipient is required", false);
+        return hasRecipient;
     }
 }

@@ -1,49 +1,49 @@
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {
-    private readonly FormField _role = new("for", "agent", "Space chooses: a machine to be watched, or a person who looks")
+    private readonly FormField _role = new("Role", "agent", "Press Space to select agent (monitored node) or dashboard (viewer)")
     {
         Options = ["agent", "dashboard"],
     };
-    private readonly FormField _time = new("good for", "1h", "how long the line may be used, once: 10m, 1h, 7d");
-    private readonly FormField _names = new("named", "*", "which name it may take: *, or such as web-*");
+    private readonly FormField _lifetime = new("Expires in", "1h", "Lifetime of the single-use token, such as 10m, 1h or 7d");
+    private readonly FormField _namePattern = new("Name", "*", "Pattern that the name must match, such as * or web-*");
 
-    private string? _line;
+    private string? _joinCommand;
 
     public TokenForm()
     {
-        Fields = [_role, _time, _names];
-        Acts = [new FormAct("make the line to paste", Make), new FormAct("copy it", Copy)];
-        Word = new FormWord("The line holds a secret that lets one machine in, once.");
+        Fields = [_role, _lifetime, _namePattern];
+        Actions = [new FormAction("Create join command", CreateToken), new FormAction("Copy", CopyJoinCommand)];
+        Message = new FormMessage("The join command contains a secret single-use token.");
     }
 
-    public override string Title => "add a machine";
+    public override string Title => "Add node";
 
     public override IReadOnlyList<FormField> Fields { get; }
 
-    public override IReadOnlyList<FormAct> Acts { get; }
+    public override IReadOnlyList<FormAction> Actions { get; }
 
-    private void Copy(AppState state)
+    private void CopyJoinCommand(AppState state)
     {
-        state.ToCopy = _line;
-        Word = _line is null
-            ? new FormWord("there is no line yet", false)
-            : new FormWord(
-                $"{Word.Text}\nIt was given to your terminal's clipboard; where nothing can be pasted, that does not take it.", true);
+        state.PendingClipboardText = _joinCommand;
+        Message = _joinCommand is null
+            ? new FormMessage("create a join command first", false)
+            : new FormMessage(
+                $"{Message.Text}\nSent to the terminal clipboard. If pasting fails, the terminal does not support clipboard access.", true);
     }
 
-    private void Make(AppState state)
+    private void CreateToken(AppState state)
     {
-        if (!Hocon.HoconUnits.TryDuration(_time.Text.Trim(), out var time) || time <= TimeSpan.Zero)
+        if (!Hocon.HoconUnits.TryDuration(_lifetime.Text.Trim(), out var lifetime) || lifetime <= TimeSpan.Zero)
         {
-            Word = new FormWord($"\"{_time.Text}\" is no time: 10m, 1h, 7d", false);
+            Message = new FormMessage($"invalid duration \"{_lifetime.Text}\"; expected a value such as 10m, 1h or 7d", false);
             return;
         }
 
-        Order(
+        SendCommand(
             state,
-            new MakeToken { Role = _role.Text, ForMs = (long)time.TotalMilliseconds, Names = _names.Text.Trim() },
-            () => _line = Word.Text.Split('\n')[0]);
+            new MakeToken { Role = _role.Text, ForMs = (long)lifetime.TotalMilliseconds, Names = _namePattern.Text.Trim() },
+            () => _joinCommand = Message.Text.Split('\n')[0]);
     }
 }

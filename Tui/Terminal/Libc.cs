@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 
-namespace ClusterMonitor.Tui;
+namespace ClusterMonitor.Tui.Terminal;
 
-/// <summary>The few calls of libc that a terminal needs. Constants are Linux's, the same on x64 and arm64.</summary>
+/// <summary>The libc imports needed for terminal I/O. The constants are the Linux values, which are identical on x64 and arm64.</summary>
 internal static unsafe partial class Libc
 {
     public const int StandardOutput = 1;
@@ -17,14 +17,14 @@ internal static unsafe partial class Libc
     public const int PollError = 8;
     public const int PollHangUp = 16;
 
-    public const int SetNow = 0;
+    public const int SetAttributesNow = 0;
 
     public const int SignalTerminalStop = 20;
 
-    public const int Interrupted = 4;
-    public const int TryAgain = 11;
+    public const int ErrorInterrupted = 4;
+    public const int ErrorTryAgain = 11;
 
-    /// <summary>More than any libc's struct termios.</summary>
+    /// <summary>A buffer size in bytes that is larger than struct termios in any libc.</summary>
     public const int TermiosSize = 128;
 
     [LibraryImport("libc", EntryPoint = "tcgetattr", SetLastError = true)]
@@ -55,22 +55,22 @@ internal static unsafe partial class Libc
     public static partial int Pipe(int* descriptors, int flags);
 
     [LibraryImport("libc", EntryPoint = "dup2", SetLastError = true)]
-    public static partial int Duplicate(int descriptor, int over);
+    public static partial int Duplicate(int descriptor, int target);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     public static partial int Kill(int process, int signal);
 
     [LibraryImport("libc", EntryPoint = "getpgid")]
-    public static partial int ProcessGroup(int process);
+    public static partial int GetProcessGroupId(int process);
 
     [LibraryImport("libc", EntryPoint = "getsid")]
-    public static partial int Session(int process);
+    public static partial int GetSessionId(int process);
 
     [StructLayout(LayoutKind.Sequential)]
     public struct PollDescriptor
     {
         public int Descriptor;
         public short Events;
-        public short Returned;
+        public short ReturnedEvents;
     }
 }

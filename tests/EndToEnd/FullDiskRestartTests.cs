@@ -1,5 +1,3 @@
-using ClusterMonitor.Tests;
-
 namespace ClusterMonitor.EndToEnd;
 
 public sealed class FullDiskRestartTests
@@ -13,7 +11,7 @@ public sealed class FullDiskRestartTests
         await() { until grep -qs "$1" "$2"; do kill -0 $seed; sleep 0.1; done; }
 
         "$@" --headless --no-agent 2> first.log & seed=$!
-        await Listens first.log
+        await Listening first.log
         "$@" web token ann > /dev/null
         kill $seed; wait $seed
         cp rules.conf disk/data/
@@ -28,8 +26,8 @@ public sealed class FullDiskRestartTests
         kill $seed; wait $seed
         """;
 
-    [FactWith("own-mounts")]
-    public async Task A_seed_that_is_restarted_on_a_full_disk_sends_alerts_and_can_revoke_access()
+    [FactRequires("own-mounts")]
+    public async Task Sends_alerts_and_revokes_access_after_a_restart_on_a_full_disk()
     {
         await using var fleet = new MonitoredFleet();
         await File.WriteAllTextAsync(
@@ -38,11 +36,18 @@ public sealed class FullDiskRestartTests
             receivers.ops { type = command, command = ["/usr/bin/tee", "{{fleet.Folder}}/notifications"] }
             rules.seed-disk.for = 0s
             """);
-        string[] seed = [.. Programs.Command(Programs.Seed), "--data", Path.Combine(fleet.Folder, "disk/data"), "--port", $"{fleet.Port}"];
+        string[] seed =
+        [
+            .. Programs.GetCommand(Programs.Seed),
+            "--data",
+            Path.Combine(fleet.Folder, "disk/data"),
+            "--port",
+            $"{fleet.Port}",
+        ];
 
-        var ended = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
+        var result = await RunningProgram.RunAsync("unshare", fleet.Folder, ["--mount", "sh", "-c", Script, "sh", .. seed]);
 
-        Assert.Contains("ann is signed out", ended.Answer(), StringComparison.Ordinal);
-        Assert.Contains("no space is left for the database", ended.Error, StringComparison.Ordinal);
+        Assert.Contains("Revoked access for ann", result.GetOutputOrThrow(), StringComparison.Ordinal);
+        Assert.Contains("the database disk is full", result.Error, StringComparison.Ordinal);
     }
 }

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Checks.Reading;
+using ClusterMonitor.Seed.Checks.Definitions;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 
@@ -15,9 +15,9 @@ public sealed class CheckReaderTests
     [InlineData("mail { tls = \"ПРИМЕР.example:25\" }", CheckKind.Tls, "xn--e1afmkfd.example:25", "xn--e1afmkfd.example")]
     [InlineData("web { dns = münchen.example }", CheckKind.Dns, "xn--mnchen-3ya.example", "xn--mnchen-3ya.example")]
     [InlineData("web = \"https://münchen.example/ü\"", CheckKind.Http, "https://münchen.example/ü", "xn--mnchen-3ya.example")]
-    public void An_address_alone_tells_how_to_look_at_it(string text, CheckKind kind, string target, string host)
+    public void Parses_the_check_kind_target_and_host(string text, CheckKind kind, string target, string host)
     {
-        var check = Assert.Single(Read(text));
+        var check = Assert.Single(Parse(text));
         Assert.Equal((kind, target, host), (check.Task.Kind, check.Task.Target, check.Host));
         Assert.Equal(10_000, check.Task.IntervalMs);
         Assert.NotEqual(0UL, check.Task.Revision);
@@ -27,24 +27,24 @@ public sealed class CheckReaderTests
     [InlineData("shop = \"ftp://shop.example/\"", "checks.conf:1:8", "must be a URL")]
     [InlineData("shop = \"https://me:secret@shop.example/\"", "checks.conf:1:8", "headers { Authorization")]
     [InlineData("shop = 10.0.5", "checks.conf:1:8", "HOST:PORT")]
-    [InlineData("shop = [a]", "checks.conf:1:8", "a list; it must be an address, or a block")]
-    [InlineData("shop = shop.test/a", "checks.conf:1:8", "it must start with https:// or http://")]
-    [InlineData("\"a b\" = shop.example", "checks.conf:1:9", "can't name a check")]
+    [InlineData("shop = [a]", "checks.conf:1:8", "must be an address or a block, but is a list")]
+    [InlineData("shop = shop.test/a", "checks.conf:1:8", "must start with https:// or http://")]
+    [InlineData("\"a b\" = shop.example", "checks.conf:1:9", "invalid check name")]
     [InlineData("shop {\n  htp = \"https://shop.example/\" }", "checks.conf:2:9", "did you mean http?")]
-    [InlineData("shop { http = \"https://shop.example/\", tcp = \"a:1\" }", "checks.conf:1:6", "one of http and tcp")]
-    [InlineData("shop { tcp = \"a:1\", text = hello }", "checks.conf:1:28", "shop.text is no key")]
-    [InlineData("shop { tcp = \"a:1\", every = 10ms }", "checks.conf:1:29", "must be 1.0s to 1d")]
-    [InlineData("shop { tcp = \"a:1\", timeout = 11s }", "checks.conf:1:31", "must be 100ms to 10s")]
-    [InlineData("shop { tcp = \"a:1\", agree = 4 }", "checks.conf:1:29", "only 3 places look")]
-    [InlineData("shop { tcp = \"a:1\", places = few }", "checks.conf:1:30", "a number of agents, or all")]
-    [InlineData("shop { http = \"https://a.example/\", status = ok }", "checks.conf:1:46", "numbers such as 200")]
-    [InlineData("web { dns = a.example, match = some }", "checks.conf:1:32", "must be all or any")]
-    [InlineData("web { process = nginx }", "checks.conf:1:5", "on which machines?")]
-    [InlineData("new { version = \"https://a.example/\" }", "checks.conf:1:5", "which version runs here?")]
-    public void A_mistake_names_file_line_column_and_what_may_stand_there(string text, string place, string hint)
+    [InlineData("shop { http = \"https://shop.example/\", tcp = \"a:1\" }", "checks.conf:1:6", "http and tcp are mutually exclusive")]
+    [InlineData("shop { tcp = \"a:1\", text = hello }", "checks.conf:1:28", "unknown key \"shop.text\"")]
+    [InlineData("shop { tcp = \"a:1\", every = 10ms }", "checks.conf:1:29", "must be between 1.0s and 1d")]
+    [InlineData("shop { tcp = \"a:1\", timeout = 11s }", "checks.conf:1:31", "must be between 100ms and 10s")]
+    [InlineData("shop { tcp = \"a:1\", agree = 4 }", "checks.conf:1:29", "must not exceed the number of locations (3)")]
+    [InlineData("shop { tcp = \"a:1\", places = few }", "checks.conf:1:30", "a positive number or \"all\"")]
+    [InlineData("shop { http = \"https://a.example/\", status = ok }", "checks.conf:1:46", "HTTP status codes such as 200")]
+    [InlineData("web { dns = a.example, match = some }", "checks.conf:1:32", "expected \"all\" or \"any\"")]
+    [InlineData("web { process = nginx }", "checks.conf:1:5", "\"from\" is required for this check type")]
+    [InlineData("new { version = \"https://a.example/\" }", "checks.conf:1:5", "missing current version")]
+    public void Reports_the_position_and_a_hint_for_invalid_config(string text, string position, string hint)
     {
-        var e = Assert.Throws<HoconException>(() => Read(text));
-        Assert.StartsWith(place, e.Message, StringComparison.Ordinal);
+        var e = Assert.Throws<HoconException>(() => Parse(text));
+        Assert.StartsWith(position, e.Message, StringComparison.Ordinal);
         Assert.Contains(hint, e.Message, StringComparison.Ordinal);
     }
 
@@ -56,18 +56,18 @@ public sealed class CheckReaderTests
     [InlineData("from { where = europe }", 3, true, false)]
     [InlineData("from { where = europe }, places = all", int.MaxValue, true, false)]
     [InlineData("places = 7", 7, true, true)]
-    public void Who_looks_is_said_by_names_labels_or_a_number(string text, int places, bool web, bool db)
+    public void Selects_locations_by_name_label_or_count(string text, int locations, bool matchesWeb, bool matchesDb)
     {
-        var check = Assert.Single(Read($"shop {{ tcp = \"a:1\", {text} }}"));
-        Assert.Equal(places, check.Places);
-        Assert.Equal(web, check.From.Fit("WEB-1", new Dictionary<string, string> { ["where"] = "europe" }));
-        Assert.Equal(db, check.From.Fit("db-1", new Dictionary<string, string> { ["where"] = "asia" }));
+        var check = Assert.Single(Parse($"shop {{ tcp = \"a:1\", {text} }}"));
+        Assert.Equal(locations, check.LocationCount);
+        Assert.Equal(matchesWeb, check.From.Matches("WEB-1", new Dictionary<string, string> { ["where"] = "europe" }));
+        Assert.Equal(matchesDb, check.From.Matches("db-1", new Dictionary<string, string> { ["where"] = "asia" }));
     }
 
     [Fact]
-    public void What_is_expected_is_told_to_agents_and_changes_the_revision()
+    public void Parses_http_options_and_changes_the_revision_only_for_probe_settings()
     {
-        var check = Assert.Single(Read("""
+        var check = Assert.Single(Parse("""
             shop {
               http = "https://shop.example/health"
               every = 30s, timeout = 3s, slower-than = 800ms, agree = 3
@@ -82,17 +82,17 @@ public sealed class CheckReaderTests
             (http.Method, http.Text, http.JsonPath, http.JsonValue, http.MinBytes, http.MaxBytes));
         Assert.Equal([200, 204], http.Statuses);
         Assert.Equal("k", http.Headers["X-Key"]);
-        Assert.Equal((800, 3, "web-1", "anna"), (check.SlowerThanMs, check.Agree, check.RunsOn, check.Labels["owner"]));
+        Assert.Equal((800, 3, "web-1", "anna"), (check.SlowerThanMs, check.Quorum, check.RunsOn, check.Labels["owner"]));
 
-        ulong Revision(string text) => Read(text)[0].Task.Revision;
-        Assert.Equal(Revision("a { tcp = \"a:1\" }"), Revision("a { tcp = \"a:1\", agree = 1, labels { b = c } }"));
-        Assert.NotEqual(Revision("a { tcp = \"a:1\" }"), Revision("a { tcp = \"a:1\", timeout = 1s }"));
+        ulong GetRevision(string text) => Parse(text)[0].Task.Revision;
+        Assert.Equal(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", agree = 1, labels { b = c } }"));
+        Assert.NotEqual(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", timeout = 1s }"));
     }
 
     [Fact]
-    public void A_page_may_show_a_certificate_of_an_own_authority_and_a_version_stands_behind_a_text_or_in_json()
+    public void Parses_tls_options_of_http_checks_and_text_or_json_selectors_of_version_checks()
     {
-        var checks = Read("""
+        var checks = Parse("""
             a { http = "https://a.example/", days = 14, any-chain = on }
             b { http = "https://b.example/" }
             c { version = "https://c.example/", runs = "1.2", text = "Latest: " }
@@ -111,9 +111,9 @@ public sealed class CheckReaderTests
     [InlineData("a { tcp = \"a.example:443\" }", 0, false)]
     public void Certificate_checks_without_days_get_a_default_warning_threshold(string text, int days, bool allowWarnings)
     {
-        var task = Read(text)[0].Task;
+        var task = Parse(text)[0].Task;
         Assert.Equal((days, allowWarnings), (task.DefaultExpiryDays, task.AllowWarnings));
     }
 
-    private static IReadOnlyList<Check> Read(string text) => CheckReader.Read(HoconReader.Read(text, "checks.conf"));
+    private static IReadOnlyList<Check> Parse(string text) => CheckReader.Read(HoconReader.Read(text, "checks.conf"));
 }

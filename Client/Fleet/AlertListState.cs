@@ -1,0 +1,132 @@
+using ClusterMonitor.Client.Connection;
+
+namespace ClusterMonitor.Client.Fleet;
+
+/// <summary>Identifies the list in which an alert is displayed.</summary>
+internal enum AlertCategory
+{
+    Firing,
+    Acknowledged,
+    Silenced,
+    History,
+}
+
+/// <summary>Client-side alert state built from the frames that the seed sends. This type is not thread-safe.</summary>
+internal sealed class AlertListState
+{
+    private const int MaxWaitMs = 10_000;
+    private readonly Dictionary<string, AlertInfo> _alertsByKey = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Severity> _severityByNode = new(StringComparer.Ordinal);
+    private ulong _incarnation;
+    private long _seedVersion;
+
+    public bool IsLoaded { get; private set; }
+
+    /// <summary>Gets the active alerts and the alerts that were resolved within the last hour.</summary>
+    public Dictionary<string, AlertInfo>.ValueCollection Alerts => _alertsByKey.Values;
+    public AlertCounts Counts { get; private set; } = new();
+    public IReadOnlyList<SilenceInfo> Silences { get; private set; } = [];
+    public IReadOnlyList<ReceiverTrouble> ReceiverErrors { get; private set; } = [];
+    public string RulesError { get; private set; } = "";
+
+    /// <summary>Gets the resolved alerts, newest first.</summary>
+    public List<AlertInfo> History { get; } = [];
+    public bool IsHistoryLoaded { get; private set; }
+
+    /// <summary>Gets a counter that is incremented on every change so that views can detect when to rebuild.</summary>
+    public int Version { get; private set; }
+
+    /// <summary>Returns the key that identifies an alert in <see cref="AlertsFrame.Removed"/>.</summary>
+    public static string GetKey(AlertInfo alert) => alert.Id.Length > 0 ? alert.Id : $"{alert.Rule}/{alert.NodeId}/{alert.Instance}";
+
+    public static AlertCategory GetCategory(AlertInfo alert) => alert switch
+    {
+        { State: AlertState.Resolved } => AlertCategory.History,
+        { Acknowledged: not null } => AlertCategory.Acknowledged,
+        { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 } => AlertCategory.Silenced,
+        _ => AlertCategory.Firing,
+    };
+
+    /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
+    public AlertsPull CreatePull(int maxWaitMs = 0) =>
+        new() { SeedIncarnation = _incarnation, KnownVersion = _seedVersion, MaxWaitMs = maxWaitMs };
+
+    public SeedRequest CreateRequest() => new("alerts", CreatePull(IsLoaded ? MaxWaitMs : 0), response =>
+    {
+        if (response is AlertsFrame frame)
+        {
+            Apply(frame);
+        }
+    })
+    {
+        Interval = TimeSpan.FromMilliseconds(200),
+        Timeout = TimeSpan.FromMilliseconds(MaxWaitMs + 3_000),
+    };
+
+    /// <summary>
+    /// Applies a frame. Returns false if the frame is a delta from a different seed incarnation, in which case the full state must be
+    /// requested again.
+    /// </summary>
+    public bool Apply(AlertsFrame frame)
+    {
+        if (!frame.Full && frame.SeedIncarnation != _incarnation)
+        {
+            _incarnation = 0;
+            _seedVersion = 0;
+            return false;
+        }
+
+        if (frame.Full)
+        {
+            _alertsByKey.Clear();
+        }
+
+        foreach (var key in frame.Removed)
+        {
+            _alertsByKey.Remove(key);
+        }
+
+        foreach (var alert in frame.Alerts)
+        {
+            _alertsByKey[GetKey(alert)] = alert;
+        }
+
+        _incarnation = frame.SeedIncarnation;
+        _seedVersion = frame.Version;
+        Counts = frame.Counts ?? new AlertCounts();
+        Silences = frame.Silences;
+        ReceiverErrors = frame.Troubles;
+        RulesError = frame.RulesProblem;
+        IsLoaded = true;
+        Version++;
+        UpdateNodeSeverities();
+        return true;
+    }
+
+    public void ApplyHistory(AlertsAnswer response)
+    {
+        IsHistoryLoaded = true;
+        History.Clear();
+        History.AddRange(response.Alerts.OrderByDescending(a => a.FiredMs));
+        Version++;
+    }
+
+    /// <summary>
+    /// Returns the highest severity among a node's firing alerts, excluding acknowledged and muted alerts. The severity is unspecified if
+    /// no alerts match.
+    /// </summary>
+    public Severity GetHighestSeverity(string nodeId) => _severityByNode.GetValueOrDefault(nodeId);
+
+    private void UpdateNodeSeverities()
+    {
+        _severityByNode.Clear();
+        foreach (var alert in _alertsByKey.Values)
+        {
+            if (alert.State == AlertState.Firing && GetCategory(alert) == AlertCategory.Firing
+                && alert.Severity > _severityByNode.GetValueOrDefault(alert.NodeId))
+            {
+                _severityByNode[alert.NodeId] = alert.Severity;
+            }
+        }
+    }
+}

@@ -1,0 +1,222 @@
+using System.CommandLine;
+using ClusterMonitor.NodeAgent.Actions;
+using ClusterMonitor.NodeAgent.Checks;
+using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+using ClusterMonitor.NodeAgent.Collectors.Jobs;
+using ClusterMonitor.NodeAgent.Collectors.Linux;
+using ClusterMonitor.NodeAgent.Collectors.Windows;
+using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.NodeAgent.Buffering;
+using ClusterMonitor.NodeAgent.Profile;
+using ClusterMonitor.NodeAgent.Sampling;
+
+namespace ClusterMonitor.NodeAgent.Cli;
+
+internal static class AgentCommand
+{
+    /// <summary>
+    /// The delay before startup memory is released. It is long enough for the agent to connect and seal its first blocks.
+    /// </summary>
+    private static readonly TimeSpan MemoryTrimDelay = TimeSpan.FromSeconds(25);
+
+    public static ProgramRunner Build(ProgramContext context)
+    {
+        var runner = new ProgramRunner(context, "Collect metrics from this node every second and send them to a ClusterMonitor seed");
+        var root = runner.Root;
+        root.AddListOption(
+            "--seed",
+            "monitor.agent.seeds",
+            "HOST:PORT",
+            "Seed to report to [default: the seed used to join]",
+            OptionValidators.ValidateAddress);
+        AddNodeOptions(root);
+        root.SetHandler(RunAsync);
+        JoinAgentCommand.AddTo(root, AddNodeOptions, RunAgentAsync);
+
+        var sample = root.AddCommand("sample", "Print this node's metrics without connecting to a seed");
+        var count = new Option<int>("--count")
+        {
+            HelpName = "N",
+            Description = "Number of samples to collect, one per second",
+            DefaultValueFactory = _ => 1,
+        };
+        count.Validators.Add(OptionValidators.CreateValidator(
+            count.Name, text => int.TryParse(text, out var n) && n >= 1 ? null : "must be a positive integer"));
+        var json = new Option<bool>("--json") { Description = "Print one JSON object per line" };
+        sample.Add(count, json);
+        sample.SetHandler(run => RunSampleAsync(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
+        HelperCommand.AddTo(root);
+        JobCommand.AddTo(root);
+        HardwareCommand.AddTo(root);
+
+        runner.AddExample(
+            "NodeAgent join seed.example:4053 --token cm1.…",
+            "Join a cluster and start reporting; get this command from Seed token create");
+        runner.AddExample("NodeAgent join seed.example:4053 --token cm1.… --label rack=r12", "Join with a label for filtering");
+        runner.AddExample("NodeAgent", "Start an agent that has already joined");
+        runner.AddExample("NodeAgent job backup -- /usr/local/bin/backup /srv", "Monitor a cron job and alert if it fails or is late");
+        runner.AddExample("NodeAgent sample --json", "Print this node's metrics as JSON");
+        return runner;
+    }
+
+    private static void AddNodeOptions(ProgramCommand command)
+    {
+        command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: host name]", OptionValidators.ValidateNodeName);
+        command.AddOption("--host", "monitor.agent.host", "ADDR", "Ignored; agents do not listen on a port", OptionValidators.ValidateHost);
+        command.AddOption("--port", "monitor.agent.port", "PORT", "Ignored; agents do not listen on a port", OptionValidators.ValidatePort);
+        command.AddListOption(
+            "--label", "monitor.agent.labels", "KEY=VALUE", "Label to attach to this node", OptionValidators.ValidateLabel);
+    }
+
+    private static async Task<int> RunSampleAsync(ProgramRun run, int count, bool json)
+    {
+        using var stopSource = new CancellationTokenSource();
+        using var signals = new ProgramSignals(_ => stopSource.Cancel());
+        var timeProvider = run.Context.Time;
+        var jobs = new JobRegistry(null, timeProvider, run.Context.WriteError);
+        var machine = CreateLocalMachine(run.Settings, timeProvider, jobs);
+        // Do not open the custom metrics socket, because the running agent owns it.
+        var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false);
+        var collectors = CollectorCatalog.CreateAll(machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider)]);
+        await SampleCommand.RunAsync(run.Context, collectors, count, json, stopSource.Token).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> RunAsync(ProgramRun run)
+    {
+        var options = AgentOptions.FromSettings(run.Settings, Environment.MachineName);
+        using var identity = AgentIdentity.Open(options.Data, options.Name, run.Context.Random);
+        return await RunAgentAsync(run, options, identity).ConfigureAwait(false);
+    }
+
+    private static async Task<int> RunAgentAsync(ProgramRun run, AgentOptions options, AgentIdentity identity)
+    {
+        var context = run.Context;
+        using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(context.StopToken);
+        using var signals = new ProgramSignals(_ => stopSource.Cancel());
+        using var log = ProgramLog.ToStandardError(context, run.Settings);
+        foreach (var warning in AgentOptions.GetObsoleteSettingWarnings(run.Settings))
+        {
+            log.Warning(AgentHost.LogSource, warning);
+        }
+
+        var outboxFile = new OutboxFile(
+            options.Data.GetAgentDirectory(identity.Name), identity.NodeId, text => log.Warning(AgentHost.LogSource, text));
+        using var state = CreateState(
+            options, identity, context.Time, text => log.Warning(AgentHost.LogSource, text), outboxFile.Restore());
+        var environment = new AgentEnvironment(context.Time, context.Random, log)
+        {
+            SeedsFile = Path.Combine(options.Data.GetAgentDirectory(identity.Name), "seeds"),
+        };
+        using var systemdNotifier = new SystemdNotifier(context.Environment, context.Time);
+        using var stopRegistration = stopSource.Token.Register(systemdNotifier.NotifyStopping);
+        using var memoryTrimTimer = context.Time.CreateTimer(
+            _ => StartupMemoryTrimmer.Release(), null, MemoryTrimDelay, Timeout.InfiniteTimeSpan);
+        context.OnReady();
+        systemdNotifier.NotifyReady($"node {options.Name}, seeds {string.Join(", ", options.Seeds)}");
+        log.Info(AgentHost.LogSource, $"Starting node {options.Name} ({identity.NodeId}) with seeds {string.Join(", ", options.Seeds)}");
+        try
+        {
+            await new AgentHost(options, state, environment).RunAsync(stopSource.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stopSource.IsCancellationRequested)
+        {
+            // Shutdown was requested before the agent had an address, so no cleanup is needed.
+        }
+        finally
+        {
+            log.Info(
+                AgentHost.LogSource, $"Sampling stopped (samples collected: {state.SampleCount}, intervals missed: {state.MissedTicks})");
+
+            // Save undelivered blocks so that they are sent after the next start.
+            var unsent = state.Outbox.CreateSnapshot();
+            if (outboxFile.TrySave(state.Profile.Incarnation, unsent))
+            {
+                log.Info(
+                    AgentHost.LogSource,
+                    $"Saved {unsent.Blocks.Sum(b => b.Samples)} undelivered sample(s) for the next start, from "
+                        + $"{FormatTimestamp(unsent.Blocks[0].FirstMs)} to {FormatTimestamp(unsent.Blocks[^1].LastMs)}");
+            }
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static string FormatTimestamp(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+
+    /// <summary>Returns the mount point of the host's root file system, without a trailing slash.</summary>
+    private static string GetHostRoot(MonitorSettings settings) => settings.GetString("monitor.agent.root").TrimEnd('/');
+
+    internal static IMachine CreateLocalMachine(
+        MonitorSettings settings, TimeProvider timeProvider, JobRegistry? jobs = null, HardwareInventory? inventory = null) =>
+        OperatingSystem.IsWindows()
+            ? new WindowsMachine(new WindowsCalls(), new WindowsProgramRunner(), timeProvider)
+            : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory);
+
+    private static CustomMetricsCollector CreateCustomMetricsCollector(
+        MonitorSettings settings, IMachine machine, TimeProvider timeProvider, bool hasSocket) =>
+            new(
+                new MetricFolders(settings.GetStrings(MetricFolders.FoldersKey), settings.GetStrings(
+                    MetricFolders.TextfilesKey), machine.Programs, timeProvider),
+                hasSocket ? settings.GetOptionalString("monitor.agent.metrics-socket") : null,
+                machine.Programs,
+                timeProvider);
+
+    /// <summary>
+    /// Creates the collectors and the outbox. If a previous process left undelivered blocks, the agent restores the saved outbox and
+    /// resumes with the same incarnation.
+    /// </summary>
+    public static AgentState CreateState(
+        AgentOptions options, AgentIdentity identity, TimeProvider timeProvider, Action<string> log, SavedOutbox? savedOutbox = null)
+    {
+        var directory = options.Data.GetAgentDirectory(identity.Name);
+        var jobs = new JobRegistry(Path.Combine(directory, "jobs"), timeProvider, log);
+        var machine = CreateLocalMachine(
+            options.Settings, timeProvider, jobs, new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName)));
+        var profile = new AgentProfile(
+            identity.NodeId,
+            identity.Name,
+            savedOutbox?.Incarnation ?? identity.Incarnation,
+            timeProvider.GetUtcNow().ToUnixTimeMilliseconds(),
+            ProgramContext.Version,
+            machine.GetMachineInfo(),
+            options.Labels);
+        var watchedCommands = new WatchedCommands();
+        var runningSystem = new RunningSystem();
+        var outbox = savedOutbox is null
+            ? new Outbox(OutboxLimits.OneDayRetention) { Log = log }
+            : new Outbox(OutboxLimits.OneDayRetention, savedOutbox.State) { Log = log };
+        var prober = new Prober(
+            CheckPermissions.FromSettings(options.Settings),
+            SystemHostResolver.CreateDefault(),
+            TrustedRoots.CreateDefault(),
+            machine,
+            timeProvider);
+        var checks = new AgentCheckRunner(
+            prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
+        var customMetrics = CreateCustomMetricsCollector(options.Settings, machine, timeProvider, hasSocket: true);
+        ICollector[] additionalCollectors = [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider)];
+        var source = new CollectorSet(
+            CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
+
+        // Utilization is computed from deltas, so the first sample needs a baseline.
+        source.Collect();
+        return new AgentState(profile, source, outbox)
+        {
+            LastSecondMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
+            LastTimestamp = timeProvider.GetTimestamp(),
+            WatchedProcesses = watchedCommands,
+            Running = runningSystem,
+            Checks = checks,
+            Jobs = jobs,
+            Actions = new NodeActionRunner(new HelperClient(GetHostRoot(options.Settings), timeProvider), timeProvider),
+            JobReports = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
+                ? new JobReportSocket(machine.Programs, endpoint).Listen(jobs, log)
+                : null,
+            Machine = machine,
+        };
+    }
+}

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using ClusterMonitor.NodeAgent.Collectors.Linux;
+
+namespace ClusterMonitor.NodeAgent.Cli;
+
+/// <summary>
+/// Implements <c>NodeAgent hardware</c>, which lists the hardware inventory and drops parts that were intentionally removed.
+/// </summary>
+internal static class HardwareCommand
+{
+    public static void AddTo(ProgramCommand root)
+    {
+        var hardware = root.AddCommand("hardware", "List the RAID arrays, disks, GPUs and other hardware expected on this node");
+        hardware.SetHandler(run => PrintAsync(run, "", QueryInventories(run, inventory => inventory.GetAll())));
+
+        var forget = hardware.AddCommand("forget", "Remove a part from the inventory and resolve its alert");
+        var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by NodeAgent hardware" };
+        forget.Add(partArgument);
+        forget.SetHandler(run =>
+        {
+            var name = run.Arguments.GetValue(partArgument)!;
+            var removed = QueryInventories(run, inventory => inventory.RemoveByNameOrId(name));
+            return removed.Count > 0
+                ? PrintAsync(run, "Removed ", removed)
+                : throw new UserError(
+                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run NodeAgent hardware to list the parts");
+        });
+    }
+
+    // A data directory can contain several agents, such as a seed's embedded agent. They all monitor the same host.
+    private static List<(string Type, string Id, string? Name)> QueryInventories(
+        ProgramRun run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> selector)
+    {
+        var agentsDirectory = new DataFolder(run.Settings.GetString("monitor.data")).AgentsDirectory;
+        try
+        {
+            return
+            [
+                .. Directory.GetDirectories(agentsDirectory)
+                    .SelectMany(directory => selector(new HardwareInventory(Path.Combine(directory, HardwareInventory.FileName))))
+                    .Distinct(),
+            ];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new UserError(
+                $"cannot access {agentsDirectory} (run as root, or specify the agent's data directory with --data): {e.Message}");
+        }
+    }
+
+    private static async Task<int> PrintAsync(ProgramRun run, string prefix, List<(string Type, string Id, string? Name)> parts)
+    {
+        foreach (var (type, id, name) in parts)
+        {
+            var line = name is null || name == id ? $"{type} {id}" : $"{type} {name} (id {id})";
+            await run.Context.Out.WriteAsync($"{prefix}{line}\n").ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+}

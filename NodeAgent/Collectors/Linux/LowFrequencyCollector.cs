@@ -1,0 +1,71 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>
+/// Base class for collectors whose sources change slowly or are expensive to read. Each poll discovers and reads all sources. Finding no
+/// sources produces no series and is not an error.
+/// </summary>
+/// <param name="pollIntervalTicks">The poll interval in ticks. One tick is one second.</param>
+internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks) : ICollector, ISlowCounters
+{
+    private const int PendingPollIntervalTicks = 3;
+
+    private long _nextPollTick;
+    private long[] _values = [];
+    private long[] _readTicks = [];
+    private TimeSpan _elapsedSincePoll;
+
+    public string Name => name;
+
+    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
+
+    public IReadOnlyList<string> Errors { get; private set; } = [];
+
+    /// <summary>
+    /// Gets or sets whether <see cref="Poll"/> is waiting for a background read. If true, the next poll is scheduled sooner.
+    /// </summary>
+    protected bool IsResponsePending { get; set; }
+
+    public void Read(in CollectorTick tick)
+    {
+        _elapsedSincePoll += tick.Elapsed;
+        if (tick.Number < _nextPollTick)
+        {
+            return;
+        }
+
+        var readings = new Readings { MeasuredAtTick = tick.Number };
+        IsResponsePending = false;
+        Poll(readings, tick.Number, _elapsedSincePoll);
+        _nextPollTick = tick.Number + (IsResponsePending ? Math.Min(PendingPollIntervalTicks, pollIntervalTicks) : pollIntervalTicks);
+        _elapsedSincePoll = TimeSpan.Zero;
+        _values = readings.Values;
+        _readTicks = readings.ReadTicks;
+        if (!readings.Metrics.SequenceEqual(Descriptors))
+        {
+            Descriptors = [.. readings.Metrics];
+        }
+    }
+
+    public void Write(Span<long> values) => _values.CopyTo(values);
+
+    public ReadingTime GetReadingTime(int column) => new(_readTicks[column] * 1000);
+
+    public virtual void Dispose()
+    {
+    }
+
+    /// <summary>
+    /// Replaces <see cref="Errors"/> with one message in the format "source (reason)", or clears the list if the message is null.
+    /// </summary>
+    protected void SetError(string? error)
+    {
+        if (Errors.FirstOrDefault() != error)
+        {
+            Errors = error is null ? [] : [error];
+        }
+    }
+
+    /// <summary>Discovers and reads all sources.</summary>
+    /// <param name="elapsed">The time since the previous poll, or zero on the first poll.</param>
+    protected abstract void Poll(Readings readings, long tick, TimeSpan elapsed);
+}

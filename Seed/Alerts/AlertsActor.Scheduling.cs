@@ -1,0 +1,48 @@
+using ClusterMonitor.Seed.Alerts.Routing;
+using ClusterMonitor.Seed.Notifications.Delivery;
+
+namespace ClusterMonitor.Seed.Alerts;
+
+// Scheduled tasks of the leader: recurring maintenance, reports and the heartbeat.
+internal sealed partial class AlertsActor
+{
+    private void RunScheduledTasks(ClockReading now)
+    {
+        _engine.PlanReports(now);
+        foreach (var maintenance in _engine.Evaluator.Rules.GetDueMaintenance(now.WallMs))
+        {
+            _dependencies.Membership.Tell(maintenance, Self);
+            _dependencies.Checks.Tell(maintenance, Self);
+        }
+    }
+
+    private IActorRef StartDeadMansSwitch(AlertDependencies dependencies)
+    {
+        var self = Self;
+        var membership = dependencies.Membership;
+        var fleet = dependencies.Fleet;
+        return Context.ActorOf(Props.Create(() => new DeadMansSwitch(self, membership, fleet)), "sign-of-life");
+    }
+
+    private void UpdateDeadMansSwitch() =>
+        _deadMansSwitch.Tell(new ConfigureDeadMansSwitch(IsFollower ? null : _engine.Evaluator.Rules.Heartbeat));
+
+    /// <summary>
+    /// Passes notifications to the sender. Reports are first generated asynchronously and then returned to this actor for delivery.
+    /// </summary>
+    private void SendNotifications(IEnumerable<PagePlanned> notifications)
+    {
+        foreach (var notification in notifications)
+        {
+            var rendered = NotificationBuilder.Build(notification, State, _settings.ExternalUrl);
+            if (notification.Report is { } report)
+            {
+                _dependencies.Reports.Tell(new GenerateReport(rendered, report), Self);
+            }
+            else
+            {
+                _dependencies.NotificationSender.Tell(new SendNotification(rendered), Self);
+            }
+        }
+    }
+}

@@ -1,0 +1,351 @@
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Notifications.Delivery;
+using ClusterMonitor.Seed.Storage.Journal;
+using ClusterMonitor.Seed.Storage.Legacy;
+
+namespace ClusterMonitor.Seed.Alerts;
+
+/// <summary>
+/// Drives the <see cref="AlertEngine"/>, persists and replicates its events, and passes its notifications to the sender. With multiple
+/// seeds, only the leader evaluates alerts. Followers persist the same events, so a new leader can resume from its local copy.
+/// </summary>
+internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
+{
+    private const long MaxThrottleMs = 3_000;
+    private static readonly TimeSpan ForwardTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly AlertSettings _settings;
+    private readonly AlertDependencies _dependencies;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly AlertEngine _engine;
+    private readonly AlertTable _table;
+    private readonly LongPollSubscribers<AlertsFrame> _subscribers;
+    private readonly RulesReloader _rules;
+    private readonly UnmatchedNameMonitor _unmatchedNames;
+    private readonly TrendBackfill _backfill;
+    private readonly PostCommitQueue _postCommit;
+    private readonly IActorRef _deadMansSwitch;
+    private LeaderElected? _leader;
+    private bool _hadPersistenceError;
+    private long _throttledUntilMs;
+
+    /// <param name="pendingEvents">
+    /// The events that have not been persisted yet. The instance survives actor restarts to prevent duplicate notifications.
+    /// </param>
+    public AlertsActor(AlertSettings settings, AlertDependencies dependencies, PendingEvents pendingEvents)
+        : base(SeedPaths.Alerts, settings.Persistence, dependencies.Clock, pendingEvents)
+    {
+        _settings = settings;
+        _dependencies = dependencies;
+        _engine = new AlertEngine(State, Now);
+        _table = new AlertTable(settings.SeedIncarnation);
+        _subscribers = new LongPollSubscribers<AlertsFrame>(
+            settings.SeedIncarnation, known => _table.GetFrameSince(known, Now.WallMs), this);
+        _rules = new RulesReloader(dependencies.RulesFile, _log);
+        _unmatchedNames = new UnmatchedNameMonitor(
+            _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
+        _backfill = new TrendBackfill(dependencies.History);
+        _postCommit = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
+        _deadMansSwitch = StartDeadMansSwitch(dependencies);
+        _leader = settings.RequiresLeaderElection ? new LeaderElected("", null) : null;
+        AwaitRecovery(HandleWhileLoading);
+    }
+
+    private enum TimerKind
+    {
+        Tick,
+        Refresh,
+        MigrationTimeout,
+    }
+
+    /// <summary>Whether another seed is the leader or the election is still undecided.</summary>
+    private bool IsFollower => _leader is { Address: not null } or { Name.Length: 0 };
+
+    protected override void PreStart()
+    {
+        _dependencies.RulesFile.Reset();
+        base.PreStart();
+    }
+
+    /// <summary>Called after recovery to load notifications left undelivered by release 0.1.0.</summary>
+    protected override void OnRecovered()
+    {
+        var legacyJournal = Context.ActorOf(Props.Create(() => new LegacyNotifications()), "former-outbox");
+        Become(() =>
+        {
+            RegisterJournalHandlers();
+            Receive<LegacyNotificationsLoaded>(notifications => MigrateLegacyNotifications(notifications, legacyJournal));
+            Receive<LegacyNotificationsDeleted>(_ => CompleteStartup());
+            Receive<TimerKind>(_ => CompleteStartup());
+            ReceiveAny(HandleWhileLoading);
+        });
+    }
+
+    protected override void OnJournalStatusChanged(string? error)
+    {
+        if (error is not null)
+        {
+            _log.Error("Failed to persist alerts: {Error}", error);
+        }
+        else if (_hadPersistenceError)
+        {
+            _log.Info("Alert persistence recovered");
+        }
+
+        _hadPersistenceError = error is not null;
+        _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts, error is null ? "" : "failed to persist alerts: " + error), Self);
+    }
+
+    /// <summary>Rejects or stashes messages until the alert state has been recovered.</summary>
+    private void HandleWhileLoading(object message)
+    {
+        // Samples can be dropped because new ones arrive every second. Other messages are sent only once.
+        if (message is AlertsPull or AlertsQuery or AckAlert or SetSilence or EndSilence or CanNotifyQuery or MaintenanceQuery
+            or MachineAction)
+        {
+            Sender.Tell(new QueryRefused
+            {
+                Text = "alerts are still loading from the journal; if this persists, check the seed log",
+            });
+        }
+        else if (message is LeaderElected elected)
+        {
+            _leader = elected;
+        }
+        else if (message is not NodeSampled)
+        {
+            Stash.Stash();
+        }
+    }
+
+    /// <summary>
+    /// Imports notifications left undelivered by release 0.1.0. They are sent after the legacy journal is deleted, so that a crash cannot
+    /// cause duplicates. If the migration cannot be persisted, they are sent after a timeout.
+    /// </summary>
+    private void MigrateLegacyNotifications(LegacyNotificationsLoaded legacy, IActorRef journal)
+    {
+        if (legacy.IsEmpty)
+        {
+            CompleteStartup();
+            return;
+        }
+
+        ApplyEvents(legacy.GetMigrationEvents(State.PendingNotifications), () => journal.Tell(new DeleteLegacyNotifications()));
+        Timers.StartSingleTimer(TimerKind.MigrationTimeout, TimerKind.MigrationTimeout, _settings.CommitTimeout);
+    }
+
+    private void CompleteStartup()
+    {
+        Timers.Cancel(TimerKind.MigrationTimeout);
+        EnterRole();
+        Stash.UnstashAll();
+    }
+
+    /// <summary>Switches to leader or follower behavior. Called at startup and whenever the role changes.</summary>
+    private void EnterRole()
+    {
+        _engine.Resume(State, Now);
+        _unmatchedNames.Reset(Now);
+        Become(IsFollower ? FollowerBehavior : LeaderBehavior);
+        UpdateDeadMansSwitch();
+        ReloadRules();
+        Timers.StartPeriodicTimer(TimerKind.Refresh, TimerKind.Refresh, _settings.RefreshInterval);
+        if (IsFollower)
+        {
+            Timers.Cancel(TimerKind.Tick);
+            RefreshView();
+            DeferToLeader();
+            return;
+        }
+
+        _engine.MarkMetricAlertsUnknown(Now);
+        RefreshView(); // Do not wait for the first tick.
+        Timers.StartPeriodicTimer(TimerKind.Tick, TimerKind.Tick, _settings.TickInterval);
+        _dependencies.Membership.Tell(new RepublishState(), Self);
+        _dependencies.Checks.Tell(new RepublishState(), Self);
+        _dependencies.NotificationSender.Tell(new UseReceivers(_engine.Evaluator.Rules.Channels), Self);
+        SendNotifications(State.PendingNotifications.Values.OrderBy(p => p.TimeMs));
+    }
+
+    private void RegisterCommonHandlers()
+    {
+        RegisterJournalHandlers();
+        Receive<PeerAppeared>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
+        Receive<LeaderElected>(HandleLeaderElected);
+        Receive<AlertsPull>(
+            pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
+        Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
+        Receive<MaintenanceQuery>(_ => Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs)));
+        Receive<AlertsQuery>(query => Sender.Tell(AlertHistoryQuery.Execute(query, _engine.Suppressions)));
+    }
+
+    private void HandleLeaderElected(LeaderElected elected)
+    {
+        var wasFollower = IsFollower;
+        _leader = elected;
+        if (wasFollower == IsFollower)
+        {
+            DeferToLeader();
+            return;
+        }
+
+        _log.Info(IsFollower
+            ? "Seed {Seed} is the notification leader; this seed is a follower"
+            : "This seed ({Seed}) is now the notification leader", elected.Name);
+        EnterRole();
+        if (!IsFollower)
+        {
+            SendSnapshot(seedName: null);
+        }
+    }
+
+    private void ReloadRules()
+    {
+        if (_rules.TryReload(ApplyRules))
+        {
+            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rules.Warning), Self);
+            _engine.MarkChanged();
+        }
+    }
+
+    private void ApplyRules(RuleSet rules)
+    {
+        _engine.Evaluator.SetRules(rules, Now);
+        _dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), Self);
+        UpdateDeadMansSwitch();
+        _dependencies.Nodes.Tell(new ProcessesWatched(hello => rules.GetWatchList(hello.Name, hello.Labels)), Self);
+        if (!IsFollower)
+        {
+            _dependencies.NotificationSender.Tell(new UseReceivers(rules.Channels), Self);
+            _engine.ResolveOrphanedAlerts(Now);
+        }
+    }
+
+    private void UpdateView(ClockReading now)
+    {
+        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rules.Error, now.WallMs))
+        {
+            _subscribers.RespondToAll();
+        }
+    }
+
+    private void LeaderBehavior()
+    {
+        RegisterCommonHandlers();
+        Receive<NodeSampled>(sampled => _engine.Apply(sampled, Now));
+        Receive<NodeStatusChanged>(changed => _engine.Apply(changed, Now));
+        Receive<CheckStatusChanged>(checkStatus => _engine.Apply(checkStatus, Now));
+        Receive<ChecksConfigured>(known => _engine.Apply(known, Now));
+        Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId, Now));
+        Receive<AckAlert>(ack => ReplyAfterCommit(_engine.ExecuteCommand(ack, Now)));
+        Receive<SetSilence>(set => ReplyAfterCommit(_engine.ExecuteCommand(set, Now)));
+        Receive<EndSilence>(end => ReplyAfterCommit(_engine.ExecuteCommand(end, Now)));
+        Receive<MachineAction>(HandleAction);
+        Receive<CanNotifyQuery>(_ => Sender.Tell(new CanNotify(_engine.NotificationBlockedReason)));
+        Receive<NotificationEnded>(HandleNotificationEnded);
+        Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated =>
+            State.PendingNotifications.ContainsKey(generated.Notification.Key));
+        Receive<ReceiverFailed>(
+            failure => _engine.MarkReceiverFailed(failure.Receiver, failure.Error, failure.Since.ToUnixTimeMilliseconds(), Now));
+        Receive<ReceiverRecovered>(recovery => _engine.MarkReceiverRecovered(recovery.Receiver, Now));
+        Receive<TrendHistory>(history =>
+        {
+            _backfill.Apply(history, _engine.Evaluator);
+            if (history.Error is not null)
+            {
+                _log.Debug("Failed to backfill trends for {Node}: {Error}", history.NodeId, history.Error);
+            }
+        });
+        Receive<TimerKind>(_ => Tick(), timer => timer == TimerKind.Tick);
+        Receive<TimerKind>(
+            _ =>
+            {
+                ReloadRules();
+                _engine.RecordSeedMetrics(_dependencies.GetDiskUsage(), Now, isDatabaseUp: !_dependencies.Journal.IsFailing);
+                RunScheduledTasks(Now);
+                PollRunningActions();
+                _engine.Sweep(Now);
+                _unmatchedNames.Check(_engine.Evaluator, Now);
+            },
+            timer => timer == TimerKind.Refresh);
+        ReceiveAny(_ => { }); // Ignore updates that are relevant only to the fleet actor.
+    }
+
+    /// <summary>Converts the evaluation results since the last tick into events and notifications in one batch.</summary>
+    private void Tick()
+    {
+        var now = Now;
+        _backfill.TryStartNext(_engine.Evaluator, now)?.PipeTo(Self, Self);
+        if (_engine.Tick(now) && now.MonotonicMs >= _throttledUntilMs)
+        {
+            StartRemediations(now);
+            _engine.PlanNotifications(now);
+            UpdateView(now);
+
+            // Planning notifications is expensive with 10,000 alerts, so limit it to about 10% of wall-clock time. The delay is capped so
+            // that suspending the host during planning does not cause an additional long delay.
+            var end = Now.MonotonicMs;
+            _throttledUntilMs = end + Math.Min(8 * (end - now.MonotonicMs), MaxThrottleMs);
+        }
+
+        PersistEvents();
+        _postCommit.RunOverdue(now.MonotonicMs, canWrite: JournalError is null);
+    }
+
+    /// <summary>Replies to an operator once the command has been persisted or persistence has failed.</summary>
+    private void ReplyAfterCommit(object response)
+    {
+        var requester = Sender;
+        PersistEvents(() => requester.Tell(response));
+    }
+
+    /// <summary>
+    /// Persists pending events. Notifications are sent after the commit, so that a crash cannot cause a duplicate with a different key. If
+    /// the write fails or times out, <see cref="PostCommitQueue"/> sends them anyway.
+    /// </summary>
+    private void PersistEvents(Action? onCommitted = null)
+    {
+        var events = _engine.DrainEvents();
+        if (events.Count == 0)
+        {
+            onCommitted?.Invoke();
+            return;
+        }
+
+        _dependencies.Peers?.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
+        var sequence = _postCommit.Add(Dispatch, Now.MonotonicMs);
+        Commit(events, () => _postCommit.OnCommitted(sequence));
+
+        void Dispatch()
+        {
+            SendNotifications(events.OfType<PagePlanned>());
+            onCommitted?.Invoke();
+        }
+    }
+
+    /// <summary>Sends a snapshot of the alert state to the given seed, or to all seeds if the name is null.</summary>
+    private void SendSnapshot(string? seedName) =>
+        _dependencies.Peers?.Tell(new ToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
+
+    /// <summary>
+    /// Removes a delivered or permanently failed notification from the replicated state and updates the receiver's health.
+    /// </summary>
+    private void HandleNotificationEnded(NotificationEnded ended)
+    {
+        if (State.PendingNotifications.ContainsKey(ended.Key))
+        {
+            _engine.Lifecycle.Emit(new PageTaken { Key = ended.Key, MessageId = ended.MessageId }, Now);
+            PersistEvents();
+        }
+
+        if (ended.Delivered)
+        {
+            _engine.MarkReceiverRecovered(ended.Receiver, Now);
+        }
+        else if (_engine.Evaluator.Rules.Receivers.ContainsKey(ended.Receiver))
+        {
+            _engine.MarkReceiverFailed(ended.Receiver, ended.Detail, Now.WallMs, Now);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Alerts;
+
+/// <summary>Sets the heartbeat configuration. A null configuration disables the heartbeat.</summary>
+internal sealed record ConfigureDeadMansSwitch(DeadMansSwitchConfig? Config);
+
+/// <summary>Asks whether notifications can currently be delivered. The response is <see cref="CanNotify"/>.</summary>
+internal sealed record CanNotifyQuery;
+
+/// <param name="Error">The reason why notifications cannot be delivered, or null if they can.</param>
+internal sealed record CanNotify(string? Error);
+
+/// <summary>
+/// Sends a periodic heartbeat to an external monitor. The heartbeat is withheld if the alerts or membership actor is unresponsive or all
+/// receivers are failing, so that these conditions look like a seed outage. Failures are shown as dashboard warnings.
+/// </summary>
+internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
+    private readonly ICanTell _alerts;
+    private readonly ICanTell _membership;
+    private readonly ICanTell _fleet;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private DeadMansSwitchConfig? _config;
+    private bool _hasLoggedSuccess;
+    private int _consecutiveFailures;
+
+    /// <param name="fleet">The actor that displays warnings.</param>
+    public DeadMansSwitch(ICanTell alerts, ICanTell membership, ICanTell fleet)
+    {
+        _alerts = alerts;
+        _membership = membership;
+        _fleet = fleet;
+        Receive<ConfigureDeadMansSwitch>(message =>
+        {
+            if (message.Config?.Url != _config?.Url)
+            {
+                SetWarning("");
+                _hasLoggedSuccess = false;
+                _consecutiveFailures = 0;
+            }
+
+            _config = message.Config;
+            ScheduleNext(TimeSpan.Zero);
+        });
+        Receive<HeartbeatTick>(_ =>
+        {
+            if (_config is { } config)
+            {
+                TrySendHeartbeatAsync(config)
+                    .PipeTo(Self, Self, error => new HeartbeatResult(config, error), e => new HeartbeatResult(config, e.Message));
+            }
+        });
+        Receive<HeartbeatResult>(HandleResult);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private async Task<string?> TrySendHeartbeatAsync(DeadMansSwitchConfig config)
+    {
+        try
+        {
+            if (await _alerts.Ask<object>(new CanNotifyQuery(), AskTimeout).ConfigureAwait(false) is not CanNotify response)
+            {
+                return "skipped because alerts are still loading from the journal";
+            }
+
+            if (response.Error is not null)
+            {
+                return $"skipped because {response.Error}";
+            }
+
+            await _membership.Ask<object>(new ReadyQuery(), AskTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return "skipped because the seed's health check timed out";
+        }
+
+        return await config.SendAsync().ConfigureAwait(false);
+    }
+
+    private void HandleResult(HeartbeatResult result)
+    {
+        if (result.Config != _config)
+        {
+            return;
+        }
+
+        if (result.Error is null)
+        {
+            if (!_hasLoggedSuccess || _consecutiveFailures > 1)
+            {
+                _log.Info("Sending a heartbeat to {0} every {1}", _config.Url.DisplayText, Durations.Say(
+                    (long)_config.Interval.TotalMilliseconds));
+                SetWarning("");
+            }
+
+            _hasLoggedSuccess = true;
+            _consecutiveFailures = 0;
+            ScheduleNext(_config.Interval);
+            return;
+        }
+
+        // A single failure is not reported, because the retry normally succeeds before the external monitor times out.
+        if (++_consecutiveFailures == 2)
+        {
+            _log.Warning("Failed to send heartbeat to {0}: {1}", _config.Url.DisplayText, result.Error);
+        }
+
+        if (_consecutiveFailures > 1)
+        {
+            SetWarning($"failed to send heartbeat to {_config.Url.DisplayText}: {result.Error}");
+        }
+
+        ScheduleNext(_config.Interval < RetryDelay ? _config.Interval : RetryDelay);
+    }
+
+    private void ScheduleNext(TimeSpan delay) => Timers.StartSingleTimer(nameof(HeartbeatTick), new HeartbeatTick(), delay);
+
+    private void SetWarning(string text) => _fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-sign-of-life", text), Self);
+
+    private sealed record HeartbeatTick;
+
+    private sealed record HeartbeatResult(DeadMansSwitchConfig Config, string? Error);
+}

@@ -1,0 +1,27 @@
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>Resolves the placeholders in a rule's text templates.</summary>
+internal static class AlertTemplateValues
+{
+    private const int MaxListedCollectors = 8;
+
+    public static string? Resolve(string name, NodeConditions node, RuleInstance? instance, ConditionState state) => name switch
+    {
+        "node" => node.Subject.Name,
+        "rule" => state.Rule.Name,
+        "severity" => state.Rule.Severity.Word(),
+        "instance" => state.Key.Instance,
+        "state" => node.State.Word(),
+        "reason" => node.Reason,
+        "warning" when node.Warning is { Text.Length: > 0 } warning => warning.Text,
+        "standing" => node.State is AvailabilityState.AvailabilityUp || node.Reason.Length == 0
+            ? node.State.Word()
+            : $"{node.State.Word()}: {node.Reason}",
+        "collectors" => string.Join(", ", node.FailedCollectors.Take(MaxListedCollectors)),
+        "value" => Quantity.Say(state.Value, instance?.Target.Unit ?? ""),
+        "limit" => state.Rule.Condition.ThresholdValue is { } threshold ? Quantity.Say(threshold, instance?.Target.Unit ?? "") : null,
+        "trend" => instance?.Trend?.Format(state.Value, state.Rule.Condition.TrendTarget),
+        _ => instance?.Target.Attributes.FirstOrDefault(a => a.Key == name).Value
+            ?? state.Rule.Labels.GetValueOrDefault(name) ?? node.Subject.Labels.GetValueOrDefault(name),
+    };
+}

@@ -1,0 +1,188 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+internal enum ConditionPhase : byte
+{
+    Clear,
+
+    /// <summary>The condition is true, but the rule's <c>for</c> duration has not elapsed.</summary>
+    Pending,
+
+    /// <summary>The condition has been true for at least the rule's <c>for</c> duration.</summary>
+    Firing,
+
+    /// <summary>The condition is false, but the alert keeps firing until the resolve delay elapses.</summary>
+    Clearing,
+}
+
+internal enum ConditionStep : byte
+{
+    None,
+    BecamePending,
+
+    /// <summary>A pending condition became false before firing.</summary>
+    Dropped,
+
+    Fired,
+
+    /// <summary>The condition has been false for the full resolve delay.</summary>
+    Cleared,
+
+    /// <summary>The node of a firing alert stopped reporting.</summary>
+    DataLost,
+
+    /// <summary>New data confirmed an alert whose state was unknown.</summary>
+    Confirmed,
+
+    /// <summary>The alert's series has been missing for longer than the stale timeout.</summary>
+    Removed,
+}
+
+/// <summary>The state machine for one condition on one instance. All times are monotonic milliseconds supplied by the caller.</summary>
+internal sealed class ConditionState(Rule rule, AlertKey key)
+{
+    private bool? _lastResult;
+    private bool _hasNewThreshold;
+
+    /// <summary>The most recently loaded version of the rule.</summary>
+    public Rule Rule
+    {
+        get;
+        set
+        {
+            _hasNewThreshold |= value.Condition is ThresholdCondition && value.Condition.ThresholdValue != field.Condition.ThresholdValue;
+            field = value;
+        }
+    } = rule;
+
+    public AlertKey Key { get; } = key;
+    public ConditionPhase Phase { get; private set; }
+
+    /// <summary>The start of the current phase, in monotonic milliseconds.</summary>
+    public long SinceMs { get; private set; }
+
+    /// <summary>Whether the alert is firing but its node has stopped reporting.</summary>
+    public bool IsUnknown { get; private set; }
+
+    /// <summary>
+    /// How long a flapping condition must stay false before the alert resolves. Applies only if it exceeds the rule's resolve delay.
+    /// </summary>
+    public long StableForMs { get; set; }
+
+    /// <summary>Whether the evaluator is tracking this condition's deadline.</summary>
+    public bool IsScheduled { get; set; }
+
+    /// <summary>The most recent value, or NaN if there is none.</summary>
+    public double Value { get; set; } = double.NaN;
+
+    /// <summary>
+    /// Whether the condition counts as true for hysteresis. Hysteresis is reset when the threshold changes, so raising the threshold above
+    /// the current value resolves the alert.
+    /// </summary>
+    public bool IsTrue => Phase != ConditionPhase.Clear && !_hasNewThreshold;
+
+    /// <summary>Whether the condition has an open alert.</summary>
+    public bool IsFiring => Phase is ConditionPhase.Firing or ConditionPhase.Clearing;
+
+    /// <summary>Whether the phase can change without new data.</summary>
+    public bool HasDeadline => Phase is ConditionPhase.Pending or ConditionPhase.Clearing && _lastResult is not null;
+
+    /// <summary>The time of the next timed phase change, in monotonic milliseconds.</summary>
+    public long DueMs => SinceMs + (Phase == ConditionPhase.Pending ? Rule.ForMs : Math.Max(Rule.ClearForMs, StableForMs));
+
+    /// <summary>Restores a condition that was firing before the seed started.</summary>
+    public void RestoreFiring(bool isUnknown, long nowMs)
+    {
+        Phase = ConditionPhase.Firing;
+        SinceMs = nowMs;
+        IsUnknown = isUnknown;
+    }
+
+    /// <param name="isTrue">The evaluation result, or null if unknown.</param>
+    /// <param name="trueSinceMs">The exact time at which the condition became true, if known.</param>
+    public ConditionStep Observe(bool? isTrue, long nowMs, long? trueSinceMs = null)
+    {
+        _lastResult = isTrue;
+        if (isTrue is not { } result)
+        {
+            return ConditionStep.None;
+        }
+
+        var wasUnknown = IsUnknown;
+        IsUnknown = false;
+        _hasNewThreshold &= !result;
+        switch (Phase)
+        {
+            case ConditionPhase.Clear when result:
+                EnterPhase(ConditionPhase.Pending, Math.Min(nowMs, trueSinceMs ?? nowMs));
+                return Advance(nowMs) is ConditionStep.Fired ? ConditionStep.Fired : ConditionStep.BecamePending;
+            case ConditionPhase.Pending when !result:
+                EnterPhase(ConditionPhase.Clear, nowMs);
+                return ConditionStep.Dropped;
+            case ConditionPhase.Firing when !result:
+                EnterPhase(ConditionPhase.Clearing, nowMs);
+                return Advance(nowMs) is ConditionStep.Cleared ? ConditionStep.Cleared
+                    : wasUnknown ? ConditionStep.Confirmed
+                    : ConditionStep.None;
+            case ConditionPhase.Clearing when result:
+                EnterPhase(ConditionPhase.Firing, nowMs);
+                return wasUnknown ? ConditionStep.Confirmed : ConditionStep.None;
+            default:
+                return Advance(nowMs) is var step and not ConditionStep.None ? step
+                    : wasUnknown && Phase != ConditionPhase.Clear ? ConditionStep.Confirmed
+                    : ConditionStep.None;
+        }
+    }
+
+    /// <summary>Applies the timed phase change if its deadline has passed.</summary>
+    public ConditionStep Advance(long nowMs)
+    {
+        if (!HasDeadline || nowMs < DueMs)
+        {
+            return ConditionStep.None;
+        }
+
+        if (Phase == ConditionPhase.Pending)
+        {
+            // Use the deadline instead of the current time, so that tick latency does not shift the reported start.
+            EnterPhase(ConditionPhase.Firing, DueMs);
+            return ConditionStep.Fired;
+        }
+
+        EnterPhase(ConditionPhase.Clear, nowMs);
+        StableForMs = 0;
+        return ConditionStep.Cleared;
+    }
+
+    public ConditionStep MarkUnknown(long nowMs)
+    {
+        _lastResult = null;
+        Value = double.NaN;
+        if (Phase == ConditionPhase.Pending)
+        {
+            EnterPhase(ConditionPhase.Clear, nowMs);
+            return ConditionStep.Dropped;
+        }
+
+        if (Phase == ConditionPhase.Clearing)
+        {
+            EnterPhase(ConditionPhase.Firing, nowMs);
+        }
+
+        if (Phase != ConditionPhase.Firing || IsUnknown)
+        {
+            return ConditionStep.None;
+        }
+
+        IsUnknown = true;
+        return ConditionStep.DataLost;
+    }
+
+    private void EnterPhase(ConditionPhase phase, long sinceMs)
+    {
+        Phase = phase;
+        SinceMs = sinceMs;
+    }
+}

@@ -1,0 +1,153 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Metrics;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>The condition state and trend of one rule for one instance on a node.</summary>
+internal sealed class RuleInstance(RuleTarget target, ConditionState state)
+{
+    public RuleTarget Target { get; set; } = target;
+    public ConditionState State { get; } = state;
+
+    /// <summary>The trend of the value, or null if neither the condition nor the rule's text uses it.</summary>
+    public Trend? Trend { get; set; }
+
+    /// <summary>The time at which the series disappeared, in monotonic milliseconds, or null if it is present.</summary>
+    public long? MissingSinceMs { get; set; }
+}
+
+/// <summary>Evaluates rule instances against one sample stream of a node.</summary>
+/// <param name="isDerived">True if the samples are computed by the seed instead of the agent.</param>
+internal sealed class NodeSampleEvaluator(bool isDerived)
+{
+    private readonly Dictionary<AlertKey, RuleInstance> _byKey = [];
+    private RuleInstance[] _activeInstances = [];
+    private Sample? _previousSample;
+
+    public bool IsDerived => isDerived;
+
+    /// <summary>The rules compiled for the current schema, or null before the first sample.</summary>
+    public CompiledSchema? Compiled { get; private set; }
+
+    /// <summary>All rule instances, including those whose series is currently missing.</summary>
+    public IEnumerable<RuleInstance> Instances => _byKey.Values;
+
+    public IEnumerable<RuleInstance> Missing => HasMissing ? _byKey.Values.Where(s => s.MissingSinceMs is not null) : [];
+
+    public bool HasMissing { get; private set; }
+
+    /// <summary>Switches to a new schema or rule set. Existing instances keep their state.</summary>
+    /// <param name="requestBackfill">Invoked for each instance whose trend needs backfilling.</param>
+    public void SetSchema(
+        CompiledSchema compiled, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill, long nowMs)
+    {
+        if (Compiled?.Schema.Hash != compiled.Schema.Hash)
+        {
+            // Convert the previous sample so that counter increases are not lost across a schema change.
+            _previousSample = _previousSample is null ? null : compiled.Schema.Convert(_previousSample, Compiled!.Schema);
+        }
+
+        Compiled = compiled;
+        var present = new HashSet<AlertKey>();
+        var instances = new List<RuleInstance>();
+        foreach (var target in compiled.Targets)
+        {
+            var state = createState(target.Rule, target.Instance);
+            if (!_byKey.TryGetValue(state.Key, out var instance))
+            {
+                _byKey.Add(state.Key, instance = new RuleInstance(target, state));
+            }
+
+            instance.Target = target;
+            instance.State.Rule = target.Rule;
+            instance.MissingSinceMs = null;
+            if (!target.Rule.RequiresTrend)
+            {
+                instance.Trend = null;
+            }
+            else if (instance.Trend is null)
+            {
+                instance.Trend = new Trend(GetTrendWindowMs(target.Rule));
+                requestBackfill(instance);
+            }
+
+            present.Add(state.Key);
+            instances.Add(instance);
+        }
+
+        foreach (var (key, instance) in _byKey)
+        {
+            if (!present.Contains(key))
+            {
+                instance.MissingSinceMs ??= nowMs;
+            }
+        }
+
+        _activeInstances = [.. instances];
+        HasMissing = _byKey.Count > present.Count;
+    }
+
+    public bool Contains(AlertKey key) => _byKey.ContainsKey(key);
+
+    public void Remove(AlertKey key)
+    {
+        _byKey.Remove(key);
+        HasMissing = Missing.Any();
+    }
+
+    /// <summary>Evaluates a sample and invokes <paramref name="onTransition"/> for each instance whose state may have changed.</summary>
+    public void Evaluate(Sample sample, long nowMs, Action<RuleInstance, ConditionStep> onTransition)
+    {
+        foreach (var instance in _activeInstances)
+        {
+            var state = instance.State;
+            var value = ReadValue(instance.Target, sample);
+            state.Value = value;
+            var hasTrendChanged = instance.Trend?.Add(sample.TimeMs, value) ?? false;
+            var isPresent = !double.IsNaN(value) || HasAnyValue(instance.Target.Columns, sample.Values);
+            var isTrue = instance.Target.Condition.Evaluate(
+                new SeriesReading(value, isPresent, instance.Trend, hasTrendChanged, state.IsTrue));
+            if (isTrue is false && state.Phase == ConditionPhase.Clear)
+            {
+                continue;
+            }
+
+            onTransition(instance, state.Observe(isTrue, nowMs));
+        }
+
+        _previousSample = sample;
+    }
+
+    public static long GetTrendWindowMs(Rule rule) => rule.TrendWindowMs ?? 3_600_000;
+
+    private static bool HasAnyValue(int[] columns, long[] values) => Array.Exists(columns, c => values[c] != MetricValue.Missing);
+
+    private double ReadValue(RuleTarget target, Sample sample)
+    {
+        var schema = Compiled!.Schema;
+        if (target.Columns is [var singleColumn])
+        {
+            return CounterRate.GetDisplayValue(schema, singleColumn, sample, _previousSample);
+        }
+
+        var gauges = new GaugeSum();
+        var rates = new RateSum();
+        var hasCounters = false;
+        foreach (var column in target.Columns)
+        {
+            var metric = schema.Descriptors[column];
+            if (metric.Kind == MetricKind.Gauge)
+            {
+                gauges.Add(metric, sample.Values[column]);
+            }
+            else
+            {
+                hasCounters = true;
+                rates.Add(CounterRate.GetDisplayValue(schema, column, sample, _previousSample));
+            }
+        }
+
+        return hasCounters ? rates.Value : gauges.Value;
+    }
+}

@@ -1,0 +1,166 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+
+namespace ClusterMonitor.Seed.Alerts.Rules;
+
+/// <summary>
+/// Finds likely mistakes in a rules file, such as an unreachable threshold, an unknown metric or a duration without a unit. These are only
+/// warnings, because rejecting the file would also disable the valid rules.
+/// </summary>
+internal static class RuleLinter
+{
+    private static readonly string[] ThresholdKeys = ["above", "below", "clear", "reaches"];
+
+    /// <summary>The keys that hold a duration in any block.</summary>
+    private static readonly string[] DurationKeys =
+    [
+        "for", "clear-for", "within", "over", "wait", "gather", "interval", "repeat", "stable-for", "after", "timeout", "idle-timeout",
+        "remediate-wait",
+    ];
+
+    /// <summary>The blocks whose keys are user-defined and therefore not checked.</summary>
+    private static readonly string[] UserDefinedBlocks = ["labels", "attributes", "environment"];
+
+    /// <summary>Returns one line per warning, with the source position, key, problem and suggested fix.</summary>
+    public static ImmutableArray<string> Lint(HoconObject file, IEnumerable<Rule> rules) =>
+    [
+        .. rules.SelectMany(
+            r => file.Find(["rules", r.Name]) is HoconObject block && r is { ProcessCommand: null, Condition: SeriesCondition c }
+                ? LintMetric($"rules.{r.Name}", block, c)
+                : []),
+        .. rules.SelectMany(r => file.Find(["rules", r.Name, "process"]) is HoconScalar process
+            ? LintProcess($"rules.{r.Name}.process", process)
+            : []),
+        .. LintDurations(file, ""),
+        .. LintRuleNames(file),
+    ];
+
+    /// <summary>Finds patterns in routes and inhibitions that do not match any enabled or disabled rule.</summary>
+    private static IEnumerable<string> LintRuleNames(HoconObject file)
+    {
+        var rules = (file.Find(["rules"]) as HoconObject)?.Fields ?? [];
+        List<string> names = [Rule.ReceiverFailureRuleName, .. rules.Select(r => r.Key)];
+        var routes = GetItems(file.Find(["routes"]))
+            .Select((route, i) => (Path: $"routes[{i}].match.rule", Value: (route as HoconObject)?.Find(["match", "rule"])));
+        var inhibitions = rules.SelectMany(rule => GetItems((rule.Value as HoconObject)?.Find(["inhibits"]))
+            .Select(entry => (Path: $"rules.{rule.Key}.inhibits.rules", Value: (entry as HoconObject)?.Find(["rules"]))));
+        return
+            from reference in routes.Concat(inhibitions)
+            from pattern in GetItems(reference.Value).OfType<HoconScalar>()
+            where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Exists(name => NamePattern.Matches(pattern.Text, name))
+            select FormatWarning(
+                pattern, $"{reference.Path}: no rule matches \"{pattern.Text}\"{DidYouMean.FormatHint(pattern.Text, names)}");
+
+        static IReadOnlyList<HoconValue> GetItems(HoconValue? value) =>
+            value is HoconArray list ? list.Items : value is null ? [] : [value];
+    }
+
+    /// <summary>Warns if a process pattern starts with an option, because a command line always starts with the program name.</summary>
+    private static IEnumerable<string> LintProcess(string path, HoconScalar process)
+    {
+        if (process.Text.StartsWith('-'))
+        {
+            yield return FormatWarning(
+                process,
+                $"{path}: \"{process.Text}\" starts with an option instead of a program name; "
+                    + $"use \"* {process.Text}\" to match any program");
+        }
+    }
+
+    private static IEnumerable<string> LintMetric(string path, HoconObject block, SeriesCondition condition)
+    {
+        if (!condition.Metric.Contains('.', StringComparison.Ordinal))
+        {
+            yield break; // A name without a dot refers to a custom metric.
+        }
+
+        if (!KnownMetric.All.TryGetValue(condition.Metric, out var metric))
+        {
+            var hint = DidYouMean.FormatHint(condition.Metric, KnownMetric.All.Keys);
+            yield return FormatWarning(
+                block.Find(["metric"])!,
+                $"{path}.metric: unknown metric \"{condition.Metric}\"{hint} (run `NodeAgent sample` to list the available metrics)");
+            yield break;
+        }
+
+        foreach (var key in condition.Attributes.Keys.Where(k => !metric.Attributes.Contains(k)))
+        {
+            var validAttributes = metric.Attributes.Length == 0 ? "no attributes" : "only " + string.Join(", ", metric.Attributes);
+            yield return FormatWarning(
+                block.Find(["attributes"])!,
+                $"{path}.attributes: unknown attribute \"{key}\"; "
+                    + $"{metric.Name} supports {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
+        }
+
+        var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])
+            .Select(o => (Path: $"{path}.overrides.{HoconPath.Render([o.Key])}", Block: o.Value as HoconObject));
+        foreach (var (blockPath, thresholdBlock) in overrides.Prepend((path, block)))
+        {
+            foreach (var key in ThresholdKeys)
+            {
+                if (thresholdBlock?.Find([key]) is HoconScalar { IsNull: false } threshold
+                    && (LintUnit(threshold.Text, metric) ?? LintRange(key, threshold.Text, metric, condition)) is { } warning)
+                {
+                    yield return FormatWarning(threshold, $"{blockPath}.{key} is {threshold.Text}, {warning}");
+                }
+            }
+        }
+    }
+
+    /// <summary>Warns if a threshold is a percentage, size or duration but the metric has a different unit.</summary>
+    private static string? LintUnit(string text, KnownMetric metric)
+    {
+        var unit = metric.Unit.EndsWith("/s", StringComparison.Ordinal) ? metric.Unit[..^2] : metric.Unit;
+        var (name, example) = ThresholdParser.DescribeUnit(unit);
+        return ThresholdParser.GetUnit(text) is { } specifiedUnit && specifiedUnit != unit
+            ? $"which is {ThresholdParser.DescribeUnit(specifiedUnit).Name}, but {metric.Name} is {name}; use a value such as {example}"
+            : null;
+    }
+
+    /// <summary>Warns if a threshold is outside the metric's range, which makes the condition always true or always false.</summary>
+    private static string? LintRange(string key, string text, KnownMetric metric, SeriesCondition condition)
+    {
+        ThresholdParser.TryParse(text, out var threshold);
+
+        // A sum across cores or mount points can exceed 100%.
+        var maxValue = condition.Sum && condition.Attributes.Find("cpu") is not { All: [""] } ? double.PositiveInfinity : metric.MaxValue;
+        var suggestion = threshold > 1 && metric.Unit == "1" ? $"; did you mean {threshold:0.##}%?" : "";
+        return key switch
+        {
+            "above" when threshold >= maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
+            "reaches" when threshold > maxValue => $"but {metric.Name} never exceeds {Quantity.Say(maxValue, metric.Unit)}{suggestion}",
+            "below" when threshold > maxValue =>
+                $"but {metric.Name} is always below this threshold (max {Quantity.Say(maxValue, metric.Unit)}){suggestion}",
+            "below" when threshold <= metric.MinValue =>
+                $"but {metric.Name} is never less than {Quantity.Say(metric.MinValue, metric.Unit)}",
+            "above" when threshold < metric.MinValue => $"but {metric.Name} is always above this threshold",
+            _ => null,
+        };
+    }
+
+    private static IEnumerable<string> LintDurations(HoconObject block, string path)
+    {
+        foreach (var (key, value) in block.Fields)
+        {
+            var keyPath = path.Length == 0 ? key : $"{path}.{key}";
+            foreach (var warning in value switch
+            {
+                HoconScalar duration when DurationKeys.Contains(key) && LintDuration(duration.Text) is { } problem =>
+                    [FormatWarning(duration, $"{keyPath} is {duration.Text}, {problem}")],
+                HoconObject inner when !UserDefinedBlocks.Contains(key) => LintDurations(inner, keyPath),
+                HoconArray list =>
+                    list.Items.SelectMany((item, i) => item is HoconObject inner ? LintDurations(inner, $"{keyPath}[{i}]") : []),
+                _ => [],
+            })
+            {
+                yield return warning;
+            }
+        }
+    }
+
+    private static string? LintDuration(string text) =>
+        decimal.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number > 0
+            ? $"which is interpreted as milliseconds; specify a unit, such as {number}s or {number}ms"
+            : null;
+
+    private static string FormatWarning(HoconValue value, string warning) => $"{value.Origin}: {warning}";
+}

@@ -1,0 +1,314 @@
+using ClusterMonitor.Seed.Checks.Mesh;
+using ClusterMonitor.Seed.Checks.Quorum;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Storage.Journal;
+
+namespace ClusterMonitor.Seed.Checks;
+
+/// <summary>
+/// Hosts the <see cref="ChecksEngine"/>. Forwards check results, node states and configuration changes to the engine, persists its events,
+/// and publishes assignments to agents and check states to alerts and dashboards.
+/// </summary>
+internal sealed class ChecksActor : WriteBehindActor<ChecksState>
+{
+    private readonly ChecksSettings _settings;
+    private readonly ChecksDependencies _dependencies;
+    private readonly CheckTrials _trials = new();
+    private readonly LongPollSubscribers<ChecksFrame> _subscribers;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly AgentMesh? _mesh;
+    private ChecksEngine _engine;
+    private long _publishedVersion;
+    private string _configError = "";
+    private IReadOnlyList<string> _seedsWithDifferentConfig = [];
+    private ChecksConfigured? _configuredChecks;
+
+    public ChecksActor(ChecksSettings settings, ChecksDependencies dependencies)
+        : base(SeedPaths.Checks, settings.Persistence, dependencies.Clock)
+    {
+        _settings = settings;
+        _dependencies = dependencies;
+        _mesh = settings.IsMeshEnabled ? new AgentMesh(settings.SeedName) : null;
+        _engine = CreateEngine();
+        _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, CreateFrame, this);
+        AwaitRecovery(HandleDuringRecovery);
+    }
+
+    private enum TimerEvent
+    {
+        Tick,
+        ReloadConfig,
+        RecordLiveness,
+    }
+
+    protected override void OnRecovered()
+    {
+        _engine = CreateEngine();
+        _engine.Start(Now);
+        Become(() =>
+        {
+            RegisterJournalHandlers();
+            RegisterUpdateHandlers();
+            RegisterQueryHandlers();
+        });
+        _dependencies.File.Reset();
+        ReloadConfig();
+        _dependencies.Membership.Tell(new RepublishState(), Self);
+        Timers.StartPeriodicTimer(TimerEvent.Tick, TimerEvent.Tick, _settings.TickInterval);
+        Timers.StartPeriodicTimer(TimerEvent.ReloadConfig, TimerEvent.ReloadConfig, _settings.ReloadInterval);
+        Timers.StartPeriodicTimer(TimerEvent.RecordLiveness, TimerEvent.RecordLiveness, _settings.LivenessInterval);
+    }
+
+    protected override void OnJournalStatusChanged(string? error)
+    {
+        // Skip the warning if no checks are configured. Nothing is written in that case, and other actors already report journal errors.
+        if (_engine.Services.Count > 0 || error is null)
+        {
+            _dependencies.Fleet.Tell(
+                new WarningRaised(SeedPaths.Checks, error is null ? "" : "failed to persist check history: " + error), Self);
+        }
+    }
+
+    private ChecksEngine CreateEngine() => new(State, _settings.SeedName, _settings.LocalNodeName, _mesh);
+
+    /// <summary>
+    /// Rejects queries while the journal is being recovered. Updates are dropped because agents and the membership actor resend them.
+    /// </summary>
+    private void HandleDuringRecovery(object message)
+    {
+        if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery)
+        {
+            Sender.Tell(new QueryRefused
+            {
+                Text = "check history is still loading from the journal; if this persists, see the seed log",
+            });
+        }
+    }
+
+    private void RegisterUpdateHandlers()
+    {
+        Receive<ChecksSeen>(report =>
+        {
+            _engine.Apply(report, Now);
+            _trials.RecordResults(report);
+            PublishChanges();
+        });
+        Receive<NodeStatusChanged>(_engine.Apply);
+        Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId));
+        Receive<ChecksDiffer>(mismatch =>
+        {
+            _seedsWithDifferentConfig = mismatch.Seeds;
+            _engine.IncrementVersion();
+        });
+        Receive<TimerEvent>(timerEvent =>
+        {
+            switch (timerEvent)
+            {
+                case TimerEvent.Tick:
+                    OnTick();
+                    break;
+                case TimerEvent.ReloadConfig:
+                    ReloadConfig();
+                    _dependencies.Peers?.Tell(new ChecksHashReported(_engine.Hash), Self);
+                    break;
+                default:
+                    RecordLiveness();
+                    break;
+            }
+        });
+    }
+
+    private void RegisterQueryHandlers()
+    {
+        Receive<ChecksPull>(
+            pull => pull.Check.Length == 0,
+            pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _engine.Version));
+        Receive<ChecksPull>(pull => WithService(pull.Check, service => Sender.Tell(new ChecksFrame
+        {
+            SeedIncarnation = _settings.SeedIncarnation,
+            Full = true,
+            TimeMs = Now.WallMs,
+            Problem = _configError,
+            Services = { _engine.GetServiceInfo(service, Now.WallMs, includeHistory: true) },
+        })));
+        Receive<MeshPull>(
+            _ => Sender.Tell(_mesh?.CreateFrame(Now)
+                ?? (object)new QueryRefused { Text = "the latency mesh is disabled (monitor.seed.mesh = off)" }));
+        Receive<EventsQuery>(query => Sender.Tell(QueryEvents(query)));
+        Receive<FleetStatusQuery>(
+            query => Sender.Tell(new FleetStatus([.. _engine.Services.Values.Select(s => s.ToNode(query.TimeMs))])));
+        Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
+        Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
+        Receive<TryCheck>(request => WithService(request.Check, service => StartTrial(service, Sender)));
+        Receive<SetMaintenance>(request => WithService(
+            request.Node,
+            service => HandleSetMaintenance(service, request),
+            "node or check \"{0}\" not found; run `Tui status` to list nodes or `Tui checks` to list checks"));
+        Receive<MaintenanceDue>(due =>
+        {
+            _engine.ApplyMaintenance(due, Now);
+            PublishChanges();
+        });
+        Receive<RepublishState>(_ =>
+        {
+            // The set of configured checks is unknown until the file has been loaded successfully.
+            if (_configuredChecks is { } known)
+            {
+                _dependencies.Alerts.Tell(known, Self);
+            }
+
+            PublishStatuses(_engine.Services.Values);
+        });
+    }
+
+    /// <summary>Returns state transitions, including those of removed checks.</summary>
+    private IMessage QueryEvents(EventsQuery query)
+    {
+        if (query.ToMs < query.FromMs)
+        {
+            return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: the end is before the start" };
+        }
+
+        var histories = State.Services.Where(s => query.Node.Length == 0 || s.Key == query.Node).Select(s => s.Value).ToList();
+        return query.Node.Length > 0 && histories.Count == 0
+            ? MembershipQueries.CreateUnknownNodeError(query.Node)
+            : new EventsAnswer { Services = { AvailabilityHistory.Find(query, histories) } };
+    }
+
+    private void OnTick()
+    {
+        if (_trials.CompleteDueTrials(Now) | _engine.Tick(Now))
+        {
+            PublishAssignments();
+        }
+
+        PublishChanges();
+        if (_publishedVersion != _engine.Version)
+        {
+            _publishedVersion = _engine.Version;
+            _subscribers.RespondToAll();
+        }
+    }
+
+    private void ReloadConfig()
+    {
+        try
+        {
+            if (_dependencies.File.ReloadIfChanged() is not { } checks)
+            {
+                return;
+            }
+
+            if (checks.Count > 0 || _engine.Services.Count > 0)
+            {
+                _log.Info("Loaded {Count} check(s)", checks.Count);
+            }
+
+            _configError = "";
+            _engine.UpdateChecks(checks, Now);
+            _configuredChecks = new ChecksConfigured([.. checks.Select(c => c.Name)]);
+            _dependencies.Alerts.Tell(_configuredChecks, Self);
+        }
+        catch (HoconException e)
+        {
+            _configError = e.Message;
+            _log.Error("Failed to load checks; keeping the previous configuration: {Error}", e.Message);
+        }
+
+        _dependencies.Fleet.Tell(
+            new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "invalid checks file: " + _configError), Self);
+        _engine.IncrementVersion();
+        OnTick();
+    }
+
+    private void PublishChanges()
+    {
+        var events = _engine.DrainEvents();
+        if (events.Count > 0)
+        {
+            // Persist seed liveness soon after a state transition. Otherwise, a seed crash could leave the outage with a duration of zero.
+            Timers.StartSingleTimer(nameof(PublishChanges), TimerEvent.RecordLiveness, _settings.LivenessDelayAfterChange);
+        }
+
+        Commit(events);
+        PublishStatuses(_engine.DrainChangedServices());
+    }
+
+    private void PublishAssignments() => _dependencies.Nodes.Tell(new ChecksPlanned(_engine.GetAssignments(_trials.Tasks)), Self);
+
+    private void PublishStatuses(IEnumerable<MonitoredService> services)
+    {
+        foreach (var service in services)
+        {
+            var status = service.ToStatus(Now.WallMs);
+            var statusChanged = new CheckStatusChanged(service.Check.Name, service.Check.Labels, service.HostNode?.NodeId ?? "", status);
+            _dependencies.Alerts.Tell(statusChanged with { Warning = service.Warning }, Self);
+        }
+    }
+
+    private void RecordLiveness()
+    {
+        if (_engine.Services.Count > 0 && JournalError is null)
+        {
+            var watched = new SeedWatched { TimeMs = Now.WallMs, SeedIncarnation = _settings.SeedIncarnation };
+            State.Apply(watched, Now);
+            Commit([watched]);
+        }
+    }
+
+    private void StartTrial(MonitoredService service, IActorRef replyTo)
+    {
+        var locations = _engine.GetLocations(service.Check);
+        if (locations.Count == 0)
+        {
+            replyTo.Tell(new QueryRefused { Text = $"no location is available to run {service.Check.Name}: {service.Reason}" });
+            return;
+        }
+
+        _trials.Start(service.Check, locations, result => replyTo.Tell(result), Now);
+        PublishAssignments();
+    }
+
+    private void HandleSetMaintenance(MonitoredService service, SetMaintenance request)
+    {
+        if (MembershipQueries.Validate(request) is { } rejection)
+        {
+            Sender.Tell(rejection);
+            return;
+        }
+
+        _engine.ApplyMaintenance(service, request, Now);
+        var replyTo = Sender;
+        var text = MembershipQueries.FormatMaintenanceResult(service.Check.Name, request, Now.WallMs);
+        Commit(_engine.DrainEvents(), () => replyTo.Tell(new OperatorDone { Text = text }));
+        PublishChanges();
+    }
+
+    /// <summary>Invokes the action with the named check, or replies with an error if the check is not found.</summary>
+    /// <param name="notFoundMessage">The error message, in which {0} is replaced with the name.</param>
+    private void WithService(
+        string name, Action<MonitoredService> action, string notFoundMessage = "check \"{0}\" not found; run `Tui checks` to list checks")
+    {
+        if (_engine.Services.TryGetValue(name, out var service))
+        {
+            action(service);
+        }
+        else
+        {
+            Sender.Tell(new QueryRefused
+            {
+                Reason = QueryRefusal.UnknownNode,
+                Text = notFoundMessage.Replace("{0}", name, StringComparison.Ordinal),
+            });
+        }
+    }
+
+    private ChecksFrame CreateFrame(long knownVersion)
+    {
+        var frame = _engine.CreateFrame(knownVersion, Now.WallMs);
+        frame.SeedIncarnation = _settings.SeedIncarnation;
+        frame.Problem = _configError;
+        frame.Differing.Add(_seedsWithDifferentConfig);
+        return frame;
+    }
+}

@@ -1,0 +1,141 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Checks.Placement;
+
+namespace ClusterMonitor.Seed.Checks.Definitions;
+
+/// <summary>Parses checks from <c>checks.conf</c>. Each entry is either an address or a block.</summary>
+internal static class CheckReader
+{
+    /// <summary>The maximum number of checks. All assignments for one agent must fit in a single message.</summary>
+    public const int MaxChecks = 2_000;
+
+    private const int MaxNameLength = 64;
+    private const int DefaultExpiryDays = 14;
+    private const int DefaultLocationCount = 3;
+
+    /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
+    public static IReadOnlyList<Check> Read(HoconObject file)
+    {
+        var checks = LegacyKeys.ChecksFile.Upgrade(file).Fields
+            .Where(f => f.Value is not HoconScalar { IsNull: true })
+            .Select(f => Read(f.Key, f.Value))
+            .OfType<Check>()
+            .OrderBy(c => c.Name, StringComparer.Ordinal)
+            .ToList();
+        return checks.Count <= MaxChecks
+            ? checks
+            : throw new HoconException(file.Origin, $"too many checks: {checks.Count} (max {MaxChecks})");
+    }
+
+    public static bool IsValidName(string name) =>
+        name.Length is > 0 and <= MaxNameLength && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
+
+    private static Check? Read(string name, HoconValue value)
+    {
+        if (!IsValidName(name))
+        {
+            throw new HoconException(
+                value.Origin,
+                $"invalid check name \"{name}\": must be 1 to {MaxNameLength} characters and contain only letters, digits, '-', "
+                    + $"'_' and '.'");
+        }
+
+        if (value is HoconScalar address)
+        {
+            var (parsedTarget, error) = CheckTarget.ParseAddress(address.Text);
+            return parsedTarget is { } addressTarget
+                ? ApplyRevisionAndDefaults(
+                    new Check(name, CreateTask(name, addressTarget)) { Host = addressTarget.Host }, hasMinDaysValid: false)
+                : throw new HoconException(value.Origin, $"invalid address \"{address.Text}\" for check {name}: {error}");
+        }
+
+        var block = value as HoconObject
+            ?? throw new HoconException(value.Origin, $"{name} must be an address or a block, but is {value.Kind}");
+        var fields = new ConfigBlock(block, HoconPath.Render([name]));
+        if (!fields.GetBoolean("enabled", defaultValue: true))
+        {
+            return null;
+        }
+
+        var target = CheckTarget.Read(fields);
+        var task = CreateTask(name, target);
+        task.IntervalMs = ReadDurationMs(fields, "every", task.IntervalMs, 1_000, 24 * 3_600_000);
+        task.TimeoutMs = ReadDurationMs(
+            fields, "timeout", Math.Min(task.TimeoutMs, task.IntervalMs), 100, Math.Min(task.IntervalMs, 120_000));
+        ExpectationReader.Read(fields, task);
+
+        var (from, locationCount) = ReadLocations(fields, target.Kind);
+        var check = new Check(name, task)
+        {
+            From = from,
+            LocationCount = locationCount,
+            Quorum = fields.GetInt32("quorum", IsPerNodeCheck(target.Kind) ? 1 : 2, min: 1),
+            SlowerThanMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
+            RunsOn = fields.GetOptionalString("runs-on") ?? "",
+            Labels = fields.GetDictionary("labels"),
+            Host = target.Host,
+        };
+        fields.RejectUnknownKeys();
+        return check.Quorum <= locationCount
+            ? ApplyRevisionAndDefaults(check, fields.Contains("min-days-valid"))
+            : throw fields.CreateError("quorum", $"({check.Quorum}) must not exceed the number of locations ({locationCount})");
+    }
+
+    private static CheckTask CreateTask(string name, CheckTarget target) =>
+        new() { Check = name, Kind = target.Kind, Target = target.Text, IntervalMs = 10_000, TimeoutMs = 5_000 };
+
+    private static Check ApplyRevisionAndDefaults(Check check, bool hasMinDaysValid)
+    {
+        check.Task.Revision = StableHash.Compute(check.Task.ToByteArray());
+
+        // Set these fields after computing the revision, so that seeds running different releases compute the same revision.
+        var usesDefault = !hasMinDaysValid && check.Task.Kind is CheckKind.Http or CheckKind.Tls;
+        check.Task.DefaultExpiryDays = usesDefault ? DefaultExpiryDays : 0;
+        check.Task.AllowWarnings = usesDefault || check.Task.Kind == CheckKind.Version || check.Task.Tls is { Days: > 0 };
+        return check;
+    }
+
+    /// <summary>Returns true for check kinds that inspect each node individually instead of a shared target.</summary>
+    private static bool IsPerNodeCheck(CheckKind kind) => kind is CheckKind.Process or CheckKind.Command;
+
+    private static int ReadDurationMs(ConfigBlock fields, string key, int defaultMs, int minMs, int maxMs) =>
+        fields.ReadDurationMs(key, defaultMs) is var durationMs && durationMs >= minMs && durationMs <= maxMs ? (int)durationMs
+            : throw fields.CreateError(
+                key,
+                $"has invalid value \"{fields.GetOptionalString(key)}\"; must be between {Quantity.Say(minMs / 1000.0, "s")} and "
+                    + $"{Quantity.Say(maxMs / 1000.0, "s")}{(key == "every" ? "" : " (limited by the check's interval and timeout)")}");
+
+    /// <summary>Reads the <c>from</c> selector (<c>all</c>, names or labels) and the number of <c>locations</c>.</summary>
+    private static (NodeSelector From, int Locations) ReadLocations(ConfigBlock fields, CheckKind kind)
+    {
+        if (IsPerNodeCheck(kind) && !fields.Contains("from"))
+        {
+            throw fields.CreateError(
+                "\"from\" is required for this check type; set from = all, from = \"web-*\" or from { LABEL = VALUE }");
+        }
+
+        var from = NodeSelector.All;
+        var locationCount = DefaultLocationCount;
+        if (fields.IsBlock("from"))
+        {
+            from = new NodeSelector(Patterns.Any, fields.ReadKeyedPatterns("from"));
+        }
+        else if (fields.GetStrings("from") is { IsEmpty: false } names)
+        {
+            // If names are listed, use at least one location per name.
+            (from, locationCount) = names is ["all"]
+                ? (from, int.MaxValue)
+                : (new NodeSelector(fields.ReadHostPatterns("from"), KeyedPatterns.Any), Math.Max(locationCount, names.Length));
+        }
+
+        locationCount = IsPerNodeCheck(kind) ? int.MaxValue : locationCount;
+        return fields.GetOptionalString("locations") switch
+        {
+            null => (from, locationCount),
+            "all" => (from, int.MaxValue),
+            var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                && number > 0 => (from, number),
+            var text => throw fields.CreateError("locations", $"has invalid value \"{text}\"; expected a positive number or \"all\""),
+        };
+    }
+}

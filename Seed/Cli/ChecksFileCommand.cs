@@ -1,0 +1,188 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Checks.Definitions;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements the <c>Seed checks</c> subcommands. Only <c>test</c> requires a running seed; the others operate on the checks file.
+/// </summary>
+internal static class ChecksFileCommand
+{
+    private const string FileHeader =
+        "# Check definitions. See docs/CHECKS.md for the syntax. Changes are reloaded automatically.\n";
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(3);
+
+    public static void AddTo(ProgramCommand root)
+    {
+        var checks = root.AddCommand("checks", "Manage checks that agents run from multiple locations");
+        var add = checks.AddCommand("add", "Add a check");
+        var address = new Argument<string>("ADDRESS") { Description = "Target to check: a URL, HOST:PORT (TCP) or HOST (ping)" };
+        var nameOption = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: the host name]" };
+        add.Add(address, nameOption);
+        add.SetHandler(run => AddAsync(run, run.Arguments.GetValue(address)!, run.Arguments.GetValue(nameOption)));
+
+        var remove = checks.AddCommand("remove", "Remove a check");
+        var nameToRemove = new Argument<string>("NAME") { Description = "Name of the check" };
+        remove.Add(nameToRemove);
+        remove.SetHandler(run => RemoveAsync(run, run.Arguments.GetValue(nameToRemove)!));
+
+        checks.AddCommand("list", "Validate and list the configured checks").SetHandler(ListAsync);
+
+        var test = checks.AddCommand(
+            "test", "Run a check once from each location and show the timing of each phase (requires a running seed)");
+        var name = new Argument<string>("NAME") { Description = "Name of the check" };
+        test.Add(name);
+        test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
+    }
+
+    private static async Task<int> AddAsync(ProgramRun run, string address, string? requestedName)
+    {
+        var (parsedTarget, error) = CheckTarget.ParseAddress(address);
+        var target = parsedTarget ?? throw new UsageError($"invalid address \"{address}\": {error}");
+        var name = requestedName ?? GetDefaultName(target.Host);
+        if (!CheckReader.IsValidName(name))
+        {
+            throw new UsageError($"invalid check name \"{name}\"; use --name to set a name of up to 64 letters, digits, '-', '_' or '.'");
+        }
+
+        var folder = run.GetDataFolder();
+        if (!Directory.Exists(folder.Path))
+        {
+            throw new UserError(
+                $"directory {folder.Path} not found; set --data to the seed's data directory, or start the seed first");
+        }
+
+        var path = folder.ChecksFile;
+        var existingChecks = File.Exists(path) ? LoadChecks(run, path) : [];
+        if (existingChecks.FirstOrDefault(c => c.Name == name) is { } duplicate)
+        {
+            throw new UserError(
+                $"check {name} already exists in {path} (target {duplicate.Task.Target}); use --name to choose a different name");
+        }
+
+        Append(
+            run, folder, $"{HoconPath.Render([name])} = {new HoconScalar(address, quoted: true, new HoconOrigin("", 0, 0)).ToHocon()}\n");
+        await run.PrintAsync($"Added check {name} to {path}. Run `Tui checks` to view its state or `Seed checks test {name}` to test it")
+            .ConfigureAwait(false);
+        if (GetTargetHint(target) is { } hint)
+        {
+            await run.PrintAsync(hint).ConfigureAwait(false);
+        }
+
+        if (!Directory.Exists(folder.SeedDirectory))
+        {
+            await run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(
+                $"no seed data found in {folder.Path}; if the seed uses a different directory, specify it with --data"))
+                .ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static string GetDefaultName(string host)
+    {
+        // A name that starts with a hyphen would be parsed as an option.
+        var name = host.StartsWith(':') ? "ipv6" + host
+            : host.StartsWith("www.", StringComparison.OrdinalIgnoreCase) ? host[4..]
+            : host;
+        return name.Replace(':', '-').Trim('-');
+    }
+
+    private static async Task<int> RemoveAsync(ProgramRun run, string name)
+    {
+        var path = run.GetDataFolder().ChecksFile;
+        if (!File.Exists(path))
+        {
+            throw new UserError($"check {name} not found: {path} does not exist; set --data to the seed's data directory");
+        }
+
+        try
+        {
+            if (!ChecksFile.Remove(path, name, run.Context.Environment.GetValueOrDefault, out var otherNames))
+            {
+                throw new UserError($"check {name} not found in {path}{DidYouMean.FormatHint(name, otherNames)}");
+            }
+        }
+        catch (HoconException e)
+        {
+            throw new UserError(e.Message, e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(path, "write to", e);
+        }
+
+        return await run.PrintAsync($"Removed check {name} from {path}").ConfigureAwait(false);
+    }
+
+    /// <summary>Returns a hint if the target may not behave as the user expects; otherwise, null.</summary>
+    private static string? GetTargetHint(CheckTarget target) =>
+        target.Host == "localhost" || (IPAddress.TryParse(target.Host, out var address) && IPAddress.IsLoopback(address))
+            ? $"On each agent, {target.Host} refers to the agent's own host. To select an agent, set `from = NAME` in the check's block"
+        : target.Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{target.Host}/; for TCP, use {target.Host}:PORT"
+        : null;
+
+    private static void Append(ProgramRun run, DataFolder folder, string line)
+    {
+        var path = folder.ChecksFile;
+        try
+        {
+            folder.Create(folder.Path);
+            ConfigFileEditor.Append(
+                path, FileHeader, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
+        }
+        catch (HoconException e)
+        {
+            // Appending fails if, for example, the whole file is enclosed in braces.
+            throw new UserError($"cannot append to {path}; add this line manually: {line.Trim()}", e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(path, "write to", e);
+        }
+    }
+
+    private static async Task<int> ListAsync(ProgramRun run)
+    {
+        var path = run.GetDataFolder().ChecksFile;
+        if (!File.Exists(path))
+        {
+            return await run.PrintAsync(
+                $"No checks configured ({path} does not exist). Add one with `Seed checks add https://shop.example/`")
+                .ConfigureAwait(false);
+        }
+
+        var rows = LoadChecks(run, path).Select(c => new[]
+        {
+            c.Name,
+            c.Task.Kind.Word(),
+            c.Task.Target,
+            Durations.Say(c.Task.IntervalMs),
+            c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
+            $"{c.Quorum}",
+        }).ToList();
+        ReportTables.Write(
+            run.Context, ["CHECK", "KIND", "TARGET", "INTERVAL", "LOCATIONS", "QUORUM"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> TestAsync(ProgramRun run, string name)
+    {
+        await using var link = run.OpenLink();
+        var response = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, TestTimeout).ConfigureAwait(false);
+        CheckTables.WriteLocations(run.Context, response.Places);
+        return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
+    }
+
+    private static IReadOnlyList<Check> LoadChecks(ProgramRun run, string path)
+    {
+        try
+        {
+            return new ChecksFile(path, run.Context.Environment.GetValueOrDefault).Read();
+        }
+        catch (HoconException e)
+        {
+            throw new UserError(e.Message, e);
+        }
+    }
+}

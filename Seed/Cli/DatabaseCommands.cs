@@ -1,0 +1,190 @@
+using System.CommandLine;
+using System.Data.Common;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
+using Microsoft.Data.Sqlite;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements the <c>backup</c>, <c>restore</c>, <c>check</c>, <c>move</c> and <c>forget</c> commands, which manage the data of a seed.
+/// </summary>
+internal static class DatabaseCommands
+{
+    /// <param name="withJoinSettings">
+    /// Adds the settings that a joined seed stores in its data directory, such as the database connection.
+    /// </param>
+    public static void AddTo(ProgramCommand root, Func<DataFolder, MonitorSettings, MonitorSettings> withJoinSettings)
+    {
+        ProgramRun ApplyJoinSettings(ProgramRun run) => run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
+
+        var backup = root.AddCommand(
+            "backup", "Back up the history, keys and settings to a single file. Can run while the seed is running. "
+                + "The file contains private keys, so store it securely");
+        var backupFile = new Argument<string>("FILE") { Description = "Path of the backup file to create (must not exist)" };
+        backup.Command.Add(backupFile);
+        backup.SetHandler(run => RunBackupAsync(ApplyJoinSettings(run), run.Arguments.GetValue(backupFile)!));
+
+        var restore = root.AddCommand("restore", "Restore the database, keys and settings from a backup (stop the seed first)");
+        var restoreFile = new Argument<string>("FILE") { Description = "Path to a file created by \"Seed backup\"" };
+        restore.Command.Add(restoreFile);
+        restore.SetHandler(run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!));
+
+        root.AddCommand("check", "Verify database checksums, sequence numbers and availability history. Can run while the seed is running")
+            .SetHandler(run => RunCheckAsync(ApplyJoinSettings(run)));
+
+        root.AddCommand(
+            "move", "Migrate the history to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
+            .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
+
+        var forget = root.AddCommand("forget", "Permanently remove a node and its history");
+        var node = new Argument<string>("NODE") { Description = "Node name or ID" };
+        forget.Command.Add(node);
+        forget.SetHandler(run => run.SendCommandAsync(user => new ForgetNode { Node = run.Arguments.GetValue(node), Who = user }));
+    }
+
+    private static Task<int> RunBackupAsync(ProgramRun run, string file)
+    {
+        // Without --config the store setting is unavailable, so use the marker file to detect an external database.
+        var database = File.Exists(run.GetDataFolder().StoreMarkerFile) ? null : GetSqlitePath(run);
+        var files = BackupFile.Write(run.GetDataFolder(), database, Path.GetFullPath(file), run.Context);
+        var skipped = files.Skipped.ToList();
+        if (Path.GetFullPath(run.GetRulesFilePath()) is var rules && !FolderFiles.IsInside(run.GetDataFolder().Path, rules))
+        {
+            skipped.Add($"{rules}: outside the data directory");
+        }
+
+        if (database is null)
+        {
+            skipped.Add("history stored in PostgreSQL (back it up with pg_dump)");
+        }
+
+        skipped.ForEach(item => run.Context.Error.WriteLine($"Skipped: {item}"));
+        if (!files.IsComplete)
+        {
+            throw new UserError(
+                $"backup {Path.GetFullPath(file)} is incomplete; make the files and directories listed above readable or move them out of "
+                    + $"{run.GetDataFolder().Path}, then create a new backup");
+        }
+
+        run.Context.Out.WriteLine($"Backup written to {Path.GetFullPath(file)} ({new FileInfo(file).Length / 1048576.0:0.0} MiB)");
+        return Task.FromResult(ExitCodes.Success);
+    }
+
+    private static Task<int> RunRestoreAsync(ProgramRun run, string file)
+    {
+        var folder = run.GetDataFolder();
+        folder.Create(folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(folder, out _)
+            ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
+        foreach (var line in BackupFile.Restore(folder, GetSqlitePath(run), Path.GetFullPath(file), run.Context))
+        {
+            run.Context.Out.WriteLine(line);
+        }
+
+        return Task.FromResult(ExitCodes.Success);
+    }
+
+    private static async Task<int> RunMoveAsync(ProgramRun run)
+    {
+        var folder = run.GetDataFolder();
+        if (!SeedStorage.FromSettings(run.Settings).IsShared)
+        {
+            throw new UserError("no target database configured; set monitor.seed.store (MONITOR_SEED_STORE) to a PostgreSQL database");
+        }
+
+        if (!File.Exists(folder.SeedDatabaseFile))
+        {
+            throw new UserError(File.Exists(folder.JoinedSeedFile)
+                ? "nothing to migrate: this seed already stores its history in PostgreSQL"
+                : $"database {folder.SeedDatabaseFile} not found; set --data to the seed's data directory");
+        }
+
+        using var seedLock = SeedLock.TryAcquire(folder, out _)
+            ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
+        var config = AkkaConfig.ForSeed(run.Settings, folder);
+        var source = HistoryDatabase.CreateSqlite($"Data Source={folder.SeedDatabaseFile}");
+        var target = HistoryDatabase.FromConfig(config);
+        try
+        {
+            source.ValidateAndInitialize(run.Context.WriteError);
+            target.ValidateAndInitialize(run.Context.WriteError);
+            var system = ActorSystem.Create(
+                AkkaConfig.SystemName,
+                MonitorSystem.CreateSetup(ConfigurationFactory
+                    .ParseString("akka.stdout-loglevel = OFF\nakka.loggers = []\nakka.log-serializer-override-on-start = off")
+                    .WithFallback(ConfigurationFactory.ParseString($"akka.persistence {{ {config.GetConfig("akka.persistence")} }}"))));
+            await JournalTables.EnsureCreatedAsync(system, target, run.Context.Time).ConfigureAwait(false);
+            await system.Terminate().ConfigureAwait(false);
+            var guard = new StoreGuard(run.Settings, folder, run.Context.Time);
+            guard.Validate(run.Settings.GetNodeName("monitor.name", Environment.MachineName));
+            using var progress = new ProgressLine(run.Context, "Migrate");
+            var rows = new HistoryMove(source, target).Run(progress.Report);
+            guard.Register(target, run.Context.WriteError);
+            SqliteConnection.ClearAllPools();
+            File.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
+            run.Context.Out.WriteLine(
+                $"Migrated {rows} row(s). The seed will use PostgreSQL on its next start. You can delete {folder.SeedDatabaseFile}.moved");
+            if (HistoryMove.GetStandbyInstructions(folder) is { } advice)
+            {
+                run.Context.Out.WriteLine(advice);
+            }
+
+            return ExitCodes.Success;
+        }
+        catch (Exception e) when (e is DbException or InvalidDataException)
+        {
+            throw new UserError($"failed to migrate the history (the source is unchanged): {DatabaseErrors.Describe(e)}", e);
+        }
+    }
+
+    private static Task<int> RunCheckAsync(ProgramRun run)
+    {
+        var database = GetSqlitePath(run) ?? throw new UserError(
+            "\"Seed check\" supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
+        if (!File.Exists(database))
+        {
+            throw new UserError($"database {database} not found; set --data to the seed's data directory");
+        }
+
+        CheckReport report;
+        try
+        {
+            using var progress = new ProgressLine(run.Context, "Check");
+            using var connection = BackupFile.Open(database, SqliteOpenMode.ReadWrite);
+
+            // Use a single transaction to get a consistent snapshot while the seed is writing.
+            using var transaction = connection.BeginTransaction(deferred: true);
+            report = new HistoryCheck(connection).Run(progress.Report);
+        }
+        catch (SqliteException e)
+        {
+            throw new UserError($"cannot read {database}: {DatabaseErrors.Describe(e)}", e);
+        }
+
+        // Write the report in a single call. Otherwise, a pipe that closes early could mask a failure exit code.
+        run.Context.Out.WriteLine(string.Join(
+            '\n',
+            [
+                .. report.Notes.Select(note => $"note: {ControlCharEscaper.Escape(note)}"),
+                .. report.Problems.Select(problem => $"problem: {ControlCharEscaper.Escape(problem)}"),
+                $"Checked {report.Events} event(s), {report.Rows} archived row(s), {report.Samples} sample(s): "
+                    + $"{Reports.ReportFormatter.FormatCount(report.Problems.Count, "problem")} found",
+            ]));
+        return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure);
+    }
+
+    /// <summary>Returns the path of the SQLite file, or null if the history is stored in PostgreSQL.</summary>
+    private static string? GetSqlitePath(ProgramRun run)
+    {
+        var storage = SeedStorage.FromSettings(run.Settings);
+        if (storage.IsPostgres)
+        {
+            return null;
+        }
+
+        return storage.ConnectionString is { } connectionString
+            ? Path.GetFullPath(new SqliteConnectionStringBuilder(connectionString).DataSource)
+            : run.GetDataFolder().SeedDatabaseFile;
+    }
+}

@@ -1,0 +1,121 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Web.StatusPage;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed web incident</c>, which manages status page incidents. Changes are written to the data directory and apply to a
+/// running seed immediately.
+/// </summary>
+internal static class IncidentCommand
+{
+    public static void AddTo(ProgramCommand web)
+    {
+        var command = web.AddCommand("incident", "Manage status page incidents and maintenance");
+        ConfigureOpenCommand(command.AddCommand("open", "Create an incident and print its ID"));
+        ConfigureUpdateCommand(command.AddCommand("update", "Add an update to an incident"), resolves: false);
+        ConfigureUpdateCommand(command.AddCommand("end", "Resolve an incident"), resolves: true);
+        command.AddCommand("list", "List incidents from the last three months").SetHandler(ListAsync);
+    }
+
+    private static void ConfigureOpenCommand(ProgramCommand command)
+    {
+        var title = new Argument<string>("TITLE") { Description = "Single-line public title" };
+        var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public description", Required = true };
+        var components = new Option<string[]>("--component")
+        {
+            HelpName = "NAME",
+            Description = "Affected status page component (repeatable)",
+        };
+        var from = new Option<string>("--from")
+        {
+            HelpName = "TIME",
+            Description = $"Start time: {TimeParser.Hint}",
+            DefaultValueFactory = _ => "now",
+        };
+        var durationOption = new Option<string?>(
+            "--for")
+        { HelpName = "TIME", Description = "Maintenance duration, for example 30m or 2h" };
+        var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Resolve the incident when this alert resolves" };
+        command.Add(title, text, components, from, durationOption, alert);
+        command.SetHandler(async run =>
+        {
+            var arguments = run.Arguments;
+            var time = run.Context.Time;
+            var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
+            if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
+            {
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.Hint}");
+            }
+
+            var duration = TimeSpan.Zero;
+            if (arguments.GetValue(durationOption) is { } durationText && !HoconUnits.TryDuration(durationText, out duration))
+            {
+                throw new UsageError($"invalid value \"{durationText}\" for --for: must be a duration such as 2h");
+            }
+
+            var now = time.GetUtcNow();
+            var affected = StatusPageSettings.ValidateComponentNames(arguments.GetValue(components) ?? [], GetComponentNames(run));
+            DateTimeOffset? until = duration > TimeSpan.Zero ? start + duration : null;
+            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), Environment.UserName);
+            var incident = new Incident(
+                0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
+            return await run.PrintAsync($"{OpenStore(run).Update(incidents => incidents.Open(incident, now)).Id}").ConfigureAwait(false);
+        });
+    }
+
+    private static void ConfigureUpdateCommand(ProgramCommand command, bool resolves)
+    {
+        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by Seed web incident list" };
+        var text = new Argument<string>("TEXT")
+        {
+            Description = "Public update text",
+            Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
+        };
+        command.Add(id, text);
+        command.SetHandler(async run =>
+        {
+            var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", Environment.UserName);
+            var number = run.Arguments.GetValue(id);
+            var incident = OpenStore(run)
+                .Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
+            return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
+        });
+    }
+
+    private static async Task<int> ListAsync(ProgramRun run)
+    {
+        var now = run.Context.Time.GetUtcNow();
+        foreach (var incident in OpenStore(run).Read().Incidents)
+        {
+            var state = PublicStateNames.GetName(incident.GetPhase(now));
+            await run.PrintAsync($"{incident.Id}  {state}  {incident.From.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z  {incident.Title}")
+                .ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+
+    /// <summary>
+    /// Returns the component names from the settings, falling back to the names that the running seed saved in its data directory.
+    /// </summary>
+    private static ImmutableArray<string> GetComponentNames(ProgramRun run) =>
+        StatusPageSettings.From(run.Settings)?.ComponentNames
+        ?? OpenStore(run).Read().Page?.Services
+        ?? throw new UserError(
+            "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
+                + "the same option to this command");
+
+    private static JsonFileStore<StatusIncidents> OpenStore(ProgramRun run) => StatusIncidents.OpenStore(WebCommand.GetSeedDataFolder(run));
+
+    /// <summary>Provides the time zone of the status page for parsing times.</summary>
+    /// <param name="zone">The time zone ID of the seed. The local time zone is used if the ID is null or unknown.</param>
+    private sealed class StatusPageTimeProvider(TimeProvider time, string? zone) : TimeProvider
+    {
+        public override TimeZoneInfo LocalTimeZone { get; } =
+            zone is not null && TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var timeZone) ? timeZone : time.LocalTimeZone;
+
+        public override DateTimeOffset GetUtcNow() => time.GetUtcNow();
+    }
+}

@@ -1,0 +1,158 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements <c>Seed maintenance</c>, which starts a one-time or recurring maintenance window, or lists the windows if no node is given.
+/// </summary>
+internal static class MaintenanceCommand
+{
+    public static void AddTo(ProgramCommand root)
+    {
+        var command = root.AddCommand("maintenance", "Start, schedule or list maintenance windows on the local seed");
+        var node = new Argument<string?>("NODE")
+        {
+            Description = "Node name or ID; with --every, also a pattern (web-*) or label (role=db). Omit to list maintenance windows",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var duration = new Option<string?>(
+            "--for")
+        { HelpName = "TIME", Description = "Duration, such as 30m, 2h or 1d; 0s ends the maintenance" };
+        duration.Validators.Add(result =>
+        {
+            if (result.Tokens is [var token]
+                && (OptionValidators.ValidateDuration(token.Value) ?? OptionValidators.ValidateDurationUnit(token.Value)) is { } error)
+            {
+                result.AddError($"invalid value \"{token.Value}\" for {duration.Name}: {error}");
+            }
+        });
+        var reason = CreateStringOption("--reason", "TEXT", "Reason to display with the node");
+        var every = CreateStringOption(
+            "--every",
+            "DAYS",
+            "Days on which the window recurs, such as day (daily), sunday, \"first sunday\", \"monday to friday\", 15 or 12-24");
+        var at = CreateStringOption("--at", "TIME", "Start time of a recurring window, such as 02:00");
+        var zone = CreateStringOption("--zone", "ZONE", "Time zone for --at, such as Europe/Berlin [default: local time zone]");
+        var name = CreateStringOption("--name", "NAME", "Schedule name, used with --end [default: derived from the node and days]");
+        var publicMessage = CreateStringOption("--public", "TEXT", "Message to publish on the status page");
+        var end = CreateStringOption("--end", "NAME", "Remove a recurring schedule; an active window is not interrupted");
+        command.Add(node, duration, reason, every, at, zone, name, publicMessage, end);
+        command.SetHandler(run =>
+        {
+            string GetValue(Option<string> option) => run.Arguments.GetValue(option) ?? "";
+
+            var nodes = run.Arguments.GetValue(node);
+            var time = run.Arguments.GetValue(duration);
+            if (GetValue(end) is { Length: > 0 } scheduleToRemove)
+            {
+                return run.SendCommandAsync(user => new KeepMaintenance { Name = scheduleToRemove, Who = user });
+            }
+
+            if (nodes is null)
+            {
+                return time is null && GetValue(every).Length == 0
+                    ? ListAsync(run)
+                    : throw new UsageError("missing required argument NODE");
+            }
+
+            if (time is null)
+            {
+                throw new UsageError("Option '--for' is required");
+            }
+
+            if (GetValue(every).Length == 0)
+            {
+                return GetValue(at).Length == 0
+                    ? StartMaintenanceAsync(run, nodes, time, GetValue(reason))
+                    : throw new UsageError("--at requires --every; omit both options to start maintenance now");
+            }
+
+            if (GetValue(at).Length == 0)
+            {
+                throw new UsageError("--every requires a start time, such as --at 02:00");
+            }
+
+            var timeZoneId = GetValue(zone) is { Length: > 0 } requestedZone ? requestedZone : run.Context.Time.LocalTimeZone.Id;
+            var draft = new MaintenanceDraft(
+                nodes, GetValue(every), GetValue(at), time, timeZoneId, GetValue(reason))
+            { Announcement = GetValue(publicMessage) };
+            var saveCommand = draft.ToCommand(GetValue(name), "", out var error) ?? throw new UsageError(error!);
+            return ScheduleAsync(run, saveCommand);
+        });
+    }
+
+    private static Option<string> CreateStringOption(string name, string helpName, string description) =>
+        new(name) { HelpName = helpName, Description = description, DefaultValueFactory = _ => "" };
+
+    private static Task<int> StartMaintenanceAsync(ProgramRun run, string node, string duration, string reason)
+    {
+        if (node.Contains('=', StringComparison.Ordinal))
+        {
+            throw new UsageError($"label selector {node} requires --every; one-time maintenance applies to a single node or check");
+        }
+
+        HoconUnits.TryDuration(duration, out var time);
+        return run.SendCommandAsync(
+            user => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Why = reason, Who = user });
+    }
+
+    private static async Task<int> ScheduleAsync(ProgramRun run, KeepMaintenance saveCommand)
+    {
+        await using var link = run.OpenLink();
+        var names = await UnmatchedNames.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
+        saveCommand.Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
+        var result = await link.AskAsync<OperatorDone>(saveCommand).ConfigureAwait(false);
+        foreach (var warning in names.FindIn(
+            RuleReader.ReadNodes(new ConfigBlock(HoconReader.Read(saveCommand.Maintenance, saveCommand.Name), saveCommand.Name))))
+        {
+            run.Context.WriteError(warning);
+        }
+
+        return await run.PrintAsync(result.Text).ConfigureAwait(false);
+    }
+
+    private static async Task<int> ListAsync(ProgramRun run)
+    {
+        await using var link = run.OpenLink();
+        var response = await link.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false);
+        var nowMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var schedule in response.Plans)
+        {
+            var next = schedule.FromMs == 0 ? "no upcoming windows"
+                : schedule.FromMs <= nowMs ? $"in progress until {TimestampFormat.Format(schedule.ToMs)} UTC"
+                : $"next {TimestampFormat.Format(schedule.FromMs)} UTC";
+            await run.PrintAsync(
+                $"{schedule.Name}: {schedule.Nodes}, {schedule.When}, {next}{(schedule.Why.Length > 0 ? $": {schedule.Why}" : "")}")
+                .ConfigureAwait(false);
+        }
+
+        var active = await ReadActiveAsync(link, nowMs).ConfigureAwait(false);
+        foreach (var window in active.OrderBy(w => w.Key))
+        {
+            var names = string.Join(", ", window.Order(StringComparer.Ordinal));
+            await run.PrintAsync($"In maintenance until {TimestampFormat.Format(window.Key)} UTC (alerts suppressed): {names}")
+                .ConfigureAwait(false);
+        }
+
+        return active.Count > 0 ? await run.PrintAsync("To end maintenance early, run Seed maintenance NODE --for 0s").ConfigureAwait(false)
+            : response.Plans.Count > 0 ? ExitCodes.Success
+            : await run.PrintAsync("No active or scheduled maintenance; see Seed maintenance --help").ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Returns the names of the nodes and checks in maintenance, grouped by end time. Includes one-time windows and windows of removed
+    /// schedules.
+    /// </summary>
+    private static async Task<ILookup<long, string>> ReadActiveAsync(SeedLink link, long nowMs)
+    {
+        var fleet = new FleetState();
+        await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
+        var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        return fleet.Rows.Select(n => (n.Name, UntilMs: n.Status.MaintenanceUntilMs))
+            .Concat(checks.Services.Select(s => (s.Name, UntilMs: s.Standing.MaintenanceUntilMs)))
+            .Where(subject => subject.UntilMs > nowMs)
+            .ToLookup(subject => subject.UntilMs, subject => subject.Name);
+    }
+}

@@ -1,0 +1,41 @@
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Nodes;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>Provides the singleton's actors with cluster-wide replacements for local links and node aggregates.</summary>
+/// <param name="ActorFactory">The factory that creates the singleton's child actors.</param>
+/// <param name="Path">The actor path of the singleton.</param>
+/// <param name="Region">The shard region that routes messages to node actors.</param>
+internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, IActorRef Region, ClusterLinkEvidence LinkEvidence)
+{
+    public const string SampleReceiverName = "samples";
+
+    /// <summary>Addresses a child of the singleton that may not have started yet.</summary>
+    public ICanTell SelectActor(string name) => ActorFactory.ActorSelection($"{Path}/{name}");
+
+    /// <summary>Asks the seed that leads an agent's cluster to remove the agent.</summary>
+    public void DownAgent(Address agent)
+    {
+        if (LinkEvidence.GetProxyManager(agent) is { } seed)
+        {
+            seed.Tell(new AgentNews { Address = agent.ToString(), Status = (int)MemberStatus.Down }, ActorRefs.NoSender);
+        }
+        else
+        {
+            // The agent's cluster no longer exists because its seed has expired.
+            var membership = SelectActor(SeedPaths.Membership);
+            membership.Tell(new MemberStatusChanged(agent, MemberStatus.Removed, IsSeed: false), ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>Starts the sample receiver.</summary>
+    /// <returns>A factory that creates the props of the proxy for a node ID.</returns>
+    public Func<string, Props> CreateNodeProxyFactory(SampleConsumers consumers)
+    {
+        var region = Region;
+        var pool = new SchemaPool();
+        ActorFactory.ActorOf(Props.Create(() => new SampleReceiver(consumers, pool)), SampleReceiverName);
+        return id => Props.Create(() => new ShardedNodeProxy(id, region, consumers, pool));
+    }
+}

@@ -1,0 +1,17 @@
+namespace ClusterMonitor.Seed.Common;
+
+/// <summary>Immutable information about the seed process that is included in every frame.</summary>
+internal sealed record SeedIdentity(string Name, string Address, string Version, long StartedMs, ulong Incarnation)
+{
+    /// <summary>The URL of the web UI, or empty if the web UI is disabled.</summary>
+    public string WebUrl { get; init; } = "";
+
+    public SeedInfo ToInfo(int dashboardCount) => new()
+    {
+        Name = Name,
+        Address = Address,
+        Version = Version,
+        StartedMs = StartedMs,
+        DashboardsConnected = dashboardCount,
+    };
+}

@@ -1,0 +1,402 @@
+namespace ClusterMonitor.Seed.Membership;
+
+/// <summary>
+/// Routes agent and link events to the state machine of each node and collects the resulting effects. The owning actor provides the clock,
+/// the journal and cluster access.
+/// </summary>
+/// <param name="state">The nodes and their availability history.</param>
+/// <param name="stateMachine">Computes a node's state from its observations.</param>
+internal sealed partial class AvailabilityTracker(MembershipState state, NodeStateMachine stateMachine)
+{
+    /// <summary>A gap between updates longer than this indicates that the seed process stalled.</summary>
+    private const long StallThresholdMs = 1_500;
+
+    /// <summary>A stall longer than this is recorded as a seed outage.</summary>
+    private const long SeedOutageThresholdMs = 10_000;
+
+    /// <summary>The minimum interval between records of the same rejection.</summary>
+    private const long RejectionLogIntervalMs = 600_000;
+
+    /// <summary>
+    /// The maximum gap that is treated as a failover. A longer gap is recorded as a seed outage, because node outages could have gone
+    /// undetected.
+    /// </summary>
+    private const long MaxFailoverMs = 120_000;
+
+    private readonly MemberTable _members = new();
+    private readonly Dictionary<(string Id, string Name, string Reason), long> _lastRejectionMonotonicMs = [];
+    private ClockReading _lastActivity;
+    private long _lastReconnectMonotonicMs = NodeObservations.Never;
+
+    public MembershipState State => state;
+
+    /// <summary>
+    /// Called after recovery. Records the state as unknown for the period since a seed was last active, unless this seed is taking over
+    /// from a peer.
+    /// </summary>
+    /// <param name="activeSinceMs">
+    /// The wall-clock time since which this seed has been active alongside other seeds, or null for a standalone seed.
+    /// </param>
+    public MembershipEffects Start(ClockReading now, long? activeSinceMs = null)
+    {
+        var isTakeover = activeSinceMs <= state.LastObservedMs && now.WallMs - state.LastObservedMs < MaxFailoverMs;
+        NodeInput input = isTakeover
+            ? new NodeInput.OwnershipTransferred()
+            : new NodeInput.SeedOffline(state.LastObservedMs, Math.Max(now.WallMs, state.LastObservedMs));
+        _lastActivity = now;
+        var effects = new MembershipEffects();
+        foreach (var node in state.Nodes.Values)
+        {
+            node.RestoreObservations();
+            if (node.Address is { } address)
+            {
+                _members.Bind(address, node.Hello.NodeId);
+            }
+
+            ApplyInput(node, input, now, effects);
+            effects.MarkIdentityChanged(node.Hello.NodeId);
+        }
+
+        return effects;
+    }
+
+    /// <summary>
+    /// Handles an agent's hello message from <paramref name="address"/>. <paramref name="rejection"/> is null if the agent is admitted.
+    /// </summary>
+    public MembershipEffects HandleHello(NodeHello hello, Address address, ClockReading now, out HelloRefused? rejection)
+    {
+        var effects = BeginUpdate(now);
+        var existing = state.Find(hello.NodeId);
+        rejection = AdmissionPolicy.Evaluate(
+            hello, CreateRegistration(existing, address, now), CreateRegistration(state.FindByName(hello.Name), address, now))
+            ?? (existing is not null && (IsAlive(existing, now) || existing.Observations.ObservingSeed is not null)
+                ? AdmissionPolicy.DetectCopiedKey(hello, existing.Observations.Incarnation, existing.Address, address)
+                : null);
+        if (rejection is not null)
+        {
+            RecordRejection(hello, address, rejection, now, effects);
+            return effects;
+        }
+
+        if (existing is { Observations.IsAwaitingContact: true })
+        {
+            _lastReconnectMonotonicMs = now.MonotonicMs;
+        }
+
+        var previousHello = existing?.Hello;
+        var previousAddress = existing?.Address;
+        var normalized = NormalizeHello(hello, address);
+        if (previousHello is null || !previousHello.Equals(normalized))
+        {
+            RegisterNode(normalized, previousHello, previousAddress, now, effects);
+        }
+
+        var node = state.Find(hello.NodeId)!;
+        _members.Bind(address, hello.NodeId);
+        ApplyInput(node, new NodeInput.Hello(hello.Incarnation), now, effects);
+        return effects;
+    }
+
+    /// <summary>Returns true if the given incarnation is the node's currently registered agent process.</summary>
+    public bool IsRegistered(string nodeId, ulong incarnation) => state.Find(nodeId)?.Observations.Incarnation == incarnation;
+
+    public MembershipEffects HandleSample(NodeSampled sample, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        if (state.Find(sample.NodeId) is { } node)
+        {
+            node.ClockSkewMs = sample.SkewMs;
+            ApplyInput(node, new NodeInput.Sample(sample.Incarnation), now, effects);
+        }
+
+        return effects;
+    }
+
+    /// <summary>Gets the members of all clusters led by this seed.</summary>
+    public MemberTable Members => _members;
+
+    public MembershipEffects HandleLinkOpened(Address address, ClockReading now) =>
+        ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
+
+    public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now) =>
+        ApplyInputByAddress(address, new NodeInput.LinkClosed(detail), now);
+
+    /// <summary>Handles the graceful shutdown of the agent at the given address.</summary>
+    public MembershipEffects HandleGoodbye(Address address, ClockReading now) => ApplyInputByAddress(address, new NodeInput.Goodbye(), now);
+
+    /// <summary>
+    /// True if all nodes were up with a recent sample at the last tick. In that case, no node can become suspect within half of the suspect
+    /// timeout.
+    /// </summary>
+    public bool AreAllNodesHealthy { get; private set; }
+
+    /// <summary>
+    /// Evaluates the timeouts of all nodes. <paramref name="evidence"/> provides the time of the last frame on each link.
+    /// </summary>
+    public MembershipEffects Tick(IPeerEvidence evidence, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        if (evidence.AreAgentsDelayed)
+        {
+            _lastReconnectMonotonicMs = now.MonotonicMs;
+        }
+
+        AreAllNodesHealthy = true;
+        foreach (var node in state.Nodes.Values)
+        {
+            // A recent sample proves liveness, so the link does not need to be checked.
+            var hasRecentSample = now.MonotonicMs - node.Observations.LastSampleMonotonicMs <= stateMachine.Timing.SuspectAfterMs / 2;
+            if (hasRecentSample && node.Observations is { State: AvailabilityState.AvailabilityUp, IsSameProcess: true })
+            {
+                continue;
+            }
+
+            AreAllNodesHealthy = false;
+            if (node.Observations is
+                {
+                    IsAwaitingContact: true, EvaluatedState: AvailabilityState.AvailabilityUp
+                or AvailabilityState.AvailabilityUnknown
+                }
+                && AvailabilityTiming.AreAgentsReconnecting(
+                    now.MonotonicMs - node.Observations.MonitoredSinceMonotonicMs, now.MonotonicMs - _lastReconnectMonotonicMs))
+            {
+                continue;
+            }
+
+            if (!hasRecentSample
+                && node.Address is { } address
+                && evidence.GetIdleMs(address) is { } idleMs)
+            {
+                ApplyInput(node, new NodeInput.FrameReceived(now.MonotonicMs - idleMs), now, effects);
+            }
+            else
+            {
+                ApplyInput(node, NodeInput.Tick.Instance, now, effects);
+            }
+
+            // The address may have been reused by another agent.
+            if (node.Address is { } nodeAddress && _members.GetNodeId(nodeAddress) == node.Hello.NodeId)
+            {
+                RemoveMemberIfDead(nodeAddress, node.Observations, now, effects);
+            }
+        }
+
+        foreach (var unknownMember in _members.GetUnboundUnreachableMembers())
+        {
+            RemoveMemberIfDead(unknownMember, null, now, effects);
+        }
+
+        return effects;
+    }
+
+    /// <summary>Starts maintenance in response to an operator request. A duration of 0 ends the current maintenance.</summary>
+    public MembershipEffects HandleMaintenance(NodeRecord node, SetMaintenance request, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        var maintenance = new MaintenanceSet
+        {
+            NodeId = node.Hello.NodeId,
+            FromMs = now.WallMs,
+            ToMs = request.ForMs == 0 ? 0 : now.WallMs + request.ForMs,
+            Why = request.Why,
+            Who = request.Who,
+        };
+        ApplyMaintenance(node, maintenance, now, effects);
+        return effects;
+    }
+
+    /// <summary>Applies a scheduled maintenance window to the matching nodes.</summary>
+    public MembershipEffects HandleMaintenance(MaintenanceDue due, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        foreach (var node in state.Nodes.Values)
+        {
+            if (due.Matches(node.Hello.Name, node.Hello.Labels.AsReadOnly()) && due.ShouldApply(node.History.Maintenance.LastOrDefault()))
+            {
+                ApplyMaintenance(node, due.CreateEvent(node.Hello.NodeId, now.WallMs), now, effects);
+            }
+        }
+
+        return effects;
+    }
+
+    /// <summary>Removes a node and all of its data in response to an operator request.</summary>
+    public MembershipEffects RemoveNode(NodeRecord node, string user, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        RemoveNode(new NodeForgotten { NodeId = node.Hello.NodeId, TimeMs = now.WallMs, Who = user }, effects);
+        return effects;
+    }
+
+    /// <summary>Returns true if this seed has had recent direct contact with the node's agent.</summary>
+    public bool IsAlive(NodeRecord node, ClockReading now) => node.Observations.IsAlive(now.MonotonicMs, stateMachine.Timing);
+
+    /// <summary>Returns the current liveness evidence for a node, including its cluster member status.</summary>
+    public Evidence GetEvidence(NodeRecord node, ClockReading now)
+    {
+        var evidence = stateMachine.GetEvidence(node.Observations, now.MonotonicMs);
+        evidence.MemberStatus = _members.GetStatus(node.Address);
+        return evidence;
+    }
+
+    /// <summary>
+    /// Normalizes a hello message for comparison by clearing the fields that change with every message. The schema is also removed, because
+    /// the node aggregate stores it.
+    /// </summary>
+    private static NodeHello NormalizeHello(NodeHello hello, Address address)
+    {
+        var normalized = hello.Clone();
+        normalized.Schema = null;
+        normalized.ClockMs = 0;
+        normalized.OldestUnackedSequence = 0;
+        normalized.Address = address.ToString();
+        return normalized;
+    }
+
+    private MembershipEffects BeginUpdate(ClockReading now)
+    {
+        var effects = new MembershipEffects();
+        var elapsedMs = now.MonotonicMs - _lastActivity.MonotonicMs;
+        if (elapsedMs > StallThresholdMs)
+        {
+            NodeInput input = elapsedMs > SeedOutageThresholdMs
+                ? new NodeInput.SeedOffline(_lastActivity.WallMs, Math.Max(_lastActivity.WallMs, now.WallMs))
+                : new NodeInput.MonitoringResumed(elapsedMs);
+            foreach (var node in state.Nodes.Values)
+            {
+                ApplyInput(node, input, now, effects);
+            }
+        }
+
+        _lastActivity = now;
+        return effects;
+    }
+
+    private MembershipEffects ApplyInputByAddress(Address address, NodeInput input, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        if (_members.GetNodeId(address) is { } id && state.Find(id) is { } node)
+        {
+            ApplyInput(node, input, now, effects);
+        }
+
+        return effects;
+    }
+
+    private void ApplyInput(NodeRecord node, NodeInput input, ClockReading now, MembershipEffects effects)
+    {
+        var step = stateMachine.Apply(node.Observations, input, now);
+        node.Observations = step.Observations;
+        if (step.Change is { } change)
+        {
+            change.Evidence.MemberStatus = _members.GetStatus(node.Address);
+            RaiseEvent(change, effects);
+            if (change.To is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft)
+            {
+                effects.AddTerminatedAgent(change.NodeId, node.Observations.Incarnation);
+            }
+            else if (change.To is AvailabilityState.AvailabilitySuspect)
+            {
+                effects.AddDisconnectedAgent(change.NodeId, node.Observations.Incarnation);
+
+                // Evaluate again because the next timeout may already have expired.
+                ApplyInput(node, NodeInput.Tick.Instance, now, effects);
+            }
+        }
+    }
+
+    private void RemoveMemberIfDead(Address address, NodeObservations? node, ClockReading now, MembershipEffects effects)
+    {
+        if (_members.ShouldRequestRemoval(address, node, now.MonotonicMs, stateMachine.Timing))
+        {
+            effects.AddMemberToDown(address);
+        }
+    }
+
+    private void RegisterNode(
+        NodeHello hello, NodeHello? previousHello, Address? previousAddress, ClockReading now, MembershipEffects effects)
+    {
+        var previousNameOwner = state.FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId ? owner : null;
+        RaiseEvent(new NodeRegistered { Hello = hello, TimeMs = now.WallMs }, effects);
+        effects.MarkIdentityChanged(hello.NodeId);
+        if (previousNameOwner is not null)
+        {
+            effects.MarkIdentityChanged(previousNameOwner.Hello.NodeId);
+        }
+
+        if (previousHello is null || previousHello.Incarnation == hello.Incarnation)
+        {
+            return;
+        }
+
+        effects.AddTerminatedAgent(previousHello.NodeId, previousHello.Incarnation);
+        if (previousHello.Address != hello.Address && previousAddress is { } oldAddress && _members.IsAgent(oldAddress)
+            && _members.GetNodeId(oldAddress) == hello.NodeId)
+        {
+            // The old process will not reconnect, and its stale member entry would block the cluster until the entry is removed.
+            effects.AddMemberToDown(oldAddress);
+        }
+    }
+
+    /// <summary>Records that a peer was rejected because its certificate does not permit the operation.</summary>
+    public MembershipEffects HandlePeerRefused(PeerRefused refused, ClockReading now)
+    {
+        var effects = BeginUpdate(now);
+        RecordRejection((refused.Peer, refused.Name, refused.Reason), refused.Peer, now, effects);
+        return effects;
+    }
+
+    private void RecordRejection(NodeHello hello, Address address, HelloRefused rejection, ClockReading now, MembershipEffects effects) =>
+        RecordRejection((hello.NodeId, hello.Name, rejection.Text), $"{hello.NodeId} at {address}", now, effects);
+
+    private void RecordRejection((string Id, string Name, string Text) key, string requester, ClockReading now, MembershipEffects effects)
+    {
+        if (now.MonotonicMs - _lastRejectionMonotonicMs.GetValueOrDefault(key, NodeObservations.Never) < RejectionLogIntervalMs)
+        {
+            return;
+        }
+
+        // Any peer with a certificate can trigger a rejection, so bound the size of this cache.
+        if (_lastRejectionMonotonicMs.Count >= MembershipState.MaxRejections)
+        {
+            _lastRejectionMonotonicMs.Clear();
+        }
+
+        _lastRejectionMonotonicMs[key] = now.MonotonicMs;
+        RaiseEvent(
+            new ClaimRefused { TimeMs = now.WallMs, Name = key.Name, ClaimedBy = requester, Reason = key.Text },
+            effects);
+    }
+
+    /// <param name="node">The node that currently has the ID or name.</param>
+    /// <param name="requestAddress">
+    /// The address of the connecting agent, or null if the request came from another seed. Two processes cannot share a port, so a previous
+    /// agent at the same address is treated as disconnected.
+    /// </param>
+    private NodeRegistration? CreateRegistration(NodeRecord? node, Address? requestAddress, ClockReading now)
+    {
+        if (node is null)
+        {
+            return null;
+        }
+
+        var isConnected = IsAlive(node, now) && (requestAddress?.Host is null || !requestAddress.Equals(node.Address));
+        var holdsName = isConnected || node.Observations.ObservingSeed is not null
+            || (node.Observations.IsAwaitingContact
+                && node.Observations.EvaluatedState is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUp);
+        return new NodeRegistration(
+            node.Hello.NodeId,
+            node.Hello.Address,
+            node.Observations.Incarnation,
+            node.Hello.StartedMs,
+            isConnected,
+            holdsName,
+            node.ReplacedIncarnations);
+    }
+
+    private void RaiseEvent(IMessage e, MembershipEffects effects)
+    {
+        state.Apply(e);
+        effects.AddEvent(e);
+    }
+}

@@ -1,0 +1,55 @@
+namespace ClusterMonitor.Seed.Membership;
+
+internal sealed partial class MembershipActor
+{
+    private bool _hadWriteError;
+
+    private static QueryRefused CreateUnavailableError() =>
+        new() { Text = "the availability journal is unavailable and the seed is retrying; see the seed log for details" };
+
+    private void HandleReadyQuery(ReadyQuery query) => Sender.Tell(new JournalWritable(JournalError is null && HasWriter), Self);
+
+    /// <inheritdoc/>
+    protected override void OnWriterRestarted() => RecordSeedHeartbeat(isStartup: false, onCommitted: null);
+
+    /// <inheritdoc/>
+    protected override void OnJournalStatusChanged(string? error)
+    {
+        if (error is not null)
+        {
+            _log.Error("Failed to persist availability history: {Error}", error);
+        }
+        else if (_hadWriteError)
+        {
+            _log.Info("Resumed persisting availability history");
+        }
+
+        if (error is not null || _hadWriteError)
+        {
+            _dependencies.Nodes.Tell(new JournalWritable(error is null), Self);
+        }
+
+        _hadWriteError = error is not null;
+        _dependencies.Fleet.Tell(
+            new WarningRaised(SeedPaths.Membership, error is null ? "" : "failed to persist availability history: " + error), Self);
+        _onWriteStatusChanged(error);
+    }
+
+    private void RecordSeedHeartbeat(bool isStartup, Action? onCommitted)
+    {
+        var heartbeat = new SeedWatched
+        {
+            TimeMs = Now.WallMs,
+            SeedIncarnation = _settings.SeedIncarnation,
+            Started = isStartup,
+            DepartureCutoffMs = State.GetDepartureCutoffMs(Now.WallMs),
+        };
+        State.Apply(heartbeat);
+
+        // Do not persist the heartbeat while the journal is unavailable. Otherwise, redundant heartbeats would accumulate.
+        if (HasWriter)
+        {
+            Commit([heartbeat], onCommitted);
+        }
+    }
+}

@@ -1,0 +1,223 @@
+using ClusterMonitor.Seed.Storage.Journal;
+
+namespace ClusterMonitor.Seed.Membership;
+
+/// <summary>
+/// The event-sourced membership state: nodes, their availability history, rejected admissions and seed uptime. Replaying the same events
+/// always produces the same state.
+/// </summary>
+internal sealed class MembershipState : IEventSourcedState
+{
+    public const int MaxRejections = 500;
+
+    private const int MaxRemovedNodes = 1000;
+
+    /// <summary>Bounds the snapshot size in environments with high node churn.</summary>
+    private const int MaxRetiredRecords = 2000;
+
+    /// <summary>
+    /// An agent that stopped within this window before an upgrade may have been stopped for the upgrade, and is expected to reconnect.
+    /// </summary>
+    private const long UpgradeWindowMs = 3_600_000;
+
+    private readonly Dictionary<string, NodeRecord> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _nodeIdByName = new(StringComparer.Ordinal);
+    private readonly List<ClaimRefused> _rejections = [];
+    private readonly List<NodeForgotten> _removedNodes = [];
+
+    /// <summary>
+    /// Copies of node records taken before a removal, rename or label change, oldest first. The copies keep those changes from altering the
+    /// historical data on the status page.
+    /// </summary>
+    private readonly List<NodeRecord> _retiredRecords = [];
+
+    private long _departureCutoffMs;
+
+    /// <summary>All nodes, keyed by node ID.</summary>
+    public IReadOnlyDictionary<string, NodeRecord> Nodes => _nodes;
+
+    /// <summary>The most recent rejected admissions, oldest first.</summary>
+    public IReadOnlyList<ClaimRefused> Rejections => _rejections;
+
+    /// <summary>The nodes removed by operators, oldest first. Retained so that seeds that were offline can catch up.</summary>
+    public IReadOnlyList<NodeForgotten> RemovedNodes => _removedNodes;
+
+    /// <summary>The last time at which a seed is known to have been running, or 0 if no seed has run yet.</summary>
+    public long LastObservedMs { get; private set; }
+
+    /// <summary>
+    /// Returns the time before which node departures do not raise alerts. Earlier releases did not alert on departures, so nodes that left
+    /// before the upgrade are assumed to be decommissioned. The cutoff is set on the first start after the upgrade, and is reset if it is
+    /// in the future.
+    /// </summary>
+    public long GetDepartureCutoffMs(long nowMs) =>
+        _departureCutoffMs == 0 || _departureCutoffMs > nowMs ? nowMs - UpgradeWindowMs : _departureCutoffMs;
+
+    public NodeRecord? Find(string nodeId) => _nodes.GetValueOrDefault(nodeId);
+
+    public NodeRecord? FindByName(string name) =>
+        _nodeIdByName.TryGetValue(name, out var id) ? _nodes.GetValueOrDefault(id) : null;
+
+    /// <summary>Returns the state timeline of each node in a time range, including retired records if the query requests them.</summary>
+    public StateTimelines GetTimelines(StateTimelinesQuery query)
+    {
+        // A relabeled node is represented by its retired record before the change and by its current record afterward.
+        var timelineEndByNodeId = new Dictionary<string, long>(StringComparer.Ordinal);
+        var retiredTimelines = (query.UseHistoricalIdentity ? _retiredRecords : []).Select(
+            node => CreateTimeline(node, Math.Min(node.RetiredAtMs, query.ToMs))).ToList();
+        return new StateTimelines([.. retiredTimelines, .. _nodes.Values.Select(node => CreateTimeline(node, query.ToMs))]);
+
+        StateTimeline CreateTimeline(NodeRecord node, long toMs)
+        {
+            var id = node.Hello.NodeId;
+            var fromMs = Math.Max(query.FromMs, timelineEndByNodeId.GetValueOrDefault(node.Hello.NodeId));
+            timelineEndByNodeId[id] = toMs;
+            return new StateTimeline(id, node.Hello.Name, [.. node.History.GetReportIntervals(node.FirstSeenMs, fromMs, toMs)])
+            {
+                Identity = query.UseHistoricalIdentity ? node.ToIdentity() : null,
+            };
+        }
+    }
+
+    void IEventSourcedState.Apply(IMessage e, ClockReading now) => Apply(e);
+
+    void IEventSourcedState.Load(IMessage snapshot, ClockReading now) => Load((MembershipSnapshot)snapshot);
+
+    IMessage IEventSourcedState.ToSnapshot(ClockReading now) => ToSnapshot(now.WallMs);
+
+    /// <summary>Applies a journal event. Throws for unknown event types, which indicate data written by a newer version.</summary>
+    public void Apply(IMessage e)
+    {
+        switch (e)
+        {
+            case NodeRegistered registered:
+                Register(registered);
+                break;
+            case StateChanged change:
+                UpdateLastObserved(change.TimeMs);
+                _nodes.GetValueOrDefault(change.NodeId)?.History.Add(change);
+                break;
+            case ClaimRefused rejection:
+                UpdateLastObserved(rejection.TimeMs);
+                _rejections.Add(rejection);
+                if (_rejections.Count > MaxRejections)
+                {
+                    _rejections.RemoveRange(0, _rejections.Count - MaxRejections);
+                }
+
+                break;
+            case SeedWatched heartbeat:
+                UpdateLastObserved(heartbeat.TimeMs);
+                _departureCutoffMs = heartbeat.DepartureCutoffMs == 0 ? _departureCutoffMs : heartbeat.DepartureCutoffMs;
+                break;
+            case MaintenanceSet maintenance:
+                _nodes.GetValueOrDefault(maintenance.NodeId)?.History.Maintenance.Add(maintenance);
+                break;
+            case NodeForgotten removal:
+                RemoveNode(removal);
+                break;
+            default:
+                throw new InvalidDataException(
+                    $"unknown membership event {e.Descriptor.FullName}; the data directory may have been written by a newer version");
+        }
+    }
+
+    /// <summary>Creates a snapshot of the state, discarding history that is past the retention period.</summary>
+    public MembershipSnapshot ToSnapshot(long nowMs)
+    {
+        var snapshot = new MembershipSnapshot { LastWatchedMs = LastObservedMs, DepartureCutoffMs = _departureCutoffMs };
+        _retiredRecords.RemoveAll(node => node.RetiredAtMs < nowMs - AvailabilityHistory.RetentionMs);
+        snapshot.Nodes.Add(_nodes.Values.Select(Compact));
+        snapshot.Former.Add(_retiredRecords.Select(Compact));
+        snapshot.Refusals.Add(_rejections);
+        snapshot.Forgotten.Add(_removedNodes);
+        return snapshot;
+
+        NodeLedger Compact(NodeRecord node)
+        {
+            node.History.Compact(nowMs);
+            return node.ToSnapshot();
+        }
+    }
+
+    public void Load(MembershipSnapshot snapshot)
+    {
+        LastObservedMs = snapshot.LastWatchedMs;
+        _departureCutoffMs = snapshot.DepartureCutoffMs;
+        foreach (var savedNode in snapshot.Nodes)
+        {
+            _nodes[RequireHello(savedNode.Hello).NodeId] = new NodeRecord(savedNode);
+            _nodeIdByName[savedNode.Hello.Name] = savedNode.Hello.NodeId;
+        }
+
+        _rejections.AddRange(snapshot.Refusals);
+        _removedNodes.AddRange(snapshot.Forgotten);
+        _retiredRecords.AddRange(snapshot.Former.Select(savedNode => new NodeRecord(savedNode)));
+    }
+
+    private void UpdateLastObserved(long timeMs) => LastObservedMs = Math.Max(LastObservedMs, timeMs);
+
+    private static NodeHello RequireHello(NodeHello? hello) =>
+        hello ?? throw new InvalidDataException("corrupt availability record: the node identity is missing");
+
+    private void Register(NodeRegistered registered)
+    {
+        var hello = RequireHello(registered.Hello);
+        UpdateLastObserved(registered.TimeMs);
+        if (FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId)
+        {
+            Retire(owner, registered.TimeMs);
+            owner.ReleaseName();
+            _nodeIdByName[owner.Hello.Name] = owner.Hello.NodeId;
+        }
+
+        if (_nodes.TryGetValue(hello.NodeId, out var node))
+        {
+            if (node.Hello.Name != hello.Name || !node.Hello.Labels.Equals(hello.Labels))
+            {
+                Retire(node, registered.TimeMs);
+            }
+
+            if (node.Hello.Name != hello.Name)
+            {
+                _nodeIdByName.Remove(node.Hello.Name);
+            }
+
+            node.Register(hello);
+        }
+        else
+        {
+            _nodes.Add(hello.NodeId, new NodeRecord(hello, registered.TimeMs));
+        }
+
+        _nodeIdByName[hello.Name] = hello.NodeId;
+    }
+
+    private void RemoveNode(NodeForgotten removal)
+    {
+        if (_nodes.Remove(removal.NodeId, out var node))
+        {
+            Retire(node, removal.TimeMs);
+            if (_nodeIdByName.GetValueOrDefault(node.Hello.Name) == removal.NodeId)
+            {
+                _nodeIdByName.Remove(node.Hello.Name);
+            }
+        }
+
+        _removedNodes.RemoveAll(f => f.NodeId == removal.NodeId);
+        _removedNodes.Add(removal);
+        if (_removedNodes.Count > MaxRemovedNodes)
+        {
+            _removedNodes.RemoveAt(0);
+        }
+    }
+
+    private void Retire(NodeRecord node, long untilMs)
+    {
+        _retiredRecords.Add(new NodeRecord(node.ToSnapshot()) { RetiredAtMs = untilMs });
+        if (_retiredRecords.Count > MaxRetiredRecords)
+        {
+            _retiredRecords.RemoveAt(0);
+        }
+    }
+}

@@ -1,0 +1,122 @@
+namespace ClusterMonitor.Seed.Membership;
+
+/// <summary>The observations from which the availability state of a node is derived.</summary>
+internal sealed record NodeObservations
+{
+    /// <summary>The sentinel monotonic timestamp for an event that has not occurred.</summary>
+    public const long Never = long.MinValue / 4;
+
+    public required string NodeId { get; init; }
+
+    public required string Name { get; init; }
+
+    /// <summary>The ID of the current agent process, or 0 if no agent has connected yet.</summary>
+    public ulong Incarnation { get; init; }
+
+    /// <summary>The displayed state. Unspecified before the first transition.</summary>
+    public AvailabilityState State { get; init; }
+
+    /// <summary>The Unix time in milliseconds at which the node entered the displayed state.</summary>
+    public long SinceMs { get; init; }
+
+    public string Reason { get; init; } = "";
+
+    /// <summary>The state of the node without taking maintenance into account.</summary>
+    public AvailabilityState EvaluatedState { get; init; }
+
+    public string EvaluatedReason { get; init; } = "";
+
+    /// <summary>The monotonic time at which the node entered <see cref="EvaluatedState"/>.</summary>
+    public long EvaluatedSinceMonotonicMs { get; init; } = Never;
+
+    /// <summary>The monotonic time at which the node last became suspect.</summary>
+    public long SuspectSinceMonotonicMs { get; init; } = Never;
+
+    /// <summary>Whether the agent shut down gracefully and has not reconnected since.</summary>
+    public bool HasLeft { get; init; }
+
+    /// <summary>
+    /// Whether the agent left a peer seed while the agent was not connected to this seed. Any direct contact resets the flag, because the
+    /// agent may have left only that peer.
+    /// </summary>
+    public bool HasLeftPeerSeed { get; init; }
+
+    /// <summary>The last known state of the link to the node.</summary>
+    public LinkState Link { get; init; }
+
+    /// <summary>
+    /// The monotonic time at which the link closed or the node timed out. Reset to <see cref="Never"/> when contact is re-established.
+    /// </summary>
+    public long DisconnectedMonotonicMs { get; init; } = Never;
+
+    /// <summary>The reason the link closed.</summary>
+    public string LinkDetail { get; init; } = "";
+
+    /// <summary>The monotonic time of the last contact of any kind.</summary>
+    public long LastContactMonotonicMs { get; init; } = Never;
+
+    /// <summary>
+    /// The Unix time in milliseconds of the last contact, or 0 if there was none. Stored separately because the wall clock and the
+    /// monotonic clock drift apart over time.
+    /// </summary>
+    public long LastContactMs { get; init; }
+
+    /// <summary>The monotonic time of the last live sample.</summary>
+    public long LastSampleMonotonicMs { get; init; } = Never;
+
+    /// <summary>The Unix time in milliseconds of the last live sample, or 0 if there was none.</summary>
+    public long LastSampleMs { get; init; }
+
+    /// <summary>The peer seed that receives the node's live samples, or null if there is none.</summary>
+    public string? ObservingSeed { get; init; }
+
+    /// <summary>Whether a sample has been received since the agent connected. Distinguishes <c>Up</c> from <c>Joining</c>.</summary>
+    public bool IsConfirmed { get; init; }
+
+    /// <summary>Whether the next transition to <c>Up</c> or <c>Joining</c> should report an agent restart as its reason.</summary>
+    public bool HasRestarted { get; init; }
+
+    /// <summary>
+    /// The monotonic time of a handshake that followed a node or seed outage. The previous state is retained until the first sample
+    /// arrives, which resets this value.
+    /// </summary>
+    public long ReconnectedMonotonicMs { get; init; } = Never;
+
+    /// <summary>Whether the node was known before a seed outage or failover and has not made contact since.</summary>
+    public bool IsAwaitingContact { get; init; }
+
+    /// <summary>The monotonic time since which the node has been monitored without interruption.</summary>
+    public long MonitoredSinceMonotonicMs { get; init; } = Never;
+
+    /// <summary>The start of the maintenance window, as Unix time in milliseconds.</summary>
+    public long MaintenanceFromMs { get; init; }
+
+    /// <summary>The end of the maintenance window, as Unix time in milliseconds, or 0 if no maintenance is scheduled.</summary>
+    public long MaintenanceToMs { get; init; }
+
+    public string MaintenanceReason { get; init; } = "";
+
+    public bool IsInMaintenance(long wallMs) => wallMs >= MaintenanceFromMs && wallMs < MaintenanceToMs;
+
+    /// <summary>The monotonic time from which timeouts are measured: the later of the last contact and the start of monitoring.</summary>
+    public long InactiveSinceMonotonicMs => Math.Max(LastContactMonotonicMs, MonitoredSinceMonotonicMs);
+
+    /// <summary>
+    /// Whether traffic from the node's address is known to come from the process that completed the handshake. This holds as long as
+    /// contact is uninterrupted. After a disconnect or a seed outage, only a handshake or a sample identifies the process.
+    /// </summary>
+    public bool IsSameProcess => !IsAwaitingContact && LastContactMonotonicMs != Never && DisconnectedMonotonicMs == Never;
+
+    /// <summary>
+    /// Returns true if the agent has reconnected but has not sent its first sample yet. A known node keeps its previous state during this
+    /// period; only new nodes are shown as joining.
+    /// </summary>
+    public bool IsReconnecting(long monotonicMs, AvailabilityTiming timing) =>
+        ReconnectedMonotonicMs != Never && (EvaluatedState == AvailabilityState.AvailabilityUnknown
+            ? monotonicMs - MonitoredSinceMonotonicMs < timing.ReturnGraceMs
+            : monotonicMs - ReconnectedMonotonicMs <= timing.SuspectAfterMs);
+
+    /// <summary>Returns true if this seed has had recent direct contact with the agent.</summary>
+    public bool IsAlive(long monotonicMs, AvailabilityTiming timing) =>
+        IsSameProcess && monotonicMs - InactiveSinceMonotonicMs <= timing.SuspectAfterMs;
+}

@@ -1,0 +1,97 @@
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Web;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Reports startup progress to the process that runs the seed. Each callback receives the seed's address.</summary>
+/// <param name="OnListening">Invoked when agents and dashboards can connect, before the address is logged.</param>
+/// <param name="OnReady">Invoked when monitoring has started. The web server starts afterward and does not delay readiness.</param>
+internal sealed record SeedHostEvents(Action<HostPort> OnListening, Action<HostPort> OnReady);
+
+/// <summary>The composition root of the seed. Builds the generic host and exposes the running seed.</summary>
+internal sealed class SeedHost : IAsyncDisposable
+{
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly IHost _host;
+    private readonly ActorSystemService _actorSystem;
+
+    private SeedHost(IHost host)
+    {
+        _host = host;
+        _actorSystem = host.Services.GetRequiredService<ActorSystemService>();
+        System = host.Services.GetRequiredService<ActorSystem>();
+        Trust = host.Services.GetRequiredService<SeedTrust>();
+    }
+
+    public ActorSystem System { get; }
+
+    /// <summary>Controls which peers may connect.</summary>
+    public SeedTrust Trust { get; }
+
+    /// <summary>The address the seed is listening on.</summary>
+    public HostPort Address => _actorSystem.Address;
+
+    /// <summary>The actor that routes dashboard requests.</summary>
+    public IActorRef RequestRouter => _actorSystem.RequestRouter;
+
+    /// <summary>Starts the seed. Agents and dashboards can connect when the task completes.</summary>
+    /// <exception cref="UserError">Startup failed, for example because the port is in use or the database is corrupt.</exception>
+    public static async Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log, SeedHostEvents events)
+    {
+        // The empty builder adds no configuration sources or log providers. The caller handles signals, so the console lifetime is
+        // replaced.
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services
+            .AddSingleton<IHostLifetime>(new NoopHostLifetime())
+            .AddSingleton(options)
+            .AddProgramLog(log)
+            .AddStorage()
+            .AddCertificates()
+            .AddConfigCommands()
+            .AddMonitoring()
+            .AddTopology(options);
+
+        // Hosted services start in this order and stop in reverse order.
+        builder.Services
+            .AddActorSystem()
+            .AddStartupCallback(events.OnListening)
+            .AddListeningMessage()
+            .AddEmbeddedAgent(options)
+            .AddStartupCallback(events.OnReady)
+            .AddStatusPage(options)
+            .AddWebServer(options);
+
+        var host = builder.Build();
+        try
+        {
+            await host.StartAsync().ConfigureAwait(false);
+            return new SeedHost(host);
+        }
+        catch
+        {
+            await ((IAsyncDisposable)host).DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Stops monitoring: records the stop time in the availability history, leaves the cluster and closes the links. The web server keeps
+    /// running until the host is disposed, so that a drained seed still responds to health probes.
+    /// </summary>
+    /// <returns>The path of the backup created if the database was deleted while running; otherwise null.</returns>
+    /// <exception cref="UserError">The database was deleted and could not be saved.</exception>
+    public async Task<string?> StopAsync()
+    {
+        await _host.StopAsync().ConfigureAwait(false);
+        return _actorSystem.EmergencyBackupPath;
+    }
+
+    /// <summary>Returns the peers that would be disconnected if the seed stopped.</summary>
+    public Task<ConnectedPeers> GetConnectedPeersAsync() => RequestRouter.Ask<ConnectedPeers>(new GetConnectedPeers(), AskTimeout);
+
+    public ValueTask DisposeAsync() => ((IAsyncDisposable)_host).DisposeAsync();
+}

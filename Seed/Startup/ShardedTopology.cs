@@ -1,0 +1,221 @@
+using System.Data.Common;
+using Akka.Cluster.Sharding;
+using Akka.Cluster.Tools.Singleton;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Checks.Mesh;
+using ClusterMonitor.Seed.Clustering.Replication;
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>
+/// Joins the cluster of seeds that share a database and starts the per-seed actors. Cluster-wide actors are hosted by
+/// <see cref="SeedSingleton"/>.
+/// </summary>
+internal sealed class ShardedTopology(SeedOptions options, IServiceProvider services, ILogger<ShardedTopology> logger) : ISeedTopology
+{
+    /// <summary>The number of node shards, which must be the same on all seeds.</summary>
+    private const int ShardCount = 100;
+
+    /// <summary>
+    /// The load of the singleton, expressed as a number of shards. For each node, the singleton does about one seventh as much work as the
+    /// seed that hosts the node, as measured by bench/seeds-cost.py.
+    /// </summary>
+    private const int SingletonShardWeight = 15;
+
+    private const string SingletonPath = "/user/singleton";
+
+    /// <summary>Completes after shutdown, once the final database outage notification has been sent.</summary>
+    private Task _outageMonitorTask = Task.CompletedTask;
+
+    /// <summary>Gets the name of the <see cref="AgentProxyManager"/>, which represents the singleton's membership actor.</summary>
+    public string MembershipActorName => SeedPaths.Nodes;
+
+    public bool AgentsReportToEverySeed => false;
+
+    /// <summary>Gets the configuration of the clusters that agents join. The primary cluster adds sharding to it.</summary>
+    private Config AgentClusterConfig => field ??= AkkaConfig.ForSeed(options.Settings, options.Folder);
+
+    public Config CreateAkkaConfig() => ShardingConfig.Create(AgentClusterConfig, options.Settings.AkkaOverrides);
+
+    public async Task<IActorRef> StartAsync(ActorSystem system, HostPort address)
+    {
+        AgentClusters.Get(system).ReservePrimaryClusterForSeeds(AgentClusterConfig);
+        var database = services.GetRequiredService<SqlHistory>();
+        var trust = services.GetRequiredService<SeedTrust>();
+        var configHandler = services.GetActor(SeedPaths.Setup);
+        var clock = options.Time;
+        var health = new SeedHealth(clock);
+        var retention = new SharedRetention(database.Database, options.Archive.Retention);
+        var discoveryDependencies = new SeedDiscoveryDependencies(
+            options.Seeds,
+            retention,
+            health,
+            () => trust.GetRevokedSeedCertificates().Select(c => (c.Name, c.Serial)),
+            system.SelectTopLevelActor(SeedPaths.Nodes));
+        var name = await RegisterSeedAsync(system, database.Database, discoveryDependencies).ConfigureAwait(false);
+        SeedFailureDetector.SubscribeToConnectionErrors(system);
+        var memberUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Cluster.Get(system).RegisterOnMemberUp(() => memberUp.TrySetResult());
+        using (ProgramShutdown.Get(system).ShutdownStarted.Register(
+            () => memberUp.TrySetException(
+                new UserError("this seed was removed before it could join the cluster; see the seed log for details"))))
+        {
+            await memberUp.Task.ConfigureAwait(false);
+        }
+
+        // Identifies this seed process to the agents that join its clusters.
+        var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
+        var now = clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var identity = new SeedIdentity(name, address.ToString(), ProgramContext.Version, now, incarnation);
+        var singleton = system.ActorOf(
+            ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
+        var region = await StartNodeShardingAsync(system, database, retention, singleton, incarnation).ConfigureAwait(false);
+
+        system.ActorOf(
+            ClusterSingletonManager.Props(
+                Props.Create(() => new SeedSingleton(services, name, now, address, region)),
+                new SingletonStopping(),
+                ClusterSingletonManagerSettings.Create(system)),
+            SingletonPath[6..]);
+
+        var listenerProps = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole));
+        var localName = options.Name;
+        var files = new SeedConfigHashes(new Dictionary<string, string>
+        {
+            ["rules.conf"] = options.RulesFile,
+            ["checks.conf"] = options.Folder.ChecksFile,
+        });
+        var (links, downAgent) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Get(system).Down));
+        var agents = system.ActorOf(
+            Props.Create(
+                () => new AgentProxyManager(identity, singleton, region, listenerProps, downAgent, links, files, localName, health, clock)),
+            SeedPaths.Nodes);
+        var jobNode = options.IsEmbeddedAgentEnabled ? localName : name;
+        var requestRouter = system.ActorOf(
+            Props.Create(() => new RequestRouterProxy(singleton, agents, configHandler, jobNode)), SeedPaths.Dashboards);
+
+        // Certificates, rules and receivers are stored in per-seed files, so peers need the seed's own name.
+        var localIdentity = identity with { Name = localName };
+        var peers = new PeersDependencies(trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey);
+        system.ActorOf(Props.Create(() => new SeedPeers(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
+        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, health, database.Database, logger));
+        return requestRouter;
+    }
+
+    public Task OnStartupFailedAsync(UserError error) => OutageMonitor.OnStartupFailedAsync(options, error, logger);
+
+    public async Task<string?> StopAsync(ActorSystem system)
+    {
+        // Make agents and dashboards fail over to another seed immediately.
+        await PeerLinks.Get(system).DisconnectNonSeedPeersAsync().ConfigureAwait(false);
+        await ProgramShutdown.Get(system).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
+        await _outageMonitorTask.ConfigureAwait(false);
+        return null;
+    }
+
+    /// <summary>Registers this seed in the seed table and starts cluster discovery.</summary>
+    /// <returns>The name that identifies the group of seeds to agents.</returns>
+    private async Task<string> RegisterSeedAsync(ActorSystem system, HistoryDatabase database, SeedDiscoveryDependencies dependencies)
+    {
+        var table = new SeedTable(database);
+        var folder = options.Folder;
+        var clock = options.Time;
+        var self = StoredSeed.FromMember(options.Name, Cluster.Get(system).SelfUniqueAddress);
+        var file = folder.SeedDatabaseFile;
+        try
+        {
+            database.ValidateAndInitialize(text => logger.LogInformation("{Text}", text));
+            await JournalTables.EnsureCreatedAsync(system, database, clock).ConfigureAwait(false);
+            if (File.Exists(file) && database.IsEmpty())
+            {
+                throw new UserError(
+                    $"history is stored in {file}, but the PostgreSQL database in monitor.seed.store is empty; migrate the history "
+                        + "with `Seed move`, or rename the file to start without history");
+            }
+
+            new StoreGuard(options.Settings, folder, clock).Register(database, text => logger.LogWarning("{Text}", text));
+            var metadata = new StoreMetadata(database);
+            var name = metadata.GetOrAdd(StoreMetadata.SharedSeedNameKey, self.Name);
+            if (File.Exists(file))
+            {
+                logger.LogWarning("Ignoring the history in {File} because this seed uses the shared database", file);
+            }
+
+            using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
+            table.Register(self, certificate.SerialNumber);
+            dependencies.Retention.Publish(self.Name, options.Retention);
+            if (folder.HasCaKey)
+            {
+                // Store the retention settings before the issuer. Once the issuer is recorded, other seeds use the defaults for any unset
+                // values.
+                metadata.Set(StoreMetadata.IssuerKey, self.Name);
+            }
+
+            _ = new SeedDiscovery(system, table, self, dependencies, clock).RunAsync();
+            CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "leave-table", () => Task.Run(() =>
+            {
+                try
+                {
+                    table.Unregister(self);
+                }
+                catch (DbException e)
+                {
+                    logger.LogDebug("Failed to deregister this seed; peers will wait for a timeout: {Reason}", e.Message);
+                }
+
+                return Done.Instance;
+            }));
+            return name;
+        }
+        catch (Exception e) when (e is DbException or InvalidDataException)
+        {
+            throw StoreGuard.CreateDatabaseError(options.Settings, e);
+        }
+    }
+
+    private async Task<IActorRef> StartNodeShardingAsync(
+        ActorSystem system, SqlHistory database, SharedRetention retention, IActorRef singleton, ulong incarnation)
+    {
+        var clock = options.Time;
+        var archiveSettings = options.Archive with { SharedRetention = () => retention.Current };
+        var nodeHistory = new NodeHistory(
+            system.ActorSelection(LocalNodeRegistry.Path), database, text => logger.LogWarning("{Text}", text));
+        var archiveActor = system.SelectTopLevelActor(SeedPaths.Archive);
+        var statusTarget = system.SelectTopLevelActor(SeedPaths.Nodes);
+        var localRegistry = system.ActorOf(Props.Create(() => new LocalNodeRegistry(archiveActor, nodeHistory)), LocalNodeRegistry.Name);
+        var maxBytes = FleetParts.GetMaxPageBytes(system.Settings.Config);
+        var random = options.Random;
+        var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random)), "samples");
+        system.ActorOf(Props.Create(() => new Compactor(archiveSettings, localRegistry, statusTarget, database, clock)), SeedPaths.Archive);
+        var settings = new NodesSettings(options.Name, incarnation)
+        {
+            SharedRawRetention = () => retention.Current.Raw,
+            MaxArchiveLag = TimeSpan.FromHours(6),
+        };
+        var nodeDependencies = new ShardedNodeDependencies(settings, localRegistry, samples, clock)
+        {
+            IsPing = r => Ping.GetPeerId(r) is not null,
+        };
+        var history = new HistoryReader(database, text => logger.LogWarning("{Text}", text));
+        var sharding = ClusterSharding.Get(system);
+        var shardingSettings = ClusterShardingSettings.Create(system);
+        return await sharding.StartAsync(
+            "nodes",
+            id => Props.Create(() => new ShardedNode(id, nodeDependencies, history)),
+            shardingSettings,
+            // The extractor only needs to unwrap ShardingEnvelope messages.
+            HashCodeMessageExtractor.Create(ShardCount, _ => null, message => message),
+            new SingletonAwareAllocationStrategy(sharding.DefaultShardAllocationStrategy(shardingSettings), SingletonShardWeight),
+            PoisonPill.Instance).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,58 @@
+using System.Data.Common;
+using System.Security.Authentication;
+using Microsoft.Data.Sqlite;
+using static SQLitePCL.raw;
+
+namespace ClusterMonitor.Seed.Storage;
+
+/// <summary>Converts database driver errors into actionable messages.</summary>
+internal static class DatabaseErrors
+{
+    public const string DiskFull = "the database disk is full; writes will resume automatically when space is available";
+    public const string ConcurrentWriter = "another seed is writing to the same database";
+
+    public static string Describe(Exception e) => FindDbException(e) switch
+    {
+        SqliteException sqlite => Describe(sqlite),
+        DbException when IsConcurrentWriter(e) => ConcurrentWriter,
+        { InnerException: AuthenticationException tls } =>
+            $"TLS handshake failed; verify that the server certificate matches the host and is signed by sslrootcert: "
+                + $"{tls.GetBaseException().Message}",
+        var cause => cause.Message,
+    };
+
+    /// <summary>
+    /// Returns true for a PostgreSQL unique violation, which indicates that another process is writing to the same journal.
+    /// </summary>
+    public static bool IsConcurrentWriter(Exception e) => FindDbException(e) is DbException { SqlState: "23505" };
+
+    // The persistence plugin wraps driver exceptions.
+    private static Exception FindDbException(Exception e)
+    {
+        for (var inner = e; inner is not null; inner = inner.InnerException)
+        {
+            if (inner is DbException)
+            {
+                return inner;
+            }
+        }
+
+        return e;
+    }
+
+    // For the result codes, see https://www.sqlite.org/rescode.html.
+    private static string Describe(SqliteException e) => e.SqliteErrorCode switch
+    {
+        SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another process; stop that process",
+        SQLITE_FULL => DiskFull,
+        SQLITE_IOERR when e.SqliteExtendedErrorCode == SQLITE_IOERR_SHMSIZE => DiskFull,
+        SQLITE_READONLY or SQLITE_PERM =>
+            "the database is read-only; grant the current user write permission to the file and its directory",
+        SQLITE_CANTOPEN => "cannot open the database; verify that its directory exists and is writable by the current user",
+        SQLITE_IOERR => $"database I/O error ({e.Message}); check the system log",
+        SQLITE_CORRUPT => $"the database is corrupt ({e.Message}); if it was copied without its -wal file, copy both files again; "
+            + "otherwise restore a backup, or move the file to start with an empty database",
+        SQLITE_NOTADB => "the file is not an SQLite database and was not modified; move it or specify a different directory with --data",
+        _ => e.Message,
+    };
+}

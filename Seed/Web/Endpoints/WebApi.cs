@@ -1,0 +1,149 @@
+using ClusterMonitor.Seed.Web.StatusPage;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps the JSON API and the Prometheus <c>/metrics</c> endpoint.</summary>
+/// <param name="statusPage">The status page, or null if it is disabled.</param>
+internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageService? statusPage)
+{
+    /// <param name="basePath">The path prefix under which a reverse proxy serves the API, or an empty string if there is none.</param>
+    public void Map(WebApplication app, string basePath)
+    {
+        var routes = new ApiRoutes(app, router, time);
+        var at = ("at", "Point in time to query, as an absolute time or a duration before now. Defaults to now");
+        var since = ("since", "Start of the time range, as an absolute time or a duration before now");
+        var until = ("until", "End of the time range");
+        var metric = ("metric", "Metric name with optional attributes, for example system.network.io{direction=receive}");
+        var history = new HistoryEndpoints();
+        routes.Get("/nodes", "List nodes", history.GetFleetAsync, at);
+        routes.Get(
+            "/nodes/{name}", "Get the state, outages, top processes and latest metric values of a node", history.GetNodeAsync, at);
+        routes.Get(
+            "/nodes/{name}/history",
+            "Get a time series with min, mean and max values for each metric",
+            history.GetHistoryAsync,
+            metric,
+            since,
+            until,
+            ("step", "Interval between points, for example 10s or 1m"));
+        routes.Get(
+            "/top",
+            "List the top nodes by a metric",
+            history.GetTopNodesAsync,
+            metric,
+            since,
+            until,
+            ("by", "Aggregation: mean, max, min or last"),
+            ("lowest", "Set to true to return the nodes with the lowest values"),
+            ("count", "Number of nodes to return, from 1 to 1000"));
+        routes.Get(
+            "/events",
+            "List state changes in chronological order. Returns the latest 1,000 node events and 1,000 check events; the Link header "
+                + "points to older events",
+            history.GetEventsAsync,
+            since,
+            until,
+            ("node", "Filter by node or check"));
+        routes.Get(
+            "/audit",
+            "List audit log entries for operator and rule actions in chronological order",
+            history.GetAuditLogAsync,
+            since,
+            until,
+            ("node", "Filter by node"));
+        routes.Get("/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
+            new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
+        routes.Get("/checks", "List checks with their state, reason and results per location", async request =>
+            new ChecksDto(await request.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false)));
+        MapWorkloads("/containers", "List the current containers on all nodes, busiest first", WorkloadKind.WorkloadContainers);
+        MapWorkloads("/units", "List the current systemd units on all nodes, busiest first", WorkloadKind.WorkloadUnits);
+        MapWorkloads("/jobs", "List the last run of each job, failing jobs first", WorkloadKind.WorkloadJobs);
+        MapCommand<JobRequest>(
+            "/jobs/{name}",
+            "Report the start of a job run, or its completion with exit_code and duration",
+            (name, body, _) => new ReportJob
+            {
+                Node = body.Node ?? "",
+                Job = name,
+                Started = body.Started ?? false,
+                ExitCode = body.ExitCode
+                    ?? (body.Started is true ? 0 : throw new UserError("either \"exit_code\" or \"started\": true is required")),
+                DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs(body.Duration),
+                Output = body.Output ?? "",
+            });
+        routes.Get("/me", "Get the name, role and expiration time of the current token or session", request => Task.FromResult(
+            new CurrentUserDto(request.User.Name, request.User.Role, request.User.Until, PublicPage: statusPage is not null)));
+        MapCommand<DurationRequest>(
+            "/nodes/{name}/maintenance",
+            "Start maintenance on a node. A duration of 0s ends maintenance",
+            (name, body, userName) =>
+                new SetMaintenance { Node = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
+        routes.Get("/maintenance", "List recurring maintenance schedules and their next windows", async request =>
+            (await request.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false)).Plans
+                .Select(p => new MaintenanceDto(p)));
+        MapCommand<MaintenanceRequest>("/maintenance", "Add a recurring maintenance schedule", (_, body, userName) =>
+        {
+            var draft = new MaintenanceDraft(
+                body.Nodes ?? "*", body.Every ?? "day", body.At ?? "", body.For ?? "", body.Zone ?? time.LocalTimeZone.Id, body.Why ?? "")
+            {
+                Announcement = body.Public ?? "",
+            };
+            return draft.ToCommand(body.Name ?? "", userName, out var error) ?? throw new UserError(error!);
+        });
+        MapCommand<EmptyRequest>(
+            "/maintenance/{name}/end",
+            "Remove a recurring maintenance schedule",
+            (name, _, userName) => new KeepMaintenance { Name = name, Who = userName });
+        MapCommand<ReasonRequest>(
+            "/alerts/{name}/acknowledge",
+            "Acknowledge an alert",
+            (name, body, userName) => new AckAlert { Id = name, Why = body.Why ?? "", Who = userName });
+        MapCommand<ReasonRequest>(
+            "/alerts/{name}/unacknowledge",
+            "Unacknowledge an alert",
+            (name, body, userName) => new AckAlert { Id = name, Undo = true, Why = body.Why ?? "", Who = userName });
+        MapCommand<DurationRequest>(
+            "/alerts/{name}/silence",
+            "Silence an alert for a duration",
+            (name, body, userName) =>
+                new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
+        MapCommand<EmptyRequest>(
+            "/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
+        ApiActions.Map(routes);
+        var incidents = new ApiIncidents(statusPage, time);
+        routes.Get("/incidents", "List status page incidents, newest first", incidents.ListAsync);
+        routes.Post<IncidentRequest, IncidentDto>(
+            "/incidents", "Create an incident. Set \"from\" and \"for\" to schedule maintenance", incidents.CreateAsync);
+        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/update", "Add an update to an incident", incidents.UpdateAsync);
+        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/end", "Resolve an incident", incidents.ResolveAsync);
+        routes.MapOpenApi(basePath);
+        app.MapGet("/metrics", HandleMetricsAsync);
+
+        void MapWorkloads(string path, string summary, WorkloadKind kind) => routes.Get(
+            path,
+            summary,
+            async request => new WorkloadsDto(await request.AskAsync<WorkloadList>(
+                new WorkloadsQuery { Node = request.GetQueryValue("node"), Kind = kind }).ConfigureAwait(false)),
+            ("node", "Filter by node"));
+
+        // The router trusts the user name, as it does for the embedded dashboard. The middleware has already checked the role.
+        void MapCommand<TBody>(string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>
+            routes.Post<TBody, CommandResultDto>(path, summary, async (request, body) => new CommandResultDto(
+                (await request.AskAsync<OperatorDone>(createCommand(request.Name, body, request.User.Name)).ConfigureAwait(false)).Text));
+    }
+
+    private async Task HandleMetricsAsync(HttpContext context)
+    {
+        var request = new ApiRequest(context, router, time);
+        var nodes = await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false);
+        var checks = await request.AskAsync<object>(new ChecksPull()).ConfigureAwait(false) as ChecksFrame;
+        var contentType = context.Request.Headers.Accept.ToString().Contains("openmetrics", StringComparison.Ordinal)
+            ? "application/openmetrics-text; version=1.0.0"
+            : "text/plain; version=0.0.4";
+        var text = PrometheusMetricsWriter.Write(FleetState.From(nodes), checks?.Services ?? [], request.User);
+        await new CompressedResponse($"{contentType}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(context)
+            .ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,50 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Web;
+
+/// <summary>Converts failed requests to JSON error responses and logs internal server errors.</summary>
+internal sealed class ErrorMiddleware(ILogger logger)
+{
+    public static Task WriteErrorAsync(HttpContext context, int statusCode, string message)
+    {
+        context.Response.StatusCode = statusCode;
+        return CompressedResponse.FromJson(new ErrorDto(message)).SendAsync(context);
+    }
+
+    public async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            await next(context).ConfigureAwait(false);
+            if (context.Response is { HasStarted: false, StatusCode: >= 400 and var statusCode, ContentLength: null })
+            {
+                // Routing rejects unknown paths and methods with an empty body.
+                var reason = $"{ReasonPhrases.GetReasonPhrase(statusCode)}: {context.Request.Method} {context.Request.Path}";
+                await WriteErrorAsync(context, statusCode, reason).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            // The client closed the connection.
+        }
+        catch (Exception e) when (!context.Response.HasStarted)
+        {
+            var (statusCode, message) = e switch
+            {
+                BadHttpRequestException badRequest => (badRequest.StatusCode, badRequest.Message),
+                AskTimeoutException => (StatusCodes.Status503ServiceUnavailable, "the seed is busy; try again later"),
+                _ => (StatusCodes.Status500InternalServerError, "internal server error; see the seed log"),
+            };
+            if (statusCode == StatusCodes.Status500InternalServerError)
+            {
+                logger.LogWarning(e, "{Method} {Path} failed", context.Request.Method, context.Request.Path);
+            }
+
+            context.Response.Headers.ETag = default;
+            context.Response.Headers.CacheControl = default;
+            await WriteErrorAsync(context, statusCode, message).ConfigureAwait(false);
+        }
+    }
+}

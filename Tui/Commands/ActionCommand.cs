@@ -1,0 +1,159 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Tui.Commands;
+
+/// <summary>Implements <c>Tui action NODE ACTION TARGET</c>, which runs an action that is allowed on a node.</summary>
+internal static class ActionCommand
+{
+    public static void Register(ProgramRunner runner)
+    {
+        var command = runner.Root.AddCommand("action", "Run an allowed action on a node, or list the allowed actions");
+        var node = new Argument<string>("NODE") { Description = "Node name" };
+        var action = new Argument<string?>("ACTION")
+        {
+            Description = "restart, start, stop or log (unit or container), run (predefined command), or kill (process)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var target = new Argument<string?>("TARGET")
+        {
+            Description = "Unit (nginx.service), container (container:web), command name or process ID",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var skipConfirmation = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt" };
+        var reason = new Option<string>("--reason") { HelpName = "TEXT", Description = "Reason to record in the audit log" };
+        var alert = new Option<string>("--alert") { HelpName = "ID", Description = "ID of the related alert, such as a17" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Follow the log output (log only)" };
+        var lines = new Option<int>(
+            "--lines", "-n")
+        { HelpName = "COUNT", Description = "Number of previous lines to show (log only) [default: 200]" };
+        var grep = new Option<string>("--grep") { HelpName = "TEXT", Description = "Show only lines that contain TEXT (log only)" };
+        command.Add(node, action, target, skipConfirmation, reason, alert, follow, lines, grep);
+        command.SetHandler(async run =>
+        {
+            var actionRequest = new DoAction
+            {
+                Node = run.Arguments.GetValue(node) ?? "",
+                Verb = ActionVerbs.FromName(run.Arguments.GetValue(action) ?? ""),
+                Target = run.Arguments.GetValue(target) ?? "",
+                Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
+                Why = run.Arguments.GetValue(reason) ?? "",
+                Alert = run.Arguments.GetValue(alert) ?? "",
+                Follow = run.Arguments.GetValue(follow),
+                Lines = run.Arguments.GetValue(lines),
+                Filter = run.Arguments.GetValue(grep) ?? "",
+            };
+            await using var link = SeedLink.OpenWithFailover(
+                run, JoinedSeed.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
+            if (actionRequest.Verb.Length == 0)
+            {
+                await ListAllowedActionsAsync(run, link, actionRequest).ConfigureAwait(false);
+                return ExitCodes.Success;
+            }
+
+            if (actionRequest.Target.Length == 0)
+            {
+                throw new UsageError(
+                    $"{ActionVerbs.ToName(actionRequest.Verb)} requires a target; "
+                        + $"run `Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
+            }
+
+            if (actionRequest.Verb == ActionVerbs.Kill)
+            {
+                actionRequest.StartedMs = (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).StartedMs;
+            }
+
+            return actionRequest.Verb == "log" || run.Arguments.GetValue(skipConfirmation)
+                || await ConfirmAsync(run, link, actionRequest).ConfigureAwait(false)
+                ? await RunSessionAsync(run, link, new ActionSession(actionRequest, run.Context.Time)).ConfigureAwait(false)
+                : ExitCodes.Failure;
+        });
+    }
+
+    private static async Task ListAllowedActionsAsync(ProgramRun run, SeedLink link, DoAction actionRequest)
+    {
+        var allowed = await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false);
+        if (allowed.Actions.Count == 0)
+        {
+            throw new UserError(allowed.Problem);
+        }
+
+        if (allowed.Problem.Length > 0)
+        {
+            run.Context.WriteError(allowed.Problem);
+        }
+
+        ReportTables.Write(
+            run.Context,
+            ["ACTION", "TARGET", "STATE"],
+            [.. allowed.Actions.Select(a => new[] { ActionVerbs.ToName(a.Verb), a.Target, a.State })]);
+    }
+
+    private static Task<ActionsAllowed> GetAllowedActionsAsync(SeedLink link, DoAction actionRequest) =>
+        link.AskAsync<ActionsAllowed>(new ActionsQuery { Node = actionRequest.Node }, ActionSession.RequestTimeout);
+
+    private static async Task<ProcessLine> FindProcessAsync(SeedLink link, DoAction actionRequest)
+    {
+        var processes = await link.AskAsync<ProcessList>(new ProcessesQuery { Node = actionRequest.Node }).ConfigureAwait(false);
+        return processes.Processes.FirstOrDefault(p => p.Pid.ToString(CultureInfo.InvariantCulture) == actionRequest.Target)
+            ?? throw new UserError($"process {actionRequest.Target} not found on {actionRequest.Node}");
+    }
+
+    private static async Task<bool> ConfirmAsync(ProgramRun run, SeedLink link, DoAction actionRequest)
+    {
+        if (!run.Context.Terminals.Input)
+        {
+            throw new UsageError("cannot prompt for confirmation because standard input is not a terminal; use --yes");
+        }
+
+        var state = actionRequest.Verb == ActionVerbs.Kill
+            ? (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).Name
+            : (await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false))
+                .Actions.FirstOrDefault(a => ActionSession.Matches(actionRequest, a))?.State ?? "not allowed";
+        var name = ActionVerbs.ToName(actionRequest.Verb);
+        run.Context.Error.Write(ControlCharEscaper.Escape($"{name} {actionRequest.Target} ({state}) on {actionRequest.Node}? [y/N] "));
+        return run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
+    }
+
+    private static async Task<int> RunSessionAsync(ProgramRun run, SeedLink link, ActionSession session)
+    {
+        var printedCount = 0L;
+        while (session.NextMessage is { } request)
+        {
+            session.HandleResponse(await SendAsync(link, request).ConfigureAwait(false));
+            foreach (var line in session.Lines.TakeLast((int)(session.TotalLineCount - printedCount)))
+            {
+                await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
+            }
+
+            printedCount = session.TotalLineCount;
+            if (PipedOutput.IsStandardOutputClosed())
+            {
+                session.Stop();
+            }
+        }
+
+        if (session.Result is not { } result)
+        {
+            throw new UserError(session.Error);
+        }
+
+        if (session.Command.Verb != "log" || result.ExitCode != 0)
+        {
+            run.Context.WriteError($"{session.Command.Target} on {session.Command.Node}: {result.Text}");
+        }
+
+        return result.ExitCode;
+    }
+
+    private static async Task<object> SendAsync(SeedLink link, object request)
+    {
+        try
+        {
+            return await link.AskAsync<object>(request, ActionSession.RequestTimeout).ConfigureAwait(false);
+        }
+        catch (UserError e) when (!link.IsRejected)
+        {
+            return new RequestFailed(e.Message);
+        }
+    }
+}

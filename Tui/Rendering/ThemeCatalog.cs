@@ -1,0 +1,124 @@
+using System.Collections.Immutable;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Rendering;
+
+internal sealed class ThemeCatalog
+{
+    /// <summary>The theme name that selects light or dark based on the terminal background.</summary>
+    public const string Auto = "auto";
+
+    private const string ConfigKey = "monitor.dashboard.themes";
+    private const string ThemeKey = "monitor.dashboard.theme";
+    private const string ColorBlind = "color-blind";
+    private const string LegacyColorBlind = "colour-blind";
+
+    private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes =
+        ImmutableSortedDictionary<string, ThemeColors>.Empty
+            .Add("dark", ThemeColors.Dark)
+            .Add("light", ThemeColors.Light)
+            .Add("contrast", ThemeColors.HighContrast)
+            .Add(ColorBlind, ThemeColors.ColorBlind);
+
+    private static readonly (string Name, Func<ThemeColors, uint, ThemeColors> Set)[] Roles =
+    [
+        ("text", (c, v) => c with { Text = v }), ("muted", (c, v) => c with { Muted = v }), ("faint", (c, v) => c with { Faint = v }),
+        ("accent", (c, v) => c with { Accent = v }), ("selection", (c, v) => c with { Selection = v }),
+        ("panel", (c, v) => c with { Panel = v }),
+        ("good", (c, v) => c with { Good = v }), ("warn", (c, v) => c with { Warn = v }), ("serious", (c, v) => c with { Serious = v }),
+        ("bad", (c, v) => c with { Bad = v }), ("mauve", (c, v) => c with { Mauve = v }), ("cyan", (c, v) => c with { Cyan = v }),
+        ("base", (c, v) => c with { Base = v }),
+    ];
+
+    private readonly ImmutableSortedDictionary<string, ThemeColors> _themes;
+    private readonly bool _isLightTerminal;
+
+    private ThemeCatalog(ImmutableSortedDictionary<string, ThemeColors> themes, bool isLightTerminal)
+    {
+        _themes = themes;
+        _isLightTerminal = isLightTerminal;
+    }
+
+    public static ThemeCatalog Default { get; } = new(BuiltInThemes, isLightTerminal: false);
+
+    public IEnumerable<string> Names => _themes.Keys.Prepend(Auto);
+
+    /// <exception cref="UserError">A theme definition is invalid.</exception>
+    public static ThemeCatalog Read(MonitorSettings settings, Func<string, string?> getEnvironmentVariable)
+    {
+        var themes = BuiltInThemes;
+        foreach (var (name, value) in settings.GetObject(ConfigKey).Fields)
+        {
+            themes = value is HoconObject config
+                ? themes.SetItem(name, ParseTheme(name, config, themes))
+                : throw CreateInvalidValueError(value, name, "an object such as { good = \"#73daca\" }");
+        }
+
+        return new ThemeCatalog(themes, IsLightBackground(getEnvironmentVariable("COLORFGBG")));
+    }
+
+    public ThemeColors? Find(string name) =>
+        name == Auto ? _isLightTerminal ? ThemeColors.Light : ThemeColors.Dark : _themes.GetValueOrDefault(ResolveName(name));
+
+    /// <exception cref="UserError">The configured theme does not exist.</exception>
+    public string GetConfiguredName(MonitorSettings settings) =>
+        ResolveName(settings.GetString(ThemeKey)) is var name && Names.Contains(name) ? name : settings.GetChoice(ThemeKey, [.. Names]);
+
+    /// <summary>Translates a legacy theme name, unless a custom theme has that name.</summary>
+    public string ResolveName(string name) => ResolveName(name, _themes);
+
+    private static string ResolveName(string name, ImmutableSortedDictionary<string, ThemeColors> themes) =>
+        name == LegacyColorBlind && !themes.ContainsKey(name) ? ColorBlind : name;
+
+    /// <summary>
+    /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c>. The last field is the background color. Colors 7 and 15
+    /// are white.
+    /// </summary>
+    private static bool IsLightBackground(string? colors) => colors?.Split(';')[^1] is "7" or "15";
+
+    private static ThemeColors ParseTheme(string name, HoconObject config, ImmutableSortedDictionary<string, ThemeColors> themes)
+    {
+        var colors = ThemeColors.Dark;
+        if (config.TryGet("extends", out var baseTheme))
+        {
+            colors = baseTheme is HoconScalar { Text: var baseName } && themes.TryGetValue(ResolveName(baseName, themes), out var found)
+                ? found
+                : throw CreateInvalidValueError(baseTheme, $"{name}.extends", $"one of {string.Join(", ", themes.Keys)}");
+        }
+
+        foreach (var (role, value) in config.Fields.Where(f => f.Key != "extends"))
+        {
+            colors = role switch
+            {
+                "heat" => colors with { HeatSteps = ParseColorList(value, $"{name}.heat") },
+                "tiles" => colors with { TileColors = ParseColorList(value, $"{name}.tiles") },
+                _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colors, ParseColor(value, $"{name}.{role}")),
+                _ => throw new UserError(
+                    $"{value.Origin}: unknown theme key "
+                        + $"\"{role}\"{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "extends"])}")
+                {
+                    ExitCode = ExitCodes.Usage,
+                },
+            };
+        }
+
+        return colors;
+    }
+
+    private static uint[] ParseColorList(HoconValue value, string key) => value is HoconArray { Items.Count: >= 2 and <= 32 } list
+        ? [.. list.Items.Select(i => ParseColor(i, key))]
+        : throw CreateInvalidValueError(value, key, "a list of 2 to 32 colors, ordered from low to high load");
+
+    private static uint ParseColor(HoconValue value, string key) =>
+        value is HoconScalar { Text: ['#', _, _, _, _, _, _] text }
+            && uint.TryParse(text.AsSpan(1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var rgb)
+            ? Rgb.FromHex(rgb)
+            : throw CreateInvalidValueError(value, key, "a quoted color such as \"#73daca\"");
+
+    private static UserError CreateInvalidValueError(HoconValue value, string key, string expected) =>
+        new($"{value.Origin}: invalid value {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)} for {ConfigKey}.{key}; "
+            + $"expected {expected}")
+        {
+            ExitCode = ExitCodes.Usage,
+        };
+}

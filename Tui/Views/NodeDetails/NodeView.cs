@@ -1,0 +1,111 @@
+using ClusterMonitor.Tui.Views.CommandPalette;
+using ClusterMonitor.Tui.Views.Nodes;
+
+namespace ClusterMonitor.Tui.Views.NodeDetails;
+
+internal sealed class NodeView : IView
+{
+    private const int PanesPerPage = 3;
+
+    public static readonly ViewKey AdjacentNodeKeys =
+        new(", .", "prev/next", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
+
+    private readonly NodeBody _body = new();
+    private bool _showEvidence;
+
+    public NodeView() => Keys = new KeyMap
+    {
+        { "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
+        { "previous or next node", AdjacentNodeKeys.WithPosition(9) },
+        { "scroll the tables", ViewKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
+        { "show state details and recent state changes", new ViewKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
+        { "back to the node list", new ViewKey(Key.Esc, "back", 4, GoBack) },
+        {
+            "",
+            CommonKeys.Processes.WithPosition(2),
+            CommonKeys.NewAlert.WithPosition(3),
+            CommonKeys.Help.WithPosition(5),
+            CommonKeys.Quit.WithPosition(6),
+            CommonKeys.Time.WithPosition(8)
+        },
+        { "show containers", CommonKeys.Containers },
+        { "", new(Key.Backspace, "", 0, GoBack), CommonKeys.Compare },
+    };
+
+    public string Name => "node";
+
+    public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Node.GetRequests();
+
+    public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
+
+    public KeyMap Keys { get; }
+
+    public string ArgumentName => "NODE";
+
+    public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
+        completedArgs.Length == 0 ? PaletteCommands.GetNodeNames(state) : [];
+
+    public string? ApplyArgument(AppState state, string argument) => OpenByName(state, argument);
+
+    public static string? OpenByName(AppState state, string name)
+    {
+        if (state.Fleet.FindByName(name) is not { } node)
+        {
+            return $"unknown node \"{name}\"{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
+        }
+
+        state.Nodes.Select(node.Id);
+        state.Node.Open(node.Id);
+        return null;
+    }
+
+    public bool IsReady(AppState state) => NodeBody.IsReady(state);
+
+    public void OnMouse(AppState state, Mouse mouse) => _body.Scroll(Math.Sign(mouse.WheelDelta));
+
+    public void Draw(Screen screen, Rect area, AppState state, Theme theme)
+    {
+        var row = state.Fleet.Find(state.Node.Id);
+        if (row is null)
+        {
+            var inner = Panel.Draw(screen, area, theme, "node");
+            var text = state.Node.Id is null ? "no node selected; select one in the nodes view (1)"
+                : state.History.Fleet is not null ? "the node did not exist at this time; press n to return to live data"
+                : "the node no longer exists";
+            Panel.DrawMessage(screen, inner, text, theme);
+            return;
+        }
+
+        _body.Draw(screen, area, row, state, theme);
+        if (_showEvidence)
+        {
+            EvidencePanel.Draw(screen, area, row, state, theme);
+        }
+    }
+
+    private void GoBack(AppState state)
+    {
+        if (_showEvidence)
+        {
+            _showEvidence = false;
+        }
+        else
+        {
+            state.ShowView<NodesView>();
+        }
+    }
+
+    private static void OpenAdjacentNode(AppState state, int offset)
+    {
+        if (state.Node.Id is { } id)
+        {
+            state.Nodes.Select(id);
+        }
+
+        state.Nodes.MoveSelection(offset);
+        if (state.Nodes.Selected is { } selected)
+        {
+            state.Node.Open(selected.Id);
+        }
+    }
+}

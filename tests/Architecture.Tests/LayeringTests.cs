@@ -1,0 +1,147 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using ArchUnitNET.Loader;
+
+namespace ClusterMonitor.Architecture.Tests;
+
+/// <summary>Checks the dependencies between the folders of each program, based on the compiled assemblies.</summary>
+public sealed class LayeringTests
+{
+    private const string RootNamespace = "ClusterMonitor.";
+
+    /// <summary>Each layer and the layers that it may use, which must be listed before it. A layer includes its subfolders.</summary>
+    private static readonly (string Layer, string Uses)[] Layers =
+    [
+        ("NodeAgent.Helper", ""),
+        ("NodeAgent.Actions", "Helper"),
+        ("NodeAgent.Collectors", "Helper"),
+        ("NodeAgent.Checks", "Collectors"),
+        ("NodeAgent.Profile", "Collectors"),
+        ("NodeAgent.Buffering", "Profile"),
+        ("NodeAgent.Sampling", "Actions Collectors Checks Profile Buffering"),
+        ("NodeAgent.Uplink", "Actions Collectors Checks Profile Buffering Sampling"),
+        ("NodeAgent.Host", "Collectors Profile Buffering Sampling Uplink"),
+        ("NodeAgent.Cli", "Helper Actions Collectors Checks Profile Buffering Sampling Host"),
+        ("Seed.Common", ""),
+        ("Seed.Outbound", ""),
+        ("Seed.Storage", ""),
+        ("Seed.Storage.Legacy", ""),
+        ("Seed.Auth", "Storage"),
+        ("Seed.Clustering.Replication", "Common"),
+        ("Seed.Maintenance", "Common"),
+        ("Seed.Metrics", "Common Storage"),
+        ("Seed.Notifications", "Common Outbound"),
+        ("Seed.Storage.Journal", "Common Storage"),
+        ("Seed.Alerts", "Common Storage.Legacy Maintenance Metrics Notifications Storage.Journal"),
+        ("Seed.Membership", "Common Storage.Journal"),
+        ("Seed.Nodes", "Common Storage Metrics"),
+        ("Seed.Outputs", "Common Outbound Storage Notifications"),
+        ("Seed.Certificates", "Common Storage Nodes"),
+        ("Seed.Checks", "Common Storage.Journal Alerts Membership"),
+        ("Seed.Fleet", "Common Metrics Membership"),
+        ("Seed.Reports", "Common Metrics Notifications Alerts"),
+        ("Seed.Actions", "Common Nodes Fleet"),
+        ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
+        ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates"),
+        ("Seed.Web", "Common Storage Storage.Legacy Auth Reports"),
+        ("Seed.Api", "Common Metrics Alerts Nodes Fleet Actions"),
+        ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding"),
+        ("Seed.Startup", "Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
+            + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup"),
+        ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
+            + "Configuration Web Storage.Backup Startup"),
+        ("Tui.Rendering", ""),
+        ("Tui.Widgets", "Rendering"),
+        ("Tui.Fleet", "Rendering Widgets"),
+        ("Tui.State", "Rendering Widgets Fleet"),
+        ("Tui.Connection", "State"),
+        ("Tui.Forms", "Rendering Widgets Fleet State"),
+        ("Tui.TimeTravel", "Rendering Widgets State"),
+        ("Tui.Views", "Rendering Widgets Fleet State Forms TimeTravel"),
+        ("Tui.Terminal", "Rendering Widgets State Connection Forms Views"),
+        ("Tui.Commands", "Rendering State Connection Views Terminal"),
+    ];
+
+    private static readonly ArchUnitNET.Domain.Architecture Assemblies = new ArchLoader()
+        .LoadAssemblies([.. new[] { "Seed", "NodeAgent", "Tui", "ClusterMonitor.Client" }.Select(Assembly.Load)])
+        .Build();
+
+    private static readonly (string Source, string Target)[] Dependencies =
+    [
+        .. Assemblies.Types
+            .SelectMany(type => type.Dependencies, (type, dependency) => (Source: type, dependency.Target))
+            .Where(d => !d.Target.IsGenericParameter) // ArchUnitNET attributes these to an arbitrary type with the same parameter name
+            .Select(d => (d.Source.FullName, d.Target.FullName))
+            .Distinct(),
+    ];
+
+    [Fact]
+    public void Layers_have_no_cycles() => Violations.AssertNone(
+        from row in Layers.Index()
+        from used in GetAllowedLayers(row.Item.Layer)
+        where !Layers[..row.Index].Any(earlier => earlier.Layer == used)
+        select $"{row.Item.Layer} uses {used}, which is not listed before it");
+
+    [Fact]
+    public void Every_folder_belongs_to_a_layer() => Violations.AssertNone(
+        from file in Repository.Sources
+        let parts = file.Split('/')
+        where parts.Length > 2 && Layers.Any(row => row.Layer.StartsWith(parts[0] + ".", StringComparison.Ordinal))
+        where FindLayer(RootNamespace + file.Replace('/', '.')) is null
+        select file);
+
+    [Fact]
+    public void Layers_use_only_their_allowed_dependencies() => Violations.AssertNone(
+        from dependency in Dependencies
+        let source = FindLayer(dependency.Source)
+        let target = FindLayer(dependency.Target)
+        where source is not null && target is not null && source != target && GetProgram(source) == GetProgram(target)
+        where !GetAllowedLayers(source).Contains(target)
+        select $"{source} may not use {target}: {dependency.Source} -> {dependency.Target}");
+
+    [Fact]
+    public void Every_allowed_dependency_is_used()
+    {
+        var used = Dependencies.Select(d => (FindLayer(d.Source), FindLayer(d.Target))).ToHashSet();
+        Violations.AssertNone(
+            from row in Layers
+            from target in GetAllowedLayers(row.Layer)
+            where !used.Contains((row.Layer, target))
+            select $"{row.Layer} does not use {target}");
+    }
+
+    [Fact]
+    public void Namespaces_follow_folders() => Violations.AssertNone(
+        from file in Repository.Sources
+        let declared = Regex.Match(Repository.Read(file), @"^namespace (?<name>[\w.]+);", RegexOptions.Multiline)
+        let folder = Path.GetDirectoryName(file)!.Replace("tests/", "").Replace('/', '.')
+        let expected = folder.StartsWith("hocon", StringComparison.OrdinalIgnoreCase) ? "H" + folder[1..] : RootNamespace + folder
+        where declared.Success && !declared.Groups["name"].Value.Equals(expected, StringComparison.OrdinalIgnoreCase)
+        select $"{file} must be in the namespace {expected}");
+
+    [Fact]
+    public void Only_the_embedded_dashboard_of_the_seed_uses_Tui() => Assert.Equal(
+        ["ClusterMonitor.Seed.Startup.EmbeddedDashboard"],
+        Dependencies
+            .Where(d => IsIn(d.Source, "Seed") && IsIn(d.Target, "Tui"))
+            .Select(d => d.Source.Split('+', '/')[0])
+            .Distinct());
+
+    [Fact]
+    public void Client_does_not_use_UI_libraries() => Violations.AssertNone(
+        from dependency in Dependencies
+        where IsIn(dependency.Source, "Client")
+        where IsIn(dependency.Target, "Tui") || dependency.Target.StartsWith("Terminal.Gui", StringComparison.Ordinal)
+        select $"{dependency.Source} -> {dependency.Target}");
+
+    private static bool IsIn(string typeName, string layer) => typeName.StartsWith($"{RootNamespace}{layer}.", StringComparison.Ordinal);
+
+    private static string? FindLayer(string typeName) =>
+        Layers.Select(row => row.Layer).Where(layer => IsIn(typeName, layer)).MaxBy(layer => layer.Length);
+
+    private static string GetProgram(string layer) => layer.Split('.')[0];
+
+    private static IEnumerable<string> GetAllowedLayers(string layer) => Layers.Single(row => row.Layer == layer).Uses
+        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        .Select(name => $"{GetProgram(layer)}.{name}");
+}

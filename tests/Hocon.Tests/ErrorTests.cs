@@ -1,0 +1,49 @@
+namespace Hocon.Tests;
+
+public sealed class ErrorTests
+{
+    [Theory]
+    [InlineData("a = {", 1, 5, "unclosed {")]
+    [InlineData("x = 1\na = [1, 2", 2, 5, "unclosed [")]
+    [InlineData("a = 1\n}", 2, 1, "unmatched }")]
+    [InlineData("{ a = 1 } b", 1, 11, "after the closing }")]
+    [InlineData("[1]", 1, 1, "not a list")]
+    [InlineData("a = \"open\nb = 1", 1, 5, "unterminated string")]
+    [InlineData("a = \"\"\"open", 1, 5, "unterminated multiline string")]
+    [InlineData("a = \"\\q\"", 1, 6, "invalid escape sequence")]
+    [InlineData("a = \"\\u12\"", 1, 6, "four hexadecimal digits")]
+    [InlineData("a = \"\u0001\"", 1, 6, "U+0001")]
+    [InlineData("a", 1, 1, "missing value for key a")]
+    [InlineData("a =", 1, 1, "missing value;")]
+    [InlineData("a =\nb = 2", 2, 3, "'=' is not allowed in an unquoted value")]
+    [InlineData("a = x*y", 1, 6, "'*' is not allowed in an unquoted value")]
+    [InlineData("a..b = 1", 1, 3, "expected a key before '.'")]
+    [InlineData(".a = 1", 1, 1, "expected a key")]
+    [InlineData("a. = 1", 1, 4, "expected a key before '='")]
+    [InlineData("a = 1,,b = 2", 1, 7, "unexpected comma")]
+    [InlineData(", a = 1", 1, 1, "expected a key before ','")]
+    [InlineData("a = [,1]", 1, 6, "missing value;")]
+    [InlineData("a = ${b", 1, 5, "unclosed ${")]
+    [InlineData("a = ${}", 1, 7, "expected a key before '}'")]
+    [InlineData("a = { x = 1 } 5", 1, 5, "cannot concatenate")]
+    [InlineData("a = 1\na += 2", 2, 1, "the key was set to a scalar value at test.conf:1:5")]
+    [InlineData("include url(\"x\")", 1, 1, "expected include")]
+    [InlineData("a = 1\nb = “x”", 2, 5, "'“' is not a valid quote character")]
+    [InlineData("a = „x“", 1, 5, "straight double quotes")]
+    [InlineData("a = [x, «y»]", 1, 9, "'«' is not a valid quote character")]
+    [InlineData("a { “b” = 1 }", 1, 5, "'“' is not a valid quote character")]
+    [InlineData("a = 'x y' # c", 1, 5, "''' is not a valid quote character")]
+    [InlineData("a = ‘x’, b = 1", 1, 5, "'‘' is not a valid quote character")]
+    [InlineData("# B\uffffro\na = Z\uffffrich", 2, 6, "invalid UTF-8")]
+    [InlineData("a = \"Z\uffffrich\"", 1, 7, "invalid UTF-8")]
+    [InlineData("a = \"\"\"Z\uffffrich\"\"\"", 1, 9, "invalid UTF-8")]
+    [InlineData("a = 1\rb = “x”", 2, 5, "'“' is not a valid quote character")]
+    public void Syntax_error_includes_line_column_and_description(string text, int line, int column, string expectedMessage)
+    {
+        var error = TestHocon.AssertParseFails(text);
+        Assert.Equal((line, column), (error.Origin.Line, error.Origin.Column));
+        Assert.StartsWith($"test.conf:{line}:{column}: ", error.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedMessage, error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', error.Message);
+    }
+}

@@ -1,0 +1,70 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace ClusterMonitor.NodeAgent.Tests.Checks;
+
+/// <summary>
+/// Runs checks with the agent's prober. By default, every name resolves to loopback and TCP connections are limited to loopback.
+/// </summary>
+internal static class ProbeHelpers
+{
+    private static readonly CheckPermissions AllowAll = new(EgressPolicy.AllowAll, new Dictionary<string, string>());
+
+    public static CheckTask CreateTask(CheckKind kind, string target, Action<CheckTask>? configure = null)
+    {
+        var task = new CheckTask { Check = "web", Revision = 3, Kind = kind, Target = target, IntervalMs = 10_000, TimeoutMs = 60_000 };
+        configure?.Invoke(task);
+        return task;
+    }
+
+    public static CheckTask CreateHttpTask(string url, Action<HttpExpected>? configure = null) => CreateTask(CheckKind.Http, url, t =>
+    {
+        t.Http = new HttpExpected();
+        configure?.Invoke(t.Http);
+    });
+
+    public static Task<CheckResult> ProbeAsync(
+        CheckTask task, CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
+        CreateProber(permissions, resolver, caFiles).ProbeAsync(task);
+
+    public static Task<CheckResult> ProbeWithConnectorAsync(CheckTask task, Func<string, IPAddress[]> resolver, TcpConnector connector) =>
+        CreateProber(AllowAll, resolver, connector, []).ProbeAsync(task);
+
+    public static Prober CreateProber(
+        CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
+        CreateProber(permissions ?? AllowAll, resolver ?? (_ => [IPAddress.Loopback]), ConnectToLoopbackAsync, caFiles);
+
+    /// <summary>Rejects other addresses before opening a socket, so that tests stay local even if the egress policy regresses.</summary>
+    public static Task<Socket> ConnectToLoopbackAsync(IPEndPoint endpoint, CancellationToken cancellationToken) =>
+        IPAddress.IsLoopback(endpoint.Address)
+            ? ProbeDialer.DialAsync(endpoint, cancellationToken)
+            : Task.FromException<Socket>(new InvalidOperationException($"Unexpected connection attempt to {endpoint}."));
+
+    public static Task<CheckResult> ProbeHttpAsync(string url, Action<HttpExpected>? configure = null) =>
+        ProbeAsync(CreateHttpTask(url, configure));
+
+    public static Task<CheckResult> AssertPassedAsync(this Task<CheckResult> probe, string reason = "") =>
+        probe.AssertOutcomeAsync(CheckOutcome.Good, reason);
+
+    public static Task<CheckResult> AssertFailedAsync(this Task<CheckResult> probe, string reason) =>
+        probe.AssertOutcomeAsync(CheckOutcome.Bad, reason);
+
+    public static Task<CheckResult> AssertSkippedAsync(this Task<CheckResult> probe, string reason) =>
+        probe.AssertOutcomeAsync(CheckOutcome.NotDone, reason);
+
+    public static async Task<CheckResult> AssertOutcomeAsync(this Task<CheckResult> probe, CheckOutcome outcome, string reason)
+    {
+        var result = await probe;
+        Assert.Equal((outcome, reason), (result.Outcome, result.Reason));
+        return result;
+    }
+
+    private static Prober CreateProber(
+        CheckPermissions permissions, Func<string, IPAddress[]> resolver, TcpConnector connector, string[] caFiles) => new(
+            permissions,
+            new SystemHostResolver(resolver),
+            new TrustedRoots(caFiles),
+            new LinuxMachine("", TimeProvider.System),
+            TimeProvider.System,
+            connector);
+}

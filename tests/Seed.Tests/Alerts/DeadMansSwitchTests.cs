@@ -1,0 +1,76 @@
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Tests.Notifications;
+
+namespace ClusterMonitor.Seed.Tests.Alerts;
+
+public sealed class DeadMansSwitchTests : AkkaTestKit
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private readonly TestProbe _alerts;
+    private readonly TestProbe _membership;
+    private readonly TestProbe _fleet;
+
+    public DeadMansSwitchTests() => (_alerts, _membership, _fleet) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
+
+    [Fact]
+    public async Task Sends_a_heartbeat_after_the_alerts_and_membership_actors_respond()
+    {
+        await using var server = FakeHttpServer.WithResponse("200 OK", "OK");
+        Start(server.Url + "/ping/secret");
+        _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
+        _alerts.Reply(new CanNotify(null));
+        _membership.ExpectMsg<ReadyQuery>(Timeout);
+        Assert.Empty(server.Requests);
+        _membership.Reply(new JournalWritable(false));
+        AwaitCondition(() => server.Requests.Count == 1, Timeout);
+        Assert.Equal(("GET", "/ping/secret"), (server.Requests[0].Method, server.Requests[0].Target));
+    }
+
+    [Fact]
+    public async Task Withholds_the_heartbeat_and_raises_a_warning_while_no_receiver_is_reachable()
+    {
+        await using var server = FakeHttpServer.WithResponse("200 OK");
+        Start(server.Url + "/ping/secret");
+        for (var i = 0; i < 2; i++)
+        {
+            _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
+            _alerts.Reply(new CanNotify("all receivers are unreachable"));
+        }
+
+        var warning = _fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, Timeout);
+        Assert.Equal($"failed to send heartbeat to {server.Url}: skipped because all receivers are unreachable", warning.Text);
+        Assert.Empty(server.Requests);
+
+        _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
+        _alerts.Reply(new CanNotify(null));
+        _membership.ExpectMsg<ReadyQuery>(Timeout);
+        _membership.Reply(new JournalWritable(true));
+        _fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, Timeout);
+        Assert.Single(server.Requests);
+    }
+
+    [Theory]
+    [InlineData(
+        "heartbeat { url = \"ftp://x\" }",
+        "heartbeat.url has invalid value \"ftp://x\": must be a URL without credentials, such as https://")]
+    [InlineData("heartbeat { url = \"https://x\", evry = 1m }", "did you mean every?")]
+    [InlineData("heartbeat { url = \"https://x\", every = 1s }", "between 5s and 1d")]
+    [InlineData("heartbeat = on", "use heartbeat {")]
+    [InlineData("heartbeat {}", "heartbeat: missing key \"url\"")]
+    public void Reports_invalid_config(string text, string expectedError)
+    {
+        var block = HoconReader.Read(text, "rules.conf").Find([DeadMansSwitchConfig.Key]);
+        var e = Assert.Throws<HoconException>(
+            () => DeadMansSwitchConfig.Read(block, new ChannelDependencies(TimeProvider.System, _ => null)));
+        Assert.Contains(expectedError, e.Message, StringComparison.Ordinal);
+    }
+
+    private void Start(string url)
+    {
+        var config = DeadMansSwitchConfig.Read(
+            HoconReader.Read($"url = \"{url}\", every = 5s", "rules.conf"), new ChannelDependencies(TimeProvider.System, _ => null));
+        ICanTell alerts = _alerts.Ref, membership = _membership.Ref, fleet = _fleet.Ref;
+        Sys.ActorOf(Props.Create(() => new DeadMansSwitch(alerts, membership, fleet))).Tell(new ConfigureDeadMansSwitch(config));
+    }
+}
