@@ -92,6 +92,6 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
     public static QueryRefused CreateUnknownNodeError(string node) => new()
     {
         Reason = QueryRefusal.UnknownNode,
-        Text = $"unknown node \"{node}\"; run `Tui status` to list nodes",
+        Text = $"node \"{node}\" not found; run `Tui status` to list nodes",
     };
 }

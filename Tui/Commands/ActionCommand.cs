@@ -25,7 +25,7 @@ internal static class ActionCommand
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow the log output (log only)" };
         var lines = new Option<int>(
             "--lines", "-n")
-        { HelpName = "COUNT", Description = "Number of previous lines to show (log only) [default: 200]" };
+        { HelpName = "COUNT", Description = "Number of recent log lines to show [default: 200]" };
         var grep = new Option<string>("--grep") { HelpName = "TEXT", Description = "Show only lines that contain TEXT (log only)" };
         command.Add(node, action, target, skipConfirmation, reason, alert, follow, lines, grep);
         command.SetHandler(async run =>

@@ -10,7 +10,7 @@ internal static class HistoryCommand
 
     public static void Register(ProgramRunner runner)
     {
-        var command = runner.Root.AddCommand("history", "Print the metric history of nodes or a check");
+        var command = runner.Root.AddCommand("history", "Print the metric history of one or more nodes, or of a check");
         var node = new Argument<string>("NODE")
         {
             Description = "Comma-separated node names or IDs (* is a wildcard), or a check name",

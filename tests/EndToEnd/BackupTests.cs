@@ -88,7 +88,7 @@ public sealed class BackupTests
 
         var corruptBackup = Path.Combine(fleet.Folder, "damaged");
         await File.WriteAllBytesAsync(corruptBackup, (await File.ReadAllBytesAsync(file))[..8192]);
-        await AssertFailsAsync(fleet, Path.Combine(fleet.Folder, "third"), "is malformed", "restore", corruptBackup);
+        await AssertFailsAsync(fleet, Path.Combine(fleet.Folder, "third"), "is corrupt or truncated", "restore", corruptBackup);
     }
 
     private static IEnumerable<string> ListFiles(string data) => Directory.EnumerateFiles(data, "*", SearchOption.AllDirectories)

@@ -116,7 +116,7 @@ public sealed class WebUiTests : ChromiumTestBase
         await WaitForExpressionAsync("document.querySelector('#acknowledged li') && !document.querySelector('#causes .cause')");
 
         await NavigateAsync("node?name=nobody");
-        await WaitForExpressionAsync("/unknown node/.test(document.querySelector('#span').textContent)");
+        await WaitForExpressionAsync("/node .* not found/.test(document.querySelector('#span').textContent)");
         await AssertNoOverflowAsync(360);
 
         await NavigateAsync("services");

@@ -237,6 +237,10 @@ internal static class BackupFile
             HistoryDatabase.CreateSqlite(connection.ConnectionString).GetSchemaVersion(connection);
             return hasHistory;
         }
+        catch (SqliteException e) when (e.SqliteErrorCode == SQLitePCL.raw.SQLITE_CORRUPT)
+        {
+            throw new UserError($"{file} is corrupt or truncated ({e.Message}); copy it again or restore a different backup", e);
+        }
         catch (Exception e) when (e is SqliteException or InvalidDataException)
         {
             throw new UserError($"cannot restore {file}: {e.Message}", e);
