@@ -7,7 +7,7 @@ namespace ClusterMonitor.Hosting;
 /// </summary>
 public static partial class NodeName
 {
-    public const string Hint = "1 to 63 ASCII letters, digits, '.', '-' or '_', starting with a letter or digit";
+    public const string ExpectedFormat = "1 to 63 ASCII letters, digits, '.', '-' or '_', starting with a letter or digit";
 
     public static bool IsValid(string text) => ValidNameRegex().IsMatch(text);
 

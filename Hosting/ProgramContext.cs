@@ -14,12 +14,12 @@ public sealed record ProgramContext(
     TimeProvider Time,
     Random Random,
     IReadOnlyDictionary<string, string> Environment,
-    Terminals Terminals)
+    TerminalStatus Terminals)
 {
     /// <summary>
     /// Gets the function that reads a line of user input. Passing true disables echo. The function returns null at the end of input.
     /// </summary>
-    public Func<bool, string?> ReadLine { get; init; } = Terminals.ReadLine;
+    public Func<bool, string?> ReadLine { get; init; } = TerminalStatus.ReadLine;
 
     /// <summary>Gets a token that requests a graceful shutdown, equivalent to a termination signal.</summary>
     public CancellationToken StopToken { get; init; }
@@ -45,10 +45,10 @@ public sealed record ProgramContext(
                 e => (string)e.Key,
                 e => (string?)e.Value ?? "",
                 OperatingSystem.IsWindows() ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal);
-        var terminals = Terminals.Detect();
-        TextWriter output = terminals.Output || !OperatingSystem.IsLinux()
+        var terminals = TerminalStatus.Detect();
+        TextWriter output = terminals.IsOutputTerminal || !OperatingSystem.IsLinux()
             ? Console.Out
-            : new PipedOutput(Console.Out, PipedOutput.IsStandardOutputClosed);
+            : new PipedOutputWriter(Console.Out, PipedOutputWriter.IsStandardOutputClosed);
         return new ProgramContext(name, output, Console.Error, time, random, environment, terminals);
     }
 

@@ -33,7 +33,7 @@ public sealed class ProgramShutdown : IExtension
     public static ProgramShutdown Get(ActorSystem system) => new Provider().Apply(system);
 
     /// <summary>Blocks any coordinated shutdown in its first phase until <see cref="RunAsync"/> is called.</summary>
-    public void HoldFirstPhase()
+    public void BlockFirstPhase()
     {
         var shutdown = CoordinatedShutdown.Get(_system);
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "wait-for-program-shutdown", async () =>

@@ -23,7 +23,7 @@ public static class ActionWords
         var target = $"{action.Target} on {action.Node}";
         return action switch
         {
-            { EndedMs: 0 } => $"requested to {infinitive} {target}",
+            { EndedMs: 0 } => $"asked to {infinitive} {target}",
             { ExitCode: 0 } => $"{pastTense} {target}: {action.Outcome}",
             _ => $"failed to {infinitive} {target}: {action.Outcome}",
         };

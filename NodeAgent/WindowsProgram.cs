@@ -123,7 +123,7 @@ internal sealed class AgentService : ServiceBase
     public static int Run(ProgramContext context, string dataDirectory, string[] args)
     {
         FileModes.CreateFolder(dataDirectory, FileModes.GroupFolder);
-        using var log = new RotatingFile(Path.Combine(dataDirectory, "agent.log"), maxSize: 10 << 20, maxBackups: 5);
+        using var log = new RotatingFileWriter(Path.Combine(dataDirectory, "agent.log"), maxSize: 10 << 20, maxBackups: 5);
         using var service = new AgentService(context with { Error = log }, args);
         try
         {

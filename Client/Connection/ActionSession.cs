@@ -58,7 +58,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
         : null;
 
     /// <summary>Stops a log stream. A running action is not canceled.</summary>
-    public void Stop() => _isStopping = true;
+    public void StopLogStream() => _isStopping = true;
 
     /// <param name="response">The response from the seed, a rejection, or <see cref="RequestFailed"/>.</param>
     public void HandleResponse(object response)
@@ -66,7 +66,7 @@ internal sealed class ActionSession(DoAction command, TimeProvider time)
         _responseCount++;
         switch (response)
         {
-            case ActionsAllowed when time.GetUtcNow() - _createdAt > ActionTickets.Lifetime:
+            case ActionsAllowed when time.GetUtcNow() - _createdAt > ActionTicketStore.Lifetime:
                 Error = "the seed responded too late and the action was not run; try again";
                 break;
             case ActionsAllowed allowed:

@@ -25,7 +25,7 @@ internal sealed class ConnectionErrorTracker : ReceiveActor
 internal sealed class LinkRejectionListener : ReceiveActor
 {
     public LinkRejectionListener(TaskCompletionSource<string> rejection) =>
-        Receive<Hosting.Links.LinkEnded>(ended => ended.End.IsRejected, ended => rejection.TrySetResult(ended.End.Reason));
+        Receive<Hosting.Links.LinkTerminated>(ended => ended.End.IsRejected, ended => rejection.TrySetResult(ended.End.Reason));
 }
 
 /// <summary>Requests the last <see cref="ConnectionError"/>. The text of the reply is empty if no error has occurred.</summary>

@@ -25,7 +25,7 @@ internal sealed class SeedLink : IAsyncDisposable
         _userName = CurrentUser.GetName(context.Environment.GetValueOrDefault);
         _errorTracker = system.ActorOf(Props.Create(() => new ConnectionErrorTracker(ActorRefs.Nobody)));
         var listener = system.ActorOf(Props.Create(() => new LinkRejectionListener(_rejection)));
-        system.EventStream.Subscribe(listener, typeof(Hosting.Links.LinkEnded));
+        system.EventStream.Subscribe(listener, typeof(Hosting.Links.LinkTerminated));
         System = system;
         Failover = failover;
         _context = context;
@@ -34,7 +34,7 @@ internal sealed class SeedLink : IAsyncDisposable
 
     public ActorSystem System { get; }
     public SeedFailover Failover { get; }
-    public HostPort Seed => Failover.Seed;
+    public HostPort Seed => Failover.CurrentSeed;
 
     /// <summary>
     /// Gets a value indicating whether the seed rejected this client and closed the link. Retries cannot succeed after a rejection.
@@ -46,21 +46,22 @@ internal sealed class SeedLink : IAsyncDisposable
 
     /// <summary>Opens a connection to the configured seed, with failover to other known seeds.</summary>
     /// <exception cref="UserError">The certificate is missing, or the seed's host name cannot be resolved.</exception>
-    public static SeedLink Open(ProgramRun run) => OpenWithFailover(run, JoinedSeed.ResolveAddress(run.Settings));
+    public static SeedLink Open(CommandInvocation run) => OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run.Settings));
 
     /// <summary>Opens a connection to the specified seed, with failover to other known seeds.</summary>
-    public static SeedLink OpenWithFailover(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride = null) =>
-        Open(run, seed, certificateOverride, SeedList.Read(new DataFolder(run.Settings.GetString("monitor.data")).DashboardSeedListFile));
+    public static SeedLink OpenWithFailover(CommandInvocation run, HostPort seed, CertificateFiles? certificateOverride = null) =>
+        Open(run, seed, certificateOverride, SeedRosterStore.Read(
+            new DataFolder(run.Settings.GetString("monitor.data")).DashboardSeedListFile));
 
     /// <summary>Opens a connection to the specified seed without failover.</summary>
-    public static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles certificateOverride) =>
+    public static SeedLink Open(CommandInvocation run, HostPort seed, CertificateFiles certificateOverride) =>
         Open(run, seed, certificateOverride, SeedRoster.Empty);
 
     /// <summary>
     /// Verifies that the client certificate is readable and returns the certificate files. The dashboard certificate is used by default.
     /// </summary>
     /// <exception cref="UserError">The certificate cannot be read.</exception>
-    public static CertificateFiles CheckCertificate(ProgramRun run, CertificateFiles? certificateOverride)
+    public static CertificateFiles GetReadableCertificate(CommandInvocation run, CertificateFiles? certificateOverride)
     {
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var certificate = certificateOverride ?? folder.DashboardCertificate;
@@ -77,19 +78,21 @@ internal sealed class SeedLink : IAsyncDisposable
     }
 
     /// <summary>Starts the actor system with the client certificate. No messages are sent until the first request.</summary>
-    private static SeedLink Open(ProgramRun run, HostPort seed, CertificateFiles? certificateOverride, SeedRoster savedSeeds)
+    private static SeedLink Open(CommandInvocation run, HostPort seed, CertificateFiles? certificateOverride, SeedRoster savedSeeds)
     {
         var settings = run.Settings;
         var folder = new DataFolder(settings.GetString("monitor.data"));
-        var certificate = CheckCertificate(run, certificateOverride);
+        var certificate = GetReadableCertificate(run, certificateOverride);
         var config = AkkaConfig.ForDashboard(settings, certificate, GetLocalAddressFor(seed));
-        var actors = MonitorSystem.Start(config, log: null);
+        var actors = ActorSystemFactory.Start(config, log: null);
 
         // In a seed's own data directory, the seed maintains the seed list and renews the certificates.
-        var hasJoined = certificateOverride is null && JoinedSeed.HasJoined(folder);
+        var hasJoined = certificateOverride is null && SeedAddressResolver.HasJoined(folder);
         var failover = new SeedFailover(
-            actors, new SeedList(SeedRoster.Create([seed], savedSeeds)), hasJoined ? folder.DashboardSeedListFile : null);
-        var renewalTask = hasJoined ? StartRenewal(actors, certificate, failover.AllAddresses, run.Context.Time) : Task.CompletedTask;
+            actors, new SeedRosterStore(SeedRoster.Create([seed], savedSeeds)), hasJoined ? folder.DashboardSeedListFile : null);
+        var renewalTask = hasJoined
+            ? StartCertificateRenewal(actors, certificate, failover.AllAddresses, run.Context.Time)
+            : Task.CompletedTask;
         return new SeedLink(actors, failover, run.Context, renewalTask);
     }
 
@@ -98,7 +101,8 @@ internal sealed class SeedLink : IAsyncDisposable
     /// commands.
     /// </summary>
     /// <returns>A task that completes when no renewal is pending.</returns>
-    private static Task StartRenewal(ActorSystem actors, CertificateFiles certificate, IReadOnlyList<HostPort> seeds, TimeProvider time)
+    private static Task StartCertificateRenewal(
+        ActorSystem actors, CertificateFiles certificate, IReadOnlyList<HostPort> seeds, TimeProvider time)
     {
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var currentCertificate = LocalCertificateFile.TryRead(certificate);
@@ -108,7 +112,7 @@ internal sealed class SeedLink : IAsyncDisposable
             InitialDelay = isDue ? TimeSpan.Zero : TimeSpan.FromHours(1),
         };
         Action onRenewed = () => completion.TrySetResult();
-        actors.ActorOf(Props.Create(() => new CertificateRenewal(options, onRenewed)), "renewal");
+        actors.ActorOf(Props.Create(() => new CertificateRenewalActor(options, onRenewed)), "renewal");
         return isDue ? completion.Task : Task.CompletedTask;
     }
 
@@ -118,7 +122,7 @@ internal sealed class SeedLink : IAsyncDisposable
     {
         do
         {
-            var pull = fleet.CreatePull();
+            var pull = fleet.CreatePullRequest();
             pull.Members = includeMembers;
             if (!fleet.Apply(await AskAsync<FleetFrame>(pull).ConfigureAwait(false)))
             {
@@ -233,7 +237,7 @@ internal sealed class SeedLink : IAsyncDisposable
                 // The next attempt reuses the link that this attempt started. Allow the first seed some time before failing over.
                 if (_context.Time.GetElapsedTime(startTimestamp) > DefaultTimeout / 3)
                 {
-                    Failover.MoveNext();
+                    Failover.SwitchToNextSeed();
                 }
             }
         }

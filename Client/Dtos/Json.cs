@@ -50,7 +50,7 @@ internal static class Json
     public static string GetHostAndPort(string address) => address[(address.LastIndexOf('@') + 1)..];
 }
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(TimeConverter)])]
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(UtcTimestampConverter)])]
 [JsonSerializable(typeof(FleetDto))]
 [JsonSerializable(typeof(NodeDetailDto))]
 [JsonSerializable(typeof(IEnumerable<SeriesDto>))]
@@ -80,7 +80,7 @@ internal static class Json
 internal sealed partial class ReportJsonContext : JsonSerializerContext;
 
 /// <summary>Writes timestamps in ISO 8601 format, in UTC and with millisecond precision.</summary>
-internal sealed class TimeConverter : JsonConverter<DateTimeOffset>
+internal sealed class UtcTimestampConverter : JsonConverter<DateTimeOffset>
 {
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetDateTimeOffset();
 

@@ -48,10 +48,10 @@ internal sealed class AlertListState
     };
 
     /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
-    public AlertsPull CreatePull(int maxWaitMs = 0) =>
+    public AlertsPull CreatePullRequest(int maxWaitMs = 0) =>
         new() { SeedIncarnation = _incarnation, KnownVersion = _seedVersion, MaxWaitMs = maxWaitMs };
 
-    public SeedRequest CreateRequest() => new("alerts", CreatePull(IsLoaded ? MaxWaitMs : 0), response =>
+    public SeedRequest CreateRequest() => new("alerts", CreatePullRequest(IsLoaded ? MaxWaitMs : 0), response =>
     {
         if (response is AlertsFrame frame)
         {

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Client.Fleet;
 /// <summary>Holds state transitions, rejected registrations and node actions, newest first.</summary>
 internal sealed class EventLog(int capacity = 2000)
 {
-    private readonly HashSet<(long TimeMs, string Node, int To)> _seenEvents = [];
+    private readonly HashSet<(long TimeMs, string Node, int To)> _eventKeys = [];
     private readonly Dictionary<ulong, MachineAction> _actions = [];
 
     public List<EventLine> Lines { get; } = [];
@@ -24,7 +24,7 @@ internal sealed class EventLog(int capacity = 2000)
         foreach (var (change, isCheck) in response.Transitions.Select(t => (t, false)).Concat(response.Services.Select(t => (t, true))))
         {
             LatestTransitionMs = Math.Max(LatestTransitionMs, change.TimeMs);
-            if (_seenEvents.Add((change.TimeMs, change.NodeId, (int)change.To)))
+            if (_eventKeys.Add((change.TimeMs, change.NodeId, (int)change.To)))
             {
                 var name = change.Name.Length > 0 ? change.Name : change.NodeId;
                 newLines.Add(new EventLine(change.TimeMs, change.NodeId, name, change.From, change.To, change.Reason, false, isCheck));
@@ -33,7 +33,7 @@ internal sealed class EventLog(int capacity = 2000)
 
         foreach (var rejection in response.Refusals)
         {
-            if (_seenEvents.Add((rejection.TimeMs, rejection.ClaimedBy, -1)))
+            if (_eventKeys.Add((rejection.TimeMs, rejection.ClaimedBy, -1)))
             {
                 newLines.Add(new EventLine(
                     rejection.TimeMs, "", rejection.Name, 0, 0, $"rejected {rejection.ClaimedBy}: {rejection.Reason}", IsRejected: true));

@@ -5,32 +5,32 @@ namespace ClusterMonitor.Client.Fleet;
 /// </summary>
 internal sealed class FleetCounts
 {
-    private readonly int[] _counts = new int[16];
+    private readonly int[] _countsByState = new int[16];
 
     public FleetCounts(FleetState fleet)
     {
         FleetRow? first = null;
         foreach (var row in fleet.Rows)
         {
-            _counts[(int)row.State & 15]++;
-            VersionMismatches += Release.Differs(row.Identity.AgentVersion, fleet.Seed.Version) ? 1 : 0;
+            _countsByState[(int)row.State & 15]++;
+            VersionMismatchCount += Release.Differs(row.Identity.AgentVersion, fleet.Seed.Version) ? 1 : 0;
             if (row.IsUnavailable)
             {
-                Unavailable++;
-                SinceMs = first is null ? row.Status.SinceMs : Math.Min(SinceMs, row.Status.SinceMs);
+                UnavailableCount++;
+                UnavailableSinceMs = first is null ? row.Status.SinceMs : Math.Min(UnavailableSinceMs, row.Status.SinceMs);
                 first ??= row;
             }
         }
 
-        UnavailableNodeName = Unavailable == 1 ? first!.Name : "";
-        CommonLabel = Unavailable > 1 ? FindCommonLabel(first!, fleet) : default;
+        UnavailableNodeName = UnavailableCount == 1 ? first!.Name : "";
+        CommonLabel = UnavailableCount > 1 ? FindCommonLabel(first!, fleet) : default;
     }
 
     /// <summary>Gets the number of nodes that are down or unreachable.</summary>
-    public int Unavailable { get; }
+    public int UnavailableCount { get; }
 
     /// <summary>Gets the number of nodes whose agent version differs from the seed version.</summary>
-    public int VersionMismatches { get; }
+    public int VersionMismatchCount { get; }
 
     /// <summary>Gets the name of the unavailable node if there is exactly one; otherwise, an empty string.</summary>
     public string UnavailableNodeName { get; }
@@ -42,9 +42,9 @@ internal sealed class FleetCounts
     public (string? Key, string? Value) CommonLabel { get; }
 
     /// <summary>Gets the Unix time in milliseconds at which the earliest current outage began, or 0 if all nodes are available.</summary>
-    public long SinceMs { get; }
+    public long UnavailableSinceMs { get; }
 
-    public int GetCount(AvailabilityState state) => _counts[(int)state & 15];
+    public int GetCount(AvailabilityState state) => _countsByState[(int)state & 15];
 
     /// <summary>Returns the first label that all unavailable nodes share and at least one available node does not have.</summary>
     private static (string? Key, string? Value) FindCommonLabel(FleetRow first, FleetState fleet)

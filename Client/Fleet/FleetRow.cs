@@ -18,7 +18,7 @@ internal sealed class FleetRow(string id)
     /// Gets the latest metrics. The instance is updated in place. In a large fleet, allocating a new instance per update would cause GC
     /// promotions.
     /// </summary>
-    public NodeVitals Vitals { get; } = SummaryColumn.NothingKnown();
+    public NodeVitals Metrics { get; } = SummaryColumn.NothingKnown();
 
     /// <summary>
     /// Gets the recent CPU usage. The buffer holds slightly more than one minute of samples because sparkline cells are aligned to fixed
@@ -33,10 +33,10 @@ internal sealed class FleetRow(string id)
 
     /// <summary>Gets a value indicating whether the metrics are current. Only nodes that are up or suspect have current metrics.</summary>
     public bool HasCurrentMetrics =>
-        State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Vitals.TimeMs > 0;
+        State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect && Metrics.TimeMs > 0;
 
     /// <summary>Returns the value of a summary column, or NaN if the value is unknown.</summary>
-    public double GetValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Vitals) : double.NaN;
+    public double GetValue(SummaryColumn column) => HasCurrentMetrics ? column.Get(Metrics) : double.NaN;
 
     public static FleetRow From(FleetNode node)
     {
@@ -56,12 +56,12 @@ internal sealed class FleetRow(string id)
 
         if (change.Vitals is not null)
         {
-            CopyVitals(change.Vitals);
+            CopyMetrics(change.Vitals);
         }
 
         if (change.CpuTrail.Length > 0)
         {
-            CpuHistory.Load(change.CpuTrail.Span, Vitals.TimeMs / 1000);
+            CpuHistory.Load(change.CpuTrail.Span, Metrics.TimeMs / 1000);
         }
 
         if (change.Vitals is { } vitals)
@@ -70,24 +70,24 @@ internal sealed class FleetRow(string id)
         }
     }
 
-    private void CopyVitals(NodeVitals vitals)
+    private void CopyMetrics(NodeVitals vitals)
     {
-        Vitals.TimeMs = vitals.TimeMs;
-        Vitals.Cpu = vitals.Cpu;
-        Vitals.Memory = vitals.Memory;
-        Vitals.Swap = vitals.Swap;
-        Vitals.Disk = vitals.Disk;
-        Vitals.RxBytesPerS = vitals.RxBytesPerS;
-        Vitals.TxBytesPerS = vitals.TxBytesPerS;
-        Vitals.ReadBytesPerS = vitals.ReadBytesPerS;
-        Vitals.WriteBytesPerS = vitals.WriteBytesPerS;
-        Vitals.Load1 = vitals.Load1;
-        Vitals.TakenToSeedMs = vitals.TakenToSeedMs;
-        Vitals.Containers = vitals.Containers;
-        Vitals.ClearUpdates();
+        Metrics.TimeMs = vitals.TimeMs;
+        Metrics.Cpu = vitals.Cpu;
+        Metrics.Memory = vitals.Memory;
+        Metrics.Swap = vitals.Swap;
+        Metrics.Disk = vitals.Disk;
+        Metrics.RxBytesPerS = vitals.RxBytesPerS;
+        Metrics.TxBytesPerS = vitals.TxBytesPerS;
+        Metrics.ReadBytesPerS = vitals.ReadBytesPerS;
+        Metrics.WriteBytesPerS = vitals.WriteBytesPerS;
+        Metrics.Load1 = vitals.Load1;
+        Metrics.TakenToSeedMs = vitals.TakenToSeedMs;
+        Metrics.Containers = vitals.Containers;
+        Metrics.ClearUpdates();
         if (vitals.HasUpdates)
         {
-            Vitals.Updates = vitals.Updates;
+            Metrics.Updates = vitals.Updates;
         }
     }
 }

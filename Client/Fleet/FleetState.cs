@@ -4,7 +4,7 @@ namespace ClusterMonitor.Client.Fleet;
 internal sealed class FleetState
 {
     private readonly Dictionary<string, FleetRow> _rows = new(StringComparer.Ordinal);
-    private readonly List<FleetRow> _changed = [];
+    private readonly List<FleetRow> _changedRows = [];
     private FleetCounts? _counts;
     private int _nextRowIndex;
 
@@ -41,7 +41,7 @@ internal sealed class FleetState
     /// <summary>Creates a request for the latest changes or for the next part of a frame.</summary>
     /// <param name="maxWaitMs">The maximum time the seed waits for a change, or 0 to respond immediately.</param>
     /// <param name="viewport">The visible subset of a large fleet, or null for all nodes.</param>
-    public FleetPull CreatePull(int maxWaitMs = 0, FleetSight? viewport = null) => new()
+    public FleetPull CreatePullRequest(int maxWaitMs = 0, FleetSight? viewport = null) => new()
     {
         SeedIncarnation = SeedIncarnation,
         KnownVersion = Version,
@@ -64,7 +64,7 @@ internal sealed class FleetState
     public long FrameCount { get; private set; }
 
     /// <summary>Gets the rows changed by the last frame.</summary>
-    public IReadOnlyList<FleetRow> ChangedRows => _changed;
+    public IReadOnlyList<FleetRow> ChangedRows => _changedRows;
 
     public FleetRow? Find(string? id) => id is not null && _rows.TryGetValue(id, out var row) ? row : null;
 
@@ -98,7 +98,7 @@ internal sealed class FleetState
         }
 
         FrameCount++;
-        _changed.Clear();
+        _changedRows.Clear();
         var previousStructureVersion = StructureVersion;
         var previousSeedVersion = Seed.Version;
         foreach (var change in frame.Nodes)
@@ -122,7 +122,7 @@ internal sealed class FleetState
             }
 
             row.Apply(change);
-            _changed.Add(row);
+            _changedRows.Add(row);
         }
 
         foreach (var id in frame.Removed)

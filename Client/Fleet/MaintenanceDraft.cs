@@ -52,8 +52,8 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
         var end = duration > TimeSpan.FromDays(1) ? ("for", Duration) : ("to", FormatTime(from.Add(duration)));
         (string Key, string Value)[] fields =
         [
-            ("from", FormatTime(from)), end, ("zone", Zone), ("reason", OperatorText.Truncate(Reason)),
-            ("public", OperatorText.Truncate(Announcement)),
+            ("from", FormatTime(from)), end, ("zone", Zone), ("reason", FreeTextTruncator.Truncate(Reason)),
+            ("public", FreeTextTruncator.Truncate(Announcement)),
         ];
         var origin = new HoconOrigin("", 0, 0);
         var terms = Split(Nodes, ' ', ',').ToLookup(term => term.Contains('=', StringComparison.Ordinal));
@@ -82,7 +82,7 @@ internal sealed record MaintenanceDraft(string Nodes, string Days, string StartT
             Name = name.Length > 0 ? name : CreateSlug($"{Nodes} {Days}"),
 
             // Older seeds accept only the legacy keys.
-            Maintenance = LegacyKeys.RulesFile.Downgrade(block, ["maintenance", name]).ToHocon(),
+            Maintenance = LegacyKeyMap.RulesFile.Downgrade(block, ["maintenance", name]).ToHocon(),
             Who = user,
         };
 

@@ -26,7 +26,7 @@ internal static class MetricSelectors
         var selector = new MetricSelector { Metric = name };
         foreach (var text in attributes)
         {
-            if (!Labels.TryParse(text, out var attribute, out var error))
+            if (!LabelParser.TryParse(text, out var attribute, out var error))
             {
                 throw new UsageError($"invalid value \"{text}\" for {source}: {error}");
             }

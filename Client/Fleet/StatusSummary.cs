@@ -38,15 +38,15 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
             var acknowledgment = !input.AreAlertsLoaded
                 ? ""
                 : input.AcknowledgedBy.Length > 0 ? $"; acknowledged by {input.AcknowledgedBy}" : "; unacknowledged";
-            var others = FormatCount(input.Firing, "more alert firing", "more alerts firing");
-            return new(StatusLevel.Critical, $"{subject}{labelText}, since ", input.SinceMs, acknowledgment + others);
+            var others = FormatCount(input.FiringCount, "more alert firing", "more alerts firing");
+            return new(StatusLevel.Critical, $"{subject}{labelText}, since ", input.UnavailableSinceMs, acknowledgment + others);
         }
 
-        if (input.Firing > 0)
+        if (input.FiringCount > 0)
         {
             return new(
                 input.IsCritical ? StatusLevel.Critical : StatusLevel.Warning,
-                input.Firing == 1 ? "1 alert firing; unacknowledged" : $"{input.Firing} alerts firing; unacknowledged");
+                input.FiringCount == 1 ? "1 alert firing; unacknowledged" : $"{input.FiringCount} alerts firing; unacknowledged");
         }
 
         if (input.Unknown > 0)
@@ -56,10 +56,10 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
         }
 
         return new(
-            input.Suspect + input.Acknowledged > 0 ? StatusLevel.Warning : StatusLevel.Ok,
+            input.Suspect + input.AcknowledgedCount > 0 ? StatusLevel.Warning : StatusLevel.Ok,
             FormatAvailability(input)
-                + FormatCount(input.Acknowledged, "alert acknowledged", "alerts acknowledged")
-                + FormatCount(input.Silenced, "alert silenced", "alerts silenced")
+                + FormatCount(input.AcknowledgedCount, "alert acknowledged", "alerts acknowledged")
+                + FormatCount(input.SilencedCount, "alert silenced", "alerts silenced")
                 + FormatCount(input.VersionMismatches, "agent version mismatch", "agent version mismatches"));
     }
 
@@ -75,7 +75,7 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
     /// </summary>
     private static string FormatAvailability(in StatusSummaryInput input)
     {
-        var isHealthy = input.AreAlertsLoaded && input.Acknowledged + input.Silenced == 0;
+        var isHealthy = input.AreAlertsLoaded && input.AcknowledgedCount + input.SilencedCount == 0;
         var verb = input.IsHistorical ? "were" : "are";
         return input.Up < input.Total ? $"{input.Up} of {input.Total} nodes {verb} up"
             : input.Total == 1 ? isHealthy ? "1 node is healthy" : input.IsHistorical ? "1 node was up" : "1 node is up"
@@ -111,16 +111,16 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
     public (string? Key, string? Value) CommonLabel { get; init; }
 
     /// <summary>Gets the Unix time in milliseconds at which the earliest current outage began.</summary>
-    public long SinceMs { get; init; }
+    public long UnavailableSinceMs { get; init; }
 
     /// <summary>Gets the user who acknowledged an alert for an unavailable node, or an empty string if there is none.</summary>
     public string AcknowledgedBy { get; init; } = "";
 
     /// <summary>Gets the number of unacknowledged critical and warning alerts, excluding alerts for unavailable nodes.</summary>
-    public int Firing { get; init; }
+    public int FiringCount { get; init; }
     public bool IsCritical { get; init; }
-    public int Acknowledged { get; init; }
-    public int Silenced { get; init; }
+    public int AcknowledgedCount { get; init; }
+    public int SilencedCount { get; init; }
 
     /// <param name="alerts">The current alerts, or null for a historical view.</param>
     public static StatusSummaryInput From(FleetState fleet, AlertListState? alerts)
@@ -129,30 +129,30 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
         var input = new StatusSummaryInput(
             fleet.Count,
             fleet.GetCount(AvailabilityState.AvailabilityUp),
-            fleetCounts.Unavailable,
+            fleetCounts.UnavailableCount,
             fleet.GetCount(AvailabilityState.AvailabilitySuspect),
             fleet.GetCount(AvailabilityState.AvailabilityUnknown),
-            fleetCounts.VersionMismatches)
+            fleetCounts.VersionMismatchCount)
         {
             IsHistorical = alerts is null,
             AreAlertsLoaded = alerts is { IsLoaded: true },
             UnavailableNodeName = fleetCounts.UnavailableNodeName,
             CommonLabel = fleetCounts.CommonLabel,
-            SinceMs = fleetCounts.SinceMs,
+            UnavailableSinceMs = fleetCounts.UnavailableSinceMs,
         };
         return alerts is not { IsLoaded: true, Counts: var counts } ? input
-            : fleetCounts.Unavailable > 0 ? AddUnrelatedAlerts(input, fleet, alerts)
+            : fleetCounts.UnavailableCount > 0 ? AddAlertsForAvailableNodes(input, fleet, alerts)
             : input with
             {
-                Firing = AlertFormatter.CountFiring(counts),
+                FiringCount = AlertFormatter.CountFiring(counts),
                 IsCritical = counts.Critical > 0,
-                Acknowledged = counts.Acknowledged,
-                Silenced = counts.Silenced,
+                AcknowledgedCount = counts.Acknowledged,
+                SilencedCount = counts.Silenced,
             };
     }
 
     /// <summary>Counts only the alerts for available nodes. Unavailable nodes are reported separately.</summary>
-    private static StatusSummaryInput AddUnrelatedAlerts(in StatusSummaryInput input, FleetState fleet, AlertListState alerts)
+    private static StatusSummaryInput AddAlertsForAvailableNodes(in StatusSummaryInput input, FleetState fleet, AlertListState alerts)
     {
         var acknowledgedBy = "";
         var otherAlertCount = 0;
@@ -173,6 +173,6 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
             }
         }
 
-        return input with { AcknowledgedBy = acknowledgedBy, Firing = otherAlertCount };
+        return input with { AcknowledgedBy = acknowledgedBy, FiringCount = otherAlertCount };
     }
 }

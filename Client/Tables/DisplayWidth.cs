@@ -8,7 +8,7 @@ internal static class DisplayWidth
     /// <summary>
     /// The sentinel width for control characters, format characters and invalid sequences. These are never sent to the terminal.
     /// </summary>
-    public const int Unprintable = -1;
+    public const int UnprintableWidth = -1;
 
     /// <summary>
     /// Ranges of wide code points, stored as inclusive start and end pairs. A code point is wide if its East_Asian_Width is W or F in
@@ -30,13 +30,13 @@ internal static class DisplayWidth
         0x1FA70, 0x1FAFF, 0x20000, 0x3FFFD,
     ];
 
-    /// <summary>Returns the width of a code point: 0 for combining characters, 1, 2, or <see cref="Unprintable"/>.</summary>
+    /// <summary>Returns the width of a code point: 0 for combining characters, 1, 2, or <see cref="UnprintableWidth"/>.</summary>
     public static int GetRuneWidth(Rune rune)
     {
         var value = (uint)rune.Value;
         if (value < 0x300)
         {
-            return value < 0x20 || value is (>= 0x7F and < 0xA0) or 0xAD ? Unprintable : 1;
+            return value < 0x20 || value is (>= 0x7F and < 0xA0) or 0xAD ? UnprintableWidth : 1;
         }
 
         switch (Rune.GetUnicodeCategory(rune))
@@ -47,12 +47,12 @@ internal static class DisplayWidth
             case UnicodeCategory.Format:
                 // Joiners are needed inside grapheme clusters. Other format characters, such as direction overrides, can be used to spoof a
                 // name.
-                return value is 0x200C or 0x200D ? 0 : Unprintable;
+                return value is 0x200C or 0x200D ? 0 : UnprintableWidth;
             case UnicodeCategory.Control:
             case UnicodeCategory.Surrogate:
             case UnicodeCategory.LineSeparator:
             case UnicodeCategory.ParagraphSeparator:
-                return Unprintable;
+                return UnprintableWidth;
             default:
                 return value is >= 0x1160 and <= 0x11FF ? 0 : IsWide(value) ? 2 : 1;
         }
@@ -63,7 +63,7 @@ internal static class DisplayWidth
     {
         if (Rune.DecodeFromUtf16(cluster, out var first, out var charsConsumed) != System.Buffers.OperationStatus.Done)
         {
-            return Unprintable;
+            return UnprintableWidth;
         }
 
         var width = GetRuneWidth(first);

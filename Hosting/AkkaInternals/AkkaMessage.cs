@@ -12,7 +12,7 @@ internal readonly ref struct AkkaMessage
     public const int MaxPathLength = 256;
 
     /// <summary>The ID of the serializer that wraps messages sent through an <see cref="ActorSelection"/>.</summary>
-    private const int SelectionSerializer = 6;
+    private const int SelectionSerializerId = 6;
 
     /// <summary>
     /// Marks a message without a sequence number. Akka sequences only system messages, and buffers each one until all earlier ones have
@@ -25,7 +25,7 @@ internal readonly ref struct AkkaMessage
         Recipient = recipient;
         LocalPath = localPath;
         Sender = sender;
-        Serializer = payload.Serializer;
+        SerializerId = payload.SerializerId;
         Manifest = payload.Manifest;
         Bytes = payload.Bytes;
     }
@@ -43,7 +43,7 @@ internal readonly ref struct AkkaMessage
     public ReadOnlySpan<byte> Sender { get; }
 
     /// <summary>Gets the ID of the Akka serializer for <see cref="Bytes"/>.</summary>
-    public int Serializer { get; }
+    public int SerializerId { get; }
 
     /// <summary>Gets the serializer-specific manifest that identifies the message type.</summary>
     public ReadOnlySpan<byte> Manifest { get; }
@@ -59,21 +59,21 @@ internal readonly ref struct AkkaMessage
     {
         ReadOnlySpan<byte> recipient = default, sender = default, message = default;
         var sequenceNumber = 0UL;
-        for (var fields = new FieldReader(envelope); fields.MoveNext();)
+        for (var fields = new StrictProtobufReader(envelope); fields.MoveNext();)
         {
-            switch (fields.Number)
+            switch (fields.FieldNumber)
             {
                 case 1:
-                    recipient = FieldReader.ReadFirstField(fields.Bytes);
+                    recipient = StrictProtobufReader.ReadFirstField(fields.Bytes);
                     break;
                 case 2:
                     message = fields.Bytes;
                     break;
                 case 4:
-                    sender = FieldReader.ReadFirstField(fields.Bytes);
+                    sender = StrictProtobufReader.ReadFirstField(fields.Bytes);
                     break;
                 case 5:
-                    sequenceNumber = fields.Fixed64;
+                    sequenceNumber = fields.Fixed64Value;
                     break;
             }
         }
@@ -83,22 +83,22 @@ internal readonly ref struct AkkaMessage
             throw new InvalidDataException("message has no recipient or no payload");
         }
 
-        if (!sender.IsEmpty && !WireAddress.StartsWithAddress(sender, remoteAddress, out _))
+        if (!sender.IsEmpty && !WireAddressMatcher.StartsWithAddress(sender, remoteAddress, out _))
         {
             throw new InvalidDataException("message sender does not match the peer address");
         }
 
         var payload = new Payload(message);
-        if (sequenceNumber != NoSequenceNumber && payload.Serializer != AkkaSystemMessages.SystemSerializer)
+        if (sequenceNumber != NoSequenceNumber && payload.SerializerId != AkkaMessageAllowlist.SystemSerializerId)
         {
             throw new InvalidDataException("unexpected sequence number on a non-system message");
         }
 
-        var localPath = WireAddress.StartsWithAddress(recipient, localAddress, out var rest) ? TrimUid(rest) : default;
-        if (payload.Serializer == SelectionSerializer)
+        var localPath = WireAddressMatcher.StartsWithAddress(recipient, localAddress, out var rest) ? TrimUid(rest) : default;
+        if (payload.SerializerId == SelectionSerializerId)
         {
             localPath = ResolveSelection(payload.Bytes, localPath, path);
-            payload = new Payload(FieldReader.ReadFirstField(payload.Bytes));
+            payload = new Payload(StrictProtobufReader.ReadFirstField(payload.Bytes));
         }
 
         return new AkkaMessage(recipient, IsCanonical(localPath) ? localPath : default, sender, payload);
@@ -113,9 +113,9 @@ internal readonly ref struct AkkaMessage
         const int ElementField = 2;
         var length = 0;
         var isCanonical = !anchor.IsEmpty && TryAppend(anchor.SequenceEqual("/"u8) ? default : anchor, path, ref length);
-        for (var fields = new FieldReader(selection, ElementField); isCanonical && fields.MoveNext();)
+        for (var fields = new StrictProtobufReader(selection, ElementField); isCanonical && fields.MoveNext();)
         {
-            isCanonical = fields.Number != ElementField
+            isCanonical = fields.FieldNumber != ElementField
                 || (TryAppend("/"u8, path, ref length) && TryAppend(GetChildName(fields.Bytes), path, ref length));
         }
 
@@ -128,12 +128,12 @@ internal readonly ref struct AkkaMessage
         const int ChildNameType = 2;
         var type = 0;
         ReadOnlySpan<byte> name = default;
-        for (var fields = new FieldReader(element); fields.MoveNext();)
+        for (var fields = new StrictProtobufReader(element); fields.MoveNext();)
         {
-            switch (fields.Number)
+            switch (fields.FieldNumber)
             {
                 case 1:
-                    type = fields.Integer;
+                    type = fields.Int32Value;
                     break;
                 case 2:
                     name = fields.Bytes;
@@ -171,15 +171,15 @@ internal readonly ref struct AkkaMessage
     {
         public Payload(ReadOnlySpan<byte> payload)
         {
-            for (var fields = new FieldReader(payload); fields.MoveNext();)
+            for (var fields = new StrictProtobufReader(payload); fields.MoveNext();)
             {
-                switch (fields.Number)
+                switch (fields.FieldNumber)
                 {
                     case 1:
                         Bytes = fields.Bytes;
                         break;
                     case 2:
-                        Serializer = fields.Integer;
+                        SerializerId = fields.Int32Value;
                         break;
                     case 3:
                         Manifest = fields.Bytes;
@@ -190,7 +190,7 @@ internal readonly ref struct AkkaMessage
 
         public ReadOnlySpan<byte> Bytes { get; }
 
-        public int Serializer { get; }
+        public int SerializerId { get; }
 
         public ReadOnlySpan<byte> Manifest { get; }
     }

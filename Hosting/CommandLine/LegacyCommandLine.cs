@@ -8,7 +8,7 @@ namespace ClusterMonitor.Hosting.CommandLine;
 /// </summary>
 internal static class LegacyCommandLine
 {
-    private static readonly Dictionary<string, string> CurrentNames = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> CurrentNamesByLegacyName = new(StringComparer.Ordinal)
     {
         ["do"] = "action",
         ["--why"] = "--reason",
@@ -20,7 +20,7 @@ internal static class LegacyCommandLine
     /// Replaces legacy names with their current names if the selected command defines them. Option values and arguments after <c>--</c> are
     /// left unchanged.
     /// </summary>
-    public static string[] Upgrade(Command root, IReadOnlyList<string> args)
+    public static string[] ReplaceLegacyNames(Command root, IReadOnlyList<string> args)
     {
         string[] result = [.. args];
         var command = root;
@@ -29,7 +29,7 @@ internal static class LegacyCommandLine
             // System.CommandLine accepts both --name=value and --name:value.
             var name = result[i].StartsWith('-') ? result[i].Split('=', ':')[0] : result[i];
             var inlineValue = result[i][name.Length..];
-            var currentName = CurrentNames.GetValueOrDefault(name, name);
+            var currentName = CurrentNamesByLegacyName.GetValueOrDefault(name, name);
             var options = command.Options.Concat(root.Options.Where(o => o.Recursive));
             if (command.Subcommands.FirstOrDefault(c => c.Name == currentName) is { } subcommand)
             {

@@ -20,9 +20,9 @@ public static class OptionValidators
 
     public static string? ValidateAddress(string text) => HostPort.TryParse(text, 4053, out _, out var error) ? null : error;
 
-    public static string? ValidateNodeName(string text) => NodeName.IsValid(text) ? null : $"must be {NodeName.Hint}";
+    public static string? ValidateNodeName(string text) => NodeName.IsValid(text) ? null : $"must be {NodeName.ExpectedFormat}";
 
-    public static string? ValidateLabel(string text) => Labels.TryParse(text, out _, out var error) ? null : error;
+    public static string? ValidateLabel(string text) => LabelParser.TryParse(text, out _, out var error) ? null : error;
 
     public static string? ValidateDuration(string text) =>
         HoconUnits.TryDuration(text, out var value) && value != Timeout.InfiniteTimeSpan

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Hosting.CommandLine;
 
 /// <summary>The context, settings and arguments of a single command invocation.</summary>
 /// <param name="Arguments">The parse result, used for options and arguments that are not bound to settings.</param>
-public sealed record ProgramRun(ProgramContext Context, MonitorSettings Settings, ParseResult Arguments);
+public sealed record CommandInvocation(ProgramContext Context, MonitorSettings Settings, ParseResult Arguments);
 
 /// <summary>
 /// A command whose options are bound to settings keys. Option values override the configuration file and the environment. The command can
@@ -80,7 +80,7 @@ public sealed class ProgramCommand
         return new ProgramCommand(subcommand, _context, _bindings.Where(b => b.Option.Recursive));
     }
 
-    public void SetHandler(Func<ProgramRun, Task<int>> handler) => Command.SetAction(arguments =>
+    public void SetHandler(Func<CommandInvocation, Task<int>> handler) => Command.SetAction(arguments =>
     {
         var settings = SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments));
         foreach (var warning in settings.Warnings)
@@ -88,7 +88,7 @@ public sealed class ProgramCommand
             _context.WriteError(warning);
         }
 
-        return handler(new ProgramRun(_context, settings, arguments));
+        return handler(new CommandInvocation(_context, settings, arguments));
     });
 
     /// <summary>
@@ -104,7 +104,7 @@ public sealed class ProgramCommand
 
     private void Bind(Option option, string key, string? @fixed, Func<string, string?> validate)
     {
-        if (SettingsLoader.Reference.Find(key) is null)
+        if (SettingsLoader.ReferenceConfig.Find(key) is null)
         {
             throw new ArgumentException($"option {option.Name} is bound to {key}, which is not defined in any reference.conf", nameof(key));
         }

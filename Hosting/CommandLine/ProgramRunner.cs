@@ -46,10 +46,10 @@ public sealed class ProgramRunner
             recursive: true);
         Root.AddOption(
             "--log-level",
-            ProgramLogging.LevelKey,
+            LogFormatter.LevelKey,
             "LEVEL",
             "Log level: debug, info, warning or error [default: info]",
-            OptionValidators.OneOf(ProgramLogging.Levels.ToArray()),
+            OptionValidators.OneOf(LogFormatter.LevelNames.ToArray()),
             recursive: true);
     }
 
@@ -111,7 +111,7 @@ public sealed class ProgramRunner
     private ParseResult Parse(IReadOnlyList<string> args)
     {
         HelpCommands.AddTo(_root, _context, _examples);
-        return _root.Parse(LegacyCommandLine.Upgrade(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
+        return _root.Parse(LegacyCommandLine.ReplaceLegacyNames(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
     }
 
     private int ReportUsageError(string error)
@@ -140,16 +140,16 @@ public sealed class ProgramRunner
         var command = parseResult.CommandResult.Command;
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
         return unknownToken.StartsWith('-')
-            ? $"unknown option {unknownToken}{DidYouMean.FormatHint(unknownToken.Split('=')[0], options)}"
+            ? $"unknown option {unknownToken}{SpellingSuggester.FormatHint(unknownToken.Split('=')[0], options)}"
             : $"unknown command or argument "
-                + $"\"{unknownToken}\"{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
+                + $"\"{unknownToken}\"{SpellingSuggester.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
     }
 
     private void WriteExceptionDetails(ParseResult parseResult, Exception e)
     {
         var level = parseResult.GetResult("--log-level") is { Tokens: [var token, ..] }
             ? token.Value
-            : _context.Environment.GetValueOrDefault(SettingsLoader.GetEnvironmentVariableName(ProgramLogging.LevelKey));
+            : _context.Environment.GetValueOrDefault(SettingsLoader.GetEnvironmentVariableName(LogFormatter.LevelKey));
         if (level == "debug")
         {
             _context.Error.WriteLine(e);

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Hosting.CommandLine;
 public static partial class TimeParser
 {
     /// <summary>A description of the accepted formats, for use in error messages.</summary>
-    public const string Hint = "a time such as 2026-11-21T20:15:00Z, 2026-11-21 20:15, 20:15, now, or 1h (ago)";
+    public const string ExpectedFormat = "a time such as 2026-11-21T20:15:00Z, 2026-11-21 20:15, 20:15, now, or 1h (ago)";
 
     private static readonly string[] Formats =
     [

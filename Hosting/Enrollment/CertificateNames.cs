@@ -60,7 +60,7 @@ public static class CertificateNames
 
     /// <summary>Determines whether a certificate was issued by the given CA. The validity period is not checked.</summary>
     public static bool IsIssuedBy(X509Certificate2 certificate, X509Certificate2 caCertificate) =>
-        Links.LinkSecurity.Default.IsIssuedBy(certificate, caCertificate);
+        Links.LinkCryptoProvider.Default.IsIssuedBy(certificate, caCertificate);
 
     /// <summary>Creates a DER-encoded PKCS #10 certificate signing request.</summary>
     public static byte[] CreateSigningRequest(ECDsa key, string name) =>

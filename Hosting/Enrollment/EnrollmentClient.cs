@@ -9,7 +9,7 @@ namespace ClusterMonitor.Hosting.Enrollment;
 /// <param name="NodeId">The node ID of an agent, or an empty string for other programs.</param>
 public sealed record EnrollmentOptions(HostPort Seed, JoinToken Token, string Name, string NodeId, string Role)
 {
-    public LinkSecurity Security { get; init; } = LinkSecurity.Default;
+    public LinkCryptoProvider CryptoProvider { get; init; } = LinkCryptoProvider.Default;
 }
 
 /// <param name="Certificate">The issued certificate, without the private key.</param>
@@ -97,7 +97,7 @@ public static class EnrollmentClient
         using var socket = new TcpClient { NoDelay = true };
         await socket.ConnectAsync(options.Seed.Host, options.Seed.Port, cancellationToken).ConfigureAwait(false);
         byte[] seedCertificateData = [];
-        await using var tls = await options.Security.CreateClient(null, []).ConnectAsync(
+        await using var tls = await options.CryptoProvider.CreateClient(null, []).ConnectAsync(
             socket.GetStream(),
             options.Seed.Host,
             null,
@@ -111,7 +111,7 @@ public static class EnrollmentClient
         using var reader = new FrameReader(tls, MaxResponseSize);
         var greeting = EnrolmentGreeting.Parser.ParseFrom((await ReadResponseAsync(reader, cancellationToken).ConfigureAwait(false)).Span);
         var caCertificate = VerifySeed(options, greeting, seedCertificateData);
-        var key = options.Security.CreateKey();
+        var key = options.CryptoProvider.CreateKey();
         try
         {
             var request = CreateRequest(options, key, greeting, time.GetUtcNow());
@@ -124,7 +124,7 @@ public static class EnrollmentClient
             }
 
             var certificate = X509CertificateLoader.LoadCertificate(response.Certificate.Span);
-            return options.Security.IsIssuedBy(certificate, caCertificate)
+            return options.CryptoProvider.IsIssuedBy(certificate, caCertificate)
                 ? new EnrollmentCredentials(certificate, key, caCertificate, response.Role)
                 : throw new InvalidDataException("the issued certificate is not signed by the cluster CA");
         }
@@ -201,7 +201,7 @@ public static class EnrollmentClient
 
         var caCertificate = X509CertificateLoader.LoadCertificate(greeting.Authority.Span);
         using var leaf = X509CertificateLoader.LoadCertificate(seedCertificateData);
-        if (options.Security.IsIssuedBy(leaf, caCertificate) && CertificateNames.GetRole(leaf) == AkkaConfig.SeedRole)
+        if (options.CryptoProvider.IsIssuedBy(leaf, caCertificate) && CertificateNames.GetRole(leaf) == AkkaConfig.SeedRole)
         {
             return caCertificate;
         }

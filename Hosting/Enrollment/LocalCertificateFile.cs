@@ -31,7 +31,7 @@ public static class LocalCertificateFile
     {
         try
         {
-            return LinkSecurity.Default.LoadCertificate(File.ReadAllBytes(files.Certificate));
+            return LinkCryptoProvider.Default.LoadCertificate(File.ReadAllBytes(files.Certificate));
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {

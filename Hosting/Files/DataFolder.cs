@@ -78,7 +78,7 @@ public sealed class DataFolder
     /// <param name="nodeName">The node name. It is validated with <see cref="NodeName"/> to prevent path traversal.</param>
     public string GetAgentDirectory(string nodeName) => NodeName.IsValid(nodeName)
         ? System.IO.Path.Combine(AgentsDirectory, nodeName)
-        : throw new UserError($"invalid node name \"{nodeName}\": must be {NodeName.Hint}");
+        : throw new UserError($"invalid node name \"{nodeName}\": must be {NodeName.ExpectedFormat}");
 
     /// <summary>Returns the certificate that the agent obtained by joining, or the shared local certificate if there is none.</summary>
     public CertificateFiles GetAgentCertificate(string nodeName)
@@ -91,7 +91,7 @@ public sealed class DataFolder
         CertificateFiles.InDirectory(GetAgentDirectory(nodeName), "agent");
 
     /// <summary>Creates a subdirectory if it does not exist and verifies that it is writable.</summary>
-    public void Create(string folder)
+    public void CreateSubdirectory(string folder)
     {
         try
         {
@@ -130,8 +130,8 @@ public sealed class DataFolder
             UnauthorizedAccessException when OperatingSystem.IsWindows() =>
                 "access denied; run PowerShell as administrator, or specify a different directory with --data",
             UnauthorizedAccessException => $"permission denied; run as the owner of {path}, or specify a different directory with --data",
-            IOException when cause.HResult is NoSpaceLeft or DiskFull => "no space left on device; free up disk space",
-            IOException when cause.HResult is ReadOnlyFileSystem or WriteProtected =>
+            IOException when cause.HResult is NoSpaceErrno or DiskFullHResult => "no space left on device; free up disk space",
+            IOException when cause.HResult is ReadOnlyFileSystemErrno or WriteProtectedHResult =>
                 "read-only file system; specify a writable directory with --data",
             _ => $"{cause.Message.TrimEnd('.')}; specify a different directory with --data",
         };
@@ -139,12 +139,12 @@ public sealed class DataFolder
     }
 
     // On Linux, .NET reports the errno value as the HResult.
-    private const int NoSpaceLeft = 28;
-    private const int ReadOnlyFileSystem = 30;
+    private const int NoSpaceErrno = 28;
+    private const int ReadOnlyFileSystemErrno = 30;
 
     // The Windows HRESULTs for ERROR_DISK_FULL and ERROR_WRITE_PROTECT.
-    private const int DiskFull = unchecked((int)0x80070070);
-    private const int WriteProtected = unchecked((int)0x80070013);
+    private const int DiskFullHResult = unchecked((int)0x80070070);
+    private const int WriteProtectedHResult = unchecked((int)0x80070013);
 
     private static void EnsureWritable(string folder)
     {

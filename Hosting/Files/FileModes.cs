@@ -35,7 +35,7 @@ public static class FileModes
 
             Directory.CreateDirectory(path, mode);
             File.SetUnixFileMode(path, mode); // Override the umask.
-            FileOwners.InheritFromFolder(path);
+            FileOwnership.InheritFromFolder(path);
         }
     }
 
@@ -67,7 +67,7 @@ public static class FileModes
                 stream.Flush(flushToDisk: true);
             }
 
-            FileOwners.InheritFromFolder(tempPath);
+            FileOwnership.InheritFromFolder(tempPath);
             Replace(path, tempPath);
         }
         catch
@@ -104,7 +104,7 @@ public static class FileModes
     }
 
     /// <summary>Transfers ownership of a file created by root to the owner of the containing directory.</summary>
-    public static void InheritOwner(string path) => FileOwners.InheritFromFolder(path);
+    public static void InheritOwner(string path) => FileOwnership.InheritFromFolder(path);
 
     /// <summary>
     /// Opens or creates a file and holds an exclusive lock until the stream is disposed. Throws <see cref="IOException"/> if the file is
@@ -114,7 +114,7 @@ public static class FileModes
     {
         // FileShare.None maps to an exclusive flock on Unix.
         var lockStream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-        FileOwners.InheritFromFolder(path);
+        FileOwnership.InheritFromFolder(path);
         return lockStream;
     }
 
@@ -139,7 +139,7 @@ public static class FileModes
     }
 
     /// <summary>Determines whether a file or directory grants any of the specified permissions. Always returns false on Windows.</summary>
-    public static bool GrantsAny(string path, UnixFileMode permissions) =>
+    public static bool GrantsAnyPermission(string path, UnixFileMode permissions) =>
         !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & permissions) != 0;
 
     public static bool IsMorePermissiveThan(string path, UnixFileMode allowed) =>

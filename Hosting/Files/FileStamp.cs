@@ -1,8 +1,8 @@
 namespace ClusterMonitor.Hosting.Files;
 
 /// <summary>The modification time and size of a file, used to detect changes without reading the file.</summary>
-/// <param name="Ticks">The last write time, or 0 if the file does not exist.</param>
-public readonly record struct FileStamp(long Ticks, long Length)
+/// <param name="LastWriteTicks">The last write time, or 0 if the file does not exist.</param>
+public readonly record struct FileStamp(long LastWriteTicks, long Length)
 {
     /// <summary>
     /// Returns the stamp of a file, following symbolic links. Kubernetes, certbot and package managers update files by changing a link's

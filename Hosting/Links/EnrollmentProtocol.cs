@@ -7,13 +7,13 @@ namespace ClusterMonitor.Hosting.Links;
 internal sealed class EnrollmentProtocol(Action<string> onRejected)
 {
     private const int MaxRequestSize = 8 << 10;
-    private const int MaxConcurrent = 64;
+    private const int MaxConcurrentEnrollments = 64;
     private const int MaxConcurrentPerAddress = 16;
 
     /// <summary>The time allowed from the end of the handshake to the response.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly HandshakeLimiter _limiter = new(MaxConcurrent, MaxConcurrentPerAddress);
+    private readonly HandshakeLimiter _limiter = new(MaxConcurrentEnrollments, MaxConcurrentPerAddress);
 
     public async Task ServeAsync(LinkStream stream, IEnrollmentHandler handler, IPAddress remoteAddress)
     {

@@ -17,8 +17,8 @@ public readonly record struct FilterResult(
 }
 
 /// <summary>Represents an internal Akka message that is not on the allowlist. The policy denies it for all peers.</summary>
-/// <param name="Serializer">The ID of the Akka serializer.</param>
-public sealed record AkkaInternalMessage(int Serializer);
+/// <param name="SerializerId">The ID of the Akka serializer.</param>
+public sealed record AkkaInternalMessage(int SerializerId);
 
 /// <summary>
 /// Filters the messages that a non-seed peer sends on one channel before Akka processes them. Without filtering, a peer could instantiate
@@ -50,9 +50,9 @@ public sealed class InboundMessageFilter(
         ArgumentNullException.ThrowIfNull(to);
         try
         {
-            var envelope = AkkaPayload.ExtractEnvelope(payload.Span, from);
+            var envelope = AkkaPayloadParser.ExtractEnvelope(payload.Span, from);
             return envelope.IsEmpty
-                || AkkaSystemMessages.IsMembershipMessage(
+                || AkkaMessageAllowlist.IsMembershipMessage(
                     AkkaMessage.Read(envelope, from, to, stackalloc byte[AkkaMessage.MaxPathLength]), from);
         }
         catch (InvalidDataException)
@@ -66,7 +66,7 @@ public sealed class InboundMessageFilter(
     {
         try
         {
-            var envelope = AkkaPayload.ExtractEnvelope(payload.Span, remote);
+            var envelope = AkkaPayloadParser.ExtractEnvelope(payload.Span, remote);
             return envelope.IsEmpty
                 ? default
                 : Inspect(AkkaMessage.Read(envelope, remote, local, stackalloc byte[AkkaMessage.MaxPathLength]));
@@ -79,24 +79,24 @@ public sealed class InboundMessageFilter(
 
     private FilterResult Inspect(in AkkaMessage message)
     {
-        switch (message.Serializer)
+        switch (message.SerializerId)
         {
             case MonitorSerializer.SerializerIdentifier:
                 return InspectMonitorMessage(message);
-            case AkkaSystemMessages.ClusterSerializer when peer.Role == PeerRoles.Agent && AkkaSystemMessages.IsInitJoin(message):
+            case AkkaMessageAllowlist.ClusterSerializerId when peer.Role == PeerRoles.Agent && AkkaMessageAllowlist.IsInitJoin(message):
                 return new FilterResult(null, Sender: GetSender(message), IsJoinRequest: true);
-            case AkkaSystemMessages.ClusterSerializer when peer.Role == PeerRoles.Agent
-                && (AkkaSystemMessages.IsMembershipMessage(message, remote) || AkkaSystemMessages.IsAgentJoin(message, remote)):
-            case AkkaSystemMessages.MiscSerializer when AkkaSystemMessages.IsRemoteWatcherHeartbeat(message):
-            case AkkaSystemMessages.SystemSerializer when AkkaSystemMessages.IsWatch(message, remote):
+            case AkkaMessageAllowlist.ClusterSerializerId when peer.Role == PeerRoles.Agent
+                && (AkkaMessageAllowlist.IsMembershipMessage(message, remote) || AkkaMessageAllowlist.IsAgentJoin(message, remote)):
+            case AkkaMessageAllowlist.MiscSerializerId when AkkaMessageAllowlist.IsRemoteWatcherHeartbeat(message):
+            case AkkaMessageAllowlist.SystemSerializerId when AkkaMessageAllowlist.IsWatch(message, remote):
                 return default;
-            case AkkaSystemMessages.SystemSerializer:
+            case AkkaMessageAllowlist.SystemSerializerId:
                 // System messages are sequenced, so dropping one would block all later ones permanently. Close the link instead.
                 return new FilterResult(
                     $"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send this system message", ShouldCloseLink: true);
             default:
                 // Invoke the policy anyway so that it records the denial.
-                var denial = authorize(peer, ParsePath(message.LocalPath), new AkkaInternalMessage(message.Serializer));
+                var denial = authorize(peer, ParsePath(message.LocalPath), new AkkaInternalMessage(message.SerializerId));
                 return new FilterResult(
                     denial?.Reason
                         ?? $"{PeerRoles.FormatWithArticle(peer.Role)} is not allowed to send {nameof(AkkaInternalMessage)} to this actor",
@@ -110,7 +110,7 @@ public sealed class InboundMessageFilter(
         object content;
         try
         {
-            content = serialization.Deserialize(message.Bytes.ToArray(), message.Serializer, Encoding.UTF8.GetString(message.Manifest));
+            content = serialization.Deserialize(message.Bytes.ToArray(), message.SerializerId, Encoding.UTF8.GetString(message.Manifest));
         }
         catch (SerializationException)
         {

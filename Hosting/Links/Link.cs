@@ -4,7 +4,7 @@ namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>Describes why a link ended.</summary>
 /// <param name="HasLeft">True if the peer announced that it is leaving; otherwise, false.</param>
-public readonly record struct LinkEnd(string Reason, bool HasLeft)
+public readonly record struct LinkCloseInfo(string Reason, bool HasLeft)
 {
     /// <summary>Gets a value indicating whether the peer announced that it will reconnect with a new actor system.</summary>
     public bool IsRestarting { get; init; }
@@ -29,11 +29,11 @@ internal interface ILinkOwner
     /// </summary>
     string? OnChannelOpened(Link link, int channel, string to, string from);
 
-    void OnLinkEnded(Link link, LinkEnd end);
+    void OnLinkEnded(Link link, LinkCloseInfo end);
 }
 
 /// <summary>The local endpoint of a channel, which is either an Akka association or a relay to another link.</summary>
-internal interface IChannelEnd
+internal interface IChannelEndpoint
 {
     /// <summary>
     /// Handles an <see cref="FrameKind.Accept"/>, <see cref="FrameKind.Reject"/>, <see cref="FrameKind.Data"/> or
@@ -66,15 +66,15 @@ internal sealed class Link
     private readonly ILinkOwner _owner;
     private readonly LinkStream _stream;
     private readonly FrameWriter _writer;
-    private readonly Dictionary<int, IChannelEnd> _channels = [];
+    private readonly Dictionary<int, IChannelEndpoint> _channels = [];
     private readonly FrameRateLimiter? _rateLimiter;
     private int _lastChannelId;
     private long _lastReceivedMs;
     private long _lastSentMs;
     private long _roundTripUs;
-    private long? _lastMeasuredMs;
+    private long? _lastRoundTripProbeMs;
     private volatile bool _isEchoRequested;
-    private bool _ended;
+    private bool _isTerminated;
 
     /// <summary>Creates a link after the hello frames have been exchanged.</summary>
     public Link(ILinkOwner owner, LinkStream stream, PeerIdentity peer, Address address, bool isOutbound)
@@ -120,7 +120,7 @@ internal sealed class Link
     /// <param name="reader">The frame reader, which may already contain buffered frames.</param>
     public async Task RunAsync(FrameReader reader)
     {
-        var end = new LinkEnd("connection closed by peer", HasLeft: false);
+        var end = new LinkCloseInfo("connection closed by peer", HasLeft: false);
         try
         {
             do
@@ -153,13 +153,13 @@ internal sealed class Link
         }
         catch (InvalidDataException e)
         {
-            end = new LinkEnd("protocol error: " + e.Message, HasLeft: false);
+            end = new LinkCloseInfo("protocol error: " + e.Message, HasLeft: false);
             await _stream.SendGoodbyeAndCloseAsync(GoodbyeCode.ProtocolError, e.Message).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // Any exception breaks the link, and the reason is reported to the owner.
-            end = new LinkEnd("connection lost: " + e.GetBaseException().Message, HasLeft: false);
+            end = new LinkCloseInfo("connection lost: " + e.GetBaseException().Message, HasLeft: false);
         }
         finally
         {
@@ -171,12 +171,12 @@ internal sealed class Link
     /// <param name="to">The destination host and port.</param>
     /// <param name="from">The source host and port.</param>
     /// <returns>The channel ID, or 0 if the link has ended or the channel limit has been reached.</returns>
-    public int OpenChannel(IChannelEnd end, string to, string from)
+    public int OpenChannel(IChannelEndpoint end, string to, string from)
     {
         int channelId;
         lock (_channels)
         {
-            if (_ended || _channels.Count >= MaxChannels)
+            if (_isTerminated || _channels.Count >= MaxChannels)
             {
                 return 0;
             }
@@ -190,7 +190,7 @@ internal sealed class Link
     }
 
     /// <summary>Registers the local endpoint of a channel that the peer opened.</summary>
-    public void AcceptChannel(int channel, IChannelEnd end)
+    public void AcceptChannel(int channel, IChannelEndpoint end)
     {
         lock (_channels)
         {
@@ -218,9 +218,9 @@ internal sealed class Link
     {
         var now = _owner.NowMs;
         Volatile.Write(ref _lastSentMs, now);
-        if (_lastMeasuredMs is null || now - _lastMeasuredMs >= RoundTripIntervalMs)
+        if (_lastRoundTripProbeMs is null || now - _lastRoundTripProbeMs >= RoundTripIntervalMs)
         {
-            _lastMeasuredMs = now;
+            _lastRoundTripProbeMs = now;
             SendHeartbeat(_owner.NowUs);
         }
         else if (_isEchoRequested)
@@ -255,19 +255,19 @@ internal sealed class Link
     {
         await _writer.CloseAsync().ConfigureAwait(false);
         await _stream.SendGoodbyeAndCloseAsync(code, reason).ConfigureAwait(false);
-        Terminate(new LinkEnd(reason, HasLeft: false));
+        Terminate(new LinkCloseInfo(reason, HasLeft: false));
         if (code == GoodbyeCode.Leaving && IsOutbound)
         {
             // Wait for the peer to close. Process exit resets the connection, which can cause a proxy or a lossy network to drop the
             // goodbye frame.
-            await _stream.Drained.ConfigureAwait(false);
+            await _stream.DrainTask.ConfigureAwait(false);
         }
     }
 
-    private static LinkEnd ParseGoodbye(LinkFrame frame)
+    private static LinkCloseInfo ParseGoodbye(LinkFrame frame)
     {
         var code = (GoodbyeCode)(frame.Body.IsEmpty ? 0 : frame.Body.Span[0]);
-        return new LinkEnd(LinkFrame.ReadStrings(frame.Body[1..], 1)[0], code == GoodbyeCode.Leaving)
+        return new LinkCloseInfo(LinkFrame.ReadStrings(frame.Body[1..], 1)[0], code == GoodbyeCode.Leaving)
         {
             IsRestarting = code == GoodbyeCode.Restarting,
             IsRejected = code == GoodbyeCode.Rejected,
@@ -282,7 +282,7 @@ internal sealed class Link
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
         await timer.WaitForNextTickAsync().ConfigureAwait(false);
-        Terminate(new LinkEnd("connection lost: " + reason, HasLeft: false));
+        Terminate(new LinkCloseInfo("connection lost: " + reason, HasLeft: false));
     }
 
     private void DispatchFrame(LinkFrame frame)
@@ -296,7 +296,7 @@ internal sealed class Link
                 HandleOpenFrame(frame.ChannelId, LinkFrame.ReadStrings(frame.Payload, 2));
                 break;
             case FrameKind.Accept or FrameKind.Reject or FrameKind.Data or FrameKind.Close:
-                IChannelEnd? end;
+                IChannelEndpoint? end;
                 lock (_channels)
                 {
                     _channels.TryGetValue(frame.ChannelId, out end);
@@ -359,17 +359,17 @@ internal sealed class Link
         }
     }
 
-    private void Terminate(LinkEnd end)
+    private void Terminate(LinkCloseInfo end)
     {
-        IChannelEnd[] openChannels;
+        IChannelEndpoint[] openChannels;
         lock (_channels)
         {
-            if (_ended)
+            if (_isTerminated)
             {
                 return;
             }
 
-            _ended = true;
+            _isTerminated = true;
             openChannels = [.. _channels.Values];
             _channels.Clear();
         }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Hosting.Links;
 /// <summary>An Akka.Remote association carried over one channel of a link.</summary>
 /// <param name="filter">Inspects each inbound payload before Akka does. Returning false drops the payload.</param>
 internal sealed class LinkChannel(
-    Link link, Address local, Address remote, Func<ReadOnlyMemory<byte>, bool>? filter) : AssociationHandle(local, remote), IChannelEnd
+    Link link, Address local, Address remote, Func<ReadOnlyMemory<byte>, bool>? filter) : AssociationHandle(local, remote), IChannelEndpoint
 {
     private readonly TaskCompletionSource<string?> _openResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
@@ -98,7 +98,7 @@ internal sealed class LinkChannel(
 }
 
 /// <summary>Relays a channel from one agent's link to another. Only cluster membership traffic is forwarded.</summary>
-internal sealed class RelayChannel(Link link, int channelId, Address from, Address to) : IChannelEnd
+internal sealed class RelayChannel(Link link, int channelId, Address from, Address to) : IChannelEndpoint
 {
     public void HandleFrame(FrameKind kind, ReadOnlyMemory<byte> content)
     {

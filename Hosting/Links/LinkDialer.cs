@@ -9,7 +9,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
 {
     /// <returns>The stream, the peer's identity and advertised address, and a reader that may already contain buffered frames.</returns>
     public async Task<(LinkStream Stream, PeerIdentity Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
-        LinkTls tls, LinkAddress localAddress, HostPort seed, CancellationToken cancellationToken)
+        LinkTlsAuthenticator tls, LinkAddress localAddress, HostPort seed, CancellationToken cancellationToken)
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(settings.HandshakeTimeout);
@@ -19,7 +19,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
         {
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp); // Dual-stack socket.
             await socket.ConnectAsync(seed.Host, seed.Port, timeoutSource.Token).ConfigureAwait(false);
-            LinkSockets.Configure(socket);
+            LinkSocketOptions.Configure(socket);
             var address = (socket.RemoteEndPoint as IPEndPoint)?.Address; // Null if the peer has disconnected.
             stage = "TCP connected, no TLS response";
             var (tlsStream, peerCertificate) =

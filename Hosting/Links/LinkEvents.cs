@@ -15,4 +15,4 @@ public sealed record LinkEstablished(Address Address, PeerIdentity Peer);
 /// <summary>Published on the event stream when a link ends without being replaced.</summary>
 /// <param name="Address">The address of the peer's actor system.</param>
 /// <param name="End">The reason the link ended.</param>
-public sealed record LinkEnded(Address Address, PeerIdentity Peer, LinkEnd End);
+public sealed record LinkTerminated(Address Address, PeerIdentity Peer, LinkCloseInfo End);

@@ -34,7 +34,7 @@ internal sealed class LinkListener : IDisposable
     /// <summary>Accepts connections until the listener is disposed.</summary>
     /// <param name="onAccepted">Takes ownership of a connection after the peer's hello has been received.</param>
     public async Task AcceptAsync(
-        Func<LinkTls> tls, LinkAuthorizer authorizer, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
+        Func<LinkTlsAuthenticator> tls, LinkAuthorizer authorizer, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
     {
         while (true)
         {
@@ -63,7 +63,10 @@ internal sealed class LinkListener : IDisposable
     public void Dispose() => _socket.Dispose();
 
     private async Task HandleConnectionAsync(
-        Socket socket, LinkTls tls, LinkAuthorizer authorizer, Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
+        Socket socket,
+        LinkTlsAuthenticator tls,
+        LinkAuthorizer authorizer,
+        Func<LinkStream, PeerIdentity, LinkHello, FrameReader, Task> onAccepted)
     {
         var remoteAddress = (socket.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
         remoteAddress = remoteAddress.IsIPv4MappedToIPv6 ? remoteAddress.MapToIPv4() : remoteAddress;
@@ -80,7 +83,7 @@ internal sealed class LinkListener : IDisposable
         (LinkHello Hello, FrameReader Reader)? handshake = null;
         try
         {
-            LinkSockets.Configure(socket);
+            LinkSocketOptions.Configure(socket);
             using var timeoutSource = new CancellationTokenSource(_settings.HandshakeTimeout);
             if (await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, timeoutSource.Token).ConfigureAwait(false) == 0)
             {
@@ -169,7 +172,7 @@ internal sealed class LinkListener : IDisposable
 /// <summary>Determines which peers may connect to a seed and which messages they may send.</summary>
 /// <param name="AuthorizePeer">
 /// Returns null if the peer may connect; otherwise, the rejection reason. Invoked for each handshake, and for all links by
-/// <see cref="PeerLinks.ReauthorizeLinks"/>.
+/// <see cref="PeerLinkManager.ReauthorizeLinks"/>.
 /// </param>
 /// <param name="AuthorizeMessage">
 /// Returns null if the peer may send the message to the actor. Invoked for every message from a non-seed peer.

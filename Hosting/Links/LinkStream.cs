@@ -13,7 +13,7 @@ internal sealed class LinkStream(Socket socket, Stream stream)
     /// <summary>
     /// Gets a task that completes after <see cref="Close"/>, when the peer has closed its side or the linger timeout has elapsed.
     /// </summary>
-    public Task Drained { get; private set; } = Task.CompletedTask;
+    public Task DrainTask { get; private set; } = Task.CompletedTask;
 
     public ValueTask WriteAsync(ReadOnlyMemory<byte> frame, CancellationToken cancellationToken = default) =>
         stream.WriteAsync(frame, cancellationToken);
@@ -52,7 +52,7 @@ internal sealed class LinkStream(Socket socket, Stream stream)
             // The socket is already closed.
         }
 
-        Drained = DrainAsync();
+        DrainTask = DrainAsync();
     }
 
     private async Task DrainAsync()

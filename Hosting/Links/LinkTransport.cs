@@ -4,8 +4,8 @@ using Akka.Remote.Transport;
 namespace ClusterMonitor.Hosting.Links;
 
 /// <summary>
-/// An Akka.Remote transport over <see cref="PeerLinks"/>. Each association is a channel within the single link between two hosts. Agents
-/// connect only to their seed, which relays traffic between them.
+/// An Akka.Remote transport over <see cref="PeerLinkManager"/>. Each association is a channel within the single link between two hosts.
+/// Agents connect only to their seed, which relays traffic between them.
 /// </summary>
 public sealed class LinkTransport : Transport
 {
@@ -15,7 +15,7 @@ public sealed class LinkTransport : Transport
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new();
     private readonly ExtendedActorSystem _system;
     private readonly ConcurrentDictionary<LinkAddress, LinkChannel> _outboundSeedChannels = new();
-    private PeerLinks? _links;
+    private PeerLinkManager? _links;
     private LinkAddress _localAddress;
 
     /// <summary>Initializes the transport. Akka instantiates this type by name from the configuration.</summary>
@@ -30,14 +30,14 @@ public sealed class LinkTransport : Transport
     }
 
     /// <summary>Gets the links. They are resolved lazily so that certificate errors are reported by <see cref="Listen"/>.</summary>
-    private PeerLinks Links => _links ??= PeerLinks.Get(_system);
+    private PeerLinkManager Links => _links ??= PeerLinkManager.Get(_system);
 
     /// <inheritdoc/>
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         try
         {
-            _localAddress = Links.Listen(OnChannelOpened);
+            _localAddress = Links.RegisterSystem(OnChannelOpened);
             return Task.FromResult((_localAddress.ToAddress(Scheme), _listener));
         }
         catch (Exception e)
@@ -170,7 +170,7 @@ public sealed class LinkTransport : Transport
     /// <returns>Always false, so that the payload is dropped.</returns>
     private bool HandleRejection(Link link, FilterResult result)
     {
-        Links.Rejections.Add($"message from {link.Peer.Name} ({link.Peer.Description}) rejected: {result.Reason}");
+        Links.RejectionLog.Add($"message from {link.Peer.Name} ({link.Peer.Description}) rejected: {result.Reason}");
         if (result.ShouldCloseLink)
         {
             throw new InvalidDataException(result.Reason);

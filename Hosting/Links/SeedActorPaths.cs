@@ -7,7 +7,7 @@ public static class SeedActorPaths
     /// </summary>
     /// <param name="actorName">The actor name under <c>/user</c>.</param>
     public static string GetPath(ActorSystem system, HostPort seed, string actorName) =>
-        $"{PeerLinks.Get(system).ResolveAddress(seed)}/user/{actorName}";
+        $"{PeerLinkManager.Get(system).ResolveAddress(seed)}/user/{actorName}";
 
     /// <summary>Connects to a seed and returns the path of one of its actors.</summary>
     /// <exception cref="TimeoutException">The seed did not respond.</exception>
@@ -15,7 +15,7 @@ public static class SeedActorPaths
     {
         try
         {
-            return $"{await PeerLinks.Get(system).ConnectAsync(seed, CancellationToken.None).ConfigureAwait(false)}/user/{actorName}";
+            return $"{await PeerLinkManager.Get(system).ConnectAsync(seed, CancellationToken.None).ConfigureAwait(false)}/user/{actorName}";
         }
         catch (LinkException e)
         {

@@ -21,17 +21,17 @@ public sealed class ProgramLog : IDisposable
         _writer = writer;
         _ownsWriter = ownsWriter;
         _time = time;
-        _minLevel = (LogLevel)ProgramLogging.Levels.IndexOf(settings.GetChoice(ProgramLogging.LevelKey, ProgramLogging.Levels));
+        _minLevel = (LogLevel)LogFormatter.LevelNames.IndexOf(settings.GetChoice(LogFormatter.LevelKey, LogFormatter.LevelNames));
     }
 
-    public static ProgramLog ToStandardError(ProgramContext context, MonitorSettings settings) =>
+    public static ProgramLog CreateForStandardError(ProgramContext context, MonitorSettings settings) =>
         new ProgramLog(context.Error, ownsWriter: false, context.Time, settings);
 
     /// <summary>Creates a log that writes to a file with size-based rotation.</summary>
     /// <exception cref="UserError">The file cannot be opened.</exception>
-    public static ProgramLog ToFile(ProgramContext context, MonitorSettings settings, string path)
+    public static ProgramLog CreateForFile(ProgramContext context, MonitorSettings settings, string path)
     {
-        var file = new RotatingFile(
+        var file = new RotatingFileWriter(
             path, settings.GetByteSize("monitor.log.file-size", 1024), settings.GetInt32("monitor.log.files", 0, 1000));
         return new ProgramLog(file, ownsWriter: true, context.Time, settings);
     }
@@ -68,7 +68,7 @@ public sealed class ProgramLog : IDisposable
             text += _minLevel == LogLevel.DebugLevel ? $": {cause}" : $": {cause.GetType().Name}: {cause.Message}";
         }
 
-        var source = ProgramLogging.ShortenSource(entry.LogSource);
+        var source = LogFormatter.ShortenSource(entry.LogSource);
         var isRepeated = source.StartsWith("system/akka.persistence.", StringComparison.Ordinal) && IsRepeated(text, entry.Timestamp);
         Write(new DateTimeOffset(entry.Timestamp.ToUniversalTime()), isRepeated
             ? LogLevel.DebugLevel
@@ -126,7 +126,7 @@ public sealed class ProgramLog : IDisposable
             return;
         }
 
-        var line = ProgramLogging.FormatLine(time, level, source, text);
+        var line = LogFormatter.FormatLine(time, level, source, text);
         lock (_lock)
         {
             _writer.WriteLine(line);

@@ -16,19 +16,20 @@ internal static class HelpCommands
             help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context.Name, examples);
         }
 
-        var shell = new Argument<string>("SHELL") { Description = string.Join(", ", ShellCompletion.Shells) };
-        shell.Validators.Add(OptionValidators.CreateValidator("SHELL", OptionValidators.OneOf(ShellCompletion.Shells)));
+        var shell = new Argument<string>("SHELL") { Description = string.Join(", ", CompletionScriptGenerator.Shells) };
+        shell.Validators.Add(OptionValidators.CreateValidator("SHELL", OptionValidators.OneOf(CompletionScriptGenerator.Shells)));
         var completion = new Command("completion", "Generate a shell completion script")
         {
             shell,
         };
         completion.SetAction(
-            arguments => context.Out.Write(ShellCompletion.Generate(arguments.GetValue(shell)!, names, CommandHelp.GetAll(root))));
+            arguments =>
+                context.Out.Write(CompletionScriptGenerator.Generate(arguments.GetValue(shell)!, names, CommandHelp.GetAll(root))));
         root.Add(completion);
 
         // Hidden because this command is only used to generate the man page for packages.
         var manual = new Command("manual", "Generate the man page") { Hidden = true };
-        manual.SetAction(_ => context.Out.Write(ManPage.Render(names, ProgramContext.Version, CommandHelp.GetAll(root), examples)));
+        manual.SetAction(_ => context.Out.Write(ManPageRenderer.Render(names, ProgramContext.Version, CommandHelp.GetAll(root), examples)));
         root.Add(manual);
     }
 

@@ -5,10 +5,10 @@ namespace ClusterMonitor.Hosting.Net;
 /// <summary>Converts internationalized host names to the ASCII form that DNS, TLS and HTTP require (RFC 3492).</summary>
 public static class HostNames
 {
-    private const char FirstCombining = '\u0300';
-    private const char LastCombining = '\u036F';
-    private const char FirstFullWidth = '\uFF01';
-    private const char LastFullWidth = '\uFF5E';
+    private const char FirstCombiningChar = '\u0300';
+    private const char LastCombiningChar = '\u036F';
+    private const char FirstFullWidthChar = '\uFF01';
+    private const char LastFullWidthChar = '\uFF5E';
     private const int FullWidthOffset = 0xFEE0;
 
     private static readonly IdnMapping Mapping = new() { AllowUnassigned = true };
@@ -52,12 +52,12 @@ public static class HostNames
             for (var i = 0; i < destination.Length; i++)
             {
                 destination[i] = char.ToLowerInvariant(
-                    source[i] is >= FirstFullWidth and <= LastFullWidth ? (char)(source[i] - FullWidthOffset) : source[i]);
+                    source[i] is >= FirstFullWidthChar and <= LastFullWidthChar ? (char)(source[i] - FullWidthOffset) : source[i]);
             }
         });
         try
         {
-            return folded.AsSpan().ContainsAnyInRange(FirstCombining, LastCombining) ? null : Mapping.GetAscii(folded);
+            return folded.AsSpan().ContainsAnyInRange(FirstCombiningChar, LastCombiningChar) ? null : Mapping.GetAscii(folded);
         }
         catch (ArgumentException)
         {

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Hosting.Net;
 /// <param name="Port">The port number, from 1 to 65535.</param>
 public readonly partial record struct HostPort(string Host, int Port)
 {
-    public const string Hint = "HOST:PORT, such as 10.0.0.5:4053, seed.example:4053 or [::1]:4053";
+    public const string ExpectedFormat = "HOST:PORT, such as 10.0.0.5:4053, seed.example:4053 or [::1]:4053";
 
     /// <summary>Parses <c>HOST:PORT</c>, or <c>HOST</c> if a default port is given.</summary>
     /// <param name="text">The text to parse. IPv6 addresses must be enclosed in brackets.</param>
@@ -21,13 +21,15 @@ public readonly partial record struct HostPort(string Host, int Port)
         {
             error = IPAddress.TryParse(text, out _)
                 ? $"must enclose the IPv6 address in brackets: [{text}]:{defaultPort ?? 4053}"
-                : $"must be {Hint}";
+                : $"must be {ExpectedFormat}";
             return false;
         }
 
         if (HostNames.ToAscii(host) is not { } ascii)
         {
-            error = host.Length == 0 ? $"must include a host; expected {Hint}" : $"must have a valid host; expected {Hint}";
+            error = host.Length == 0
+                ? $"must include a host; expected {ExpectedFormat}"
+                : $"must have a valid host; expected {ExpectedFormat}";
             return false;
         }
 

@@ -147,7 +147,7 @@ public sealed record SeedRoster(ImmutableArray<KnownSeed> Seeds, ImmutableArray<
     }
 
     /// <summary>Moves the named seed to the front of the list, if present.</summary>
-    public SeedRoster WithFirst(string name) => Seeds.Skip(1).FirstOrDefault(s => s.Name == name) is { } seed
+    public SeedRoster WithSeedFirst(string name) => Seeds.Skip(1).FirstOrDefault(s => s.Name == name) is { } seed
         ? this with { Seeds = Seeds.Remove(seed).Insert(0, seed) }
         : this;
 

@@ -39,7 +39,7 @@ public static class AkkaConfig
 
         // A seed that listens on a wildcard address must advertise a specific address.
         var publicHost = settings.GetOptionalString("monitor.seed.public-host") is not null ? settings.GetHost("monitor.seed.public-host")
-            : MonitorAddresses.IsWildcard(host) ? MonitorAddresses.GetPrimaryAddress() ?? "127.0.0.1"
+            : LocalAddressResolver.IsWildcard(host) ? LocalAddressResolver.GetPrimaryAddress() ?? "127.0.0.1"
             : "";
         keys.Add(LinkPrefix + "public-hostname", publicHost);
         keys.Add(LinkPrefix + "listen", "on");
@@ -100,7 +100,7 @@ public static class AkkaConfig
 
         // Akka's default JSON serializer instantiates any type that a peer specifies, which is unsafe.
         keys.Add("akka.actor.serializers.json", "ClusterMonitor.Messages.RejectSerializer, ClusterMonitor.Messages");
-        var level = settings.GetChoice(ProgramLogging.LevelKey, ProgramLogging.Levels).ToUpperInvariant();
+        var level = settings.GetChoice(LogFormatter.LevelKey, LogFormatter.LevelNames).ToUpperInvariant();
         keys.Add("akka.loglevel", level);
 
         // Dead letters are expected when a dashboard disconnects. They are still counted by the actor.dead_letters metric.
@@ -211,7 +211,7 @@ public static class AkkaConfig
 
     private static void AddStorage(HoconConfigBuilder keys, MonitorSettings settings, DataFolder folder)
     {
-        var storage = SeedStorage.FromSettings(settings);
+        var storage = SeedStorageOptions.FromSettings(settings);
         var connection = storage.ConnectionString
             ?? new DbConnectionStringBuilder { ["Data Source"] = folder.SeedDatabaseFile, ["Default Timeout"] = 5 }.ConnectionString;
         var provider = storage.Provider;

@@ -20,7 +20,7 @@ public class ConfigBlock(HoconObject block, string path)
 
     public bool IsBlock(string key) => Find(key) is HoconObject;
 
-    public string GetString(string key) => GetOptionalString(key) ?? throw MissingKeyError(key);
+    public string GetString(string key) => GetOptionalString(key) ?? throw CreateMissingKeyError(key);
 
     /// <summary>Returns a string value, or null if the key is not set.</summary>
     public string? GetOptionalString(string key) => Find(key) is { } value ? ReadString(key, value) : null;
@@ -32,7 +32,7 @@ public class ConfigBlock(HoconObject block, string path)
         {
             null => null,
             HoconScalar scalar when parser(scalar.Text, out var value) => value,
-            _ => throw InvalidValueError(key, expected),
+            _ => throw CreateInvalidValueError(key, expected),
         };
 
     public bool GetBoolean(string key, bool defaultValue) =>
@@ -61,14 +61,14 @@ public class ConfigBlock(HoconObject block, string path)
         var allowed = max == TimeSpan.MaxValue
             ? $"at least {FormatDuration(min)}"
             : $"a duration between {FormatDuration(min)} and {FormatDuration(max)}";
-        throw InvalidValueError(
+        throw CreateInvalidValueError(
             key, GetOptionalString(key)!.All(char.IsAsciiDigit) ? $"{allowed} (a number without a unit is in milliseconds)" : allowed);
     }
 
     public string GetChoice(string key, string defaultValue, params ReadOnlySpan<string> allowed)
     {
         var choice = GetOptionalString(key) ?? defaultValue;
-        return allowed.Contains(choice) ? choice : throw InvalidValueError(key, $"one of {string.Join(", ", allowed!)}");
+        return allowed.Contains(choice) ? choice : throw CreateInvalidValueError(key, $"one of {string.Join(", ", allowed!)}");
     }
 
     public T GetChoice<T>(string key, T defaultValue, IReadOnlyDictionary<string, T> choices)
@@ -76,7 +76,8 @@ public class ConfigBlock(HoconObject block, string path)
 
     public ImmutableArray<T> GetChoices<T>(string key, IReadOnlyDictionary<string, T> choices) =>
         [.. GetScalars(key).Select(
-            s => choices.TryGetValue(s.Text, out var choice) ? choice : throw InvalidValueError(key, s, FormatChoices(choices.Keys)))];
+            s =>
+                choices.TryGetValue(s.Text, out var choice) ? choice : throw CreateInvalidValueError(key, s, FormatChoices(choices.Keys)))];
 
     /// <summary>Returns a single string or a list of strings as an array, which is empty if the key is not set.</summary>
     public ImmutableArray<string> GetStrings(string key) => [.. GetScalars(key).Select(s => ReadString(key, s))];
@@ -91,7 +92,7 @@ public class ConfigBlock(HoconObject block, string path)
 
     /// <summary>Returns a <c>HOST:PORT</c> value. The port is required if there is no default port.</summary>
     public HostPort GetEndpoint(string key, int? defaultPort) =>
-        ParseEndpoint(key, Find(key) as HoconScalar ?? throw InvalidValueError(key, HostPort.Hint), defaultPort);
+        ParseEndpoint(key, Find(key) as HoconScalar ?? throw CreateInvalidValueError(key, HostPort.ExpectedFormat), defaultPort);
 
     /// <summary>Returns a list of <c>HOST:PORT</c> values, which is empty if the key is not set.</summary>
     public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort) =>
@@ -110,10 +111,10 @@ public class ConfigBlock(HoconObject block, string path)
             return [];
         }
 
-        var items = value is HoconArray array ? array.Items : throw InvalidValueError(key, value, "a list of blocks: [ { … } ]");
+        var items = value is HoconArray array ? array.Items : throw CreateInvalidValueError(key, value, "a list of blocks: [ { … } ]");
         return items.Select((item, i) => item is HoconObject inner
             ? new ConfigBlock(inner, $"{GetFullPath(key)}[{i}]")
-            : throw InvalidValueError($"{key}[{i}]", item, "a block: { … }"));
+            : throw CreateInvalidValueError($"{key}[{i}]", item, "a block: { … }"));
     }
 
     /// <summary>Throws if the block contains a key that has not been read.</summary>
@@ -125,7 +126,7 @@ public class ConfigBlock(HoconObject block, string path)
             {
                 throw new HoconException(
                     value.Origin,
-                    $"unknown key \"{GetFullPath(key)}\"{DidYouMean.FormatHint(key, _knownKeys)} (valid keys: "
+                    $"unknown key \"{GetFullPath(key)}\"{SpellingSuggester.FormatHint(key, _knownKeys)} (valid keys: "
                         + $"{string.Join(", ", _knownKeys)})");
             }
         }
@@ -135,11 +136,11 @@ public class ConfigBlock(HoconObject block, string path)
     /// Creates the error for a block in which none of the given keys is set. If the block contains a likely misspelling, the error reports
     /// the misspelled key instead.
     /// </summary>
-    public HoconException MissingKeyError(IReadOnlyCollection<string> keys, string message)
+    public HoconException CreateMissingKeyError(IReadOnlyCollection<string> keys, string message)
     {
         foreach (var (key, value) in block.Fields.Where(f => !_knownKeys.Contains(f.Key)))
         {
-            if (DidYouMean.FormatHint(key, keys) is { Length: > 0 } hint)
+            if (SpellingSuggester.FormatHint(key, keys) is { Length: > 0 } hint)
             {
                 return new HoconException(value.Origin, $"unknown key \"{GetFullPath(key)}\"{hint}");
             }
@@ -148,12 +149,12 @@ public class ConfigBlock(HoconObject block, string path)
         return CreateError(message);
     }
 
-    public HoconException MissingKeyError(string key, string expected = "set") =>
+    public HoconException CreateMissingKeyError(string key, string expected = "set") =>
         new(block.Origin, $"{path}: missing key \"{key}\", which must be {expected}");
 
-    public HoconException InvalidValueError(string key, string expected) =>
+    public HoconException CreateInvalidValueError(string key, string expected) =>
         Find(key) is { } value
-            ? InvalidValueError(key, value, expected)
+            ? CreateInvalidValueError(key, value, expected)
             : new(block.Origin, $"missing key \"{GetFullPath(key)}\", which must be {expected}");
 
     /// <summary>Creates an error for a key.</summary>
@@ -170,15 +171,15 @@ public class ConfigBlock(HoconObject block, string path)
     protected IEnumerable<HoconScalar> GetScalars(string key) => Find(key) switch
     {
         null => [],
-        HoconArray array => array.Items.Select(i => i as HoconScalar ?? throw InvalidValueError(key, i, "a string")),
-        var value => [value as HoconScalar ?? throw InvalidValueError(key, value, "a string or a list of strings")],
+        HoconArray array => array.Items.Select(i => i as HoconScalar ?? throw CreateInvalidValueError(key, i, "a string")),
+        var value => [value as HoconScalar ?? throw CreateInvalidValueError(key, value, "a string or a list of strings")],
     };
 
     /// <summary>Returns the text of a value. Derived classes can override this method to add validation.</summary>
     protected virtual string ReadString(string key, HoconValue value) =>
-        value is HoconScalar { IsNull: false } scalar ? scalar.Text : throw InvalidValueError(key, value, "a string");
+        value is HoconScalar { IsNull: false } scalar ? scalar.Text : throw CreateInvalidValueError(key, value, "a string");
 
-    private HoconException InvalidValueError(string key, HoconValue value, string expected) =>
+    private HoconException CreateInvalidValueError(string key, HoconValue value, string expected) =>
         CreateError(key, value, $"must be {expected}, got {(value is HoconScalar { IsNull: false } s ? $"\"{s.Text}\"" : value.Kind)}");
 
     private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort) =>
@@ -204,7 +205,7 @@ public class ConfigBlock(HoconObject block, string path)
     {
         null => null,
         HoconObject inner => inner,
-        var value => throw InvalidValueError(key, value, "a block: { … }"),
+        var value => throw CreateInvalidValueError(key, value, "a block: { … }"),
     };
 
     private HoconValue? Find(string key)

@@ -51,7 +51,7 @@ public sealed class MonitorSettings
         var value = Read(key, (block, name) => block.GetValue<long>(name, HoconUnits.TrySize, HoconUnits.SizeHint));
         return value >= min
             ? value.Value
-            : throw InvalidValueError(key, string.Create(CultureInfo.InvariantCulture, $"at least {min} bytes"));
+            : throw CreateInvalidValueError(key, string.Create(CultureInfo.InvariantCulture, $"at least {min} bytes"));
     }
 
     public IReadOnlyList<string> GetStrings(string key) => Read(key, (block, name) => block.GetStrings(name));
@@ -66,10 +66,10 @@ public sealed class MonitorSettings
     public IReadOnlyDictionary<string, string> GetDictionary(string key) => Read(key, (block, name) => block.GetDictionary(name));
 
     /// <summary>Returns a block with user-defined content.</summary>
-    public HoconObject GetObject(string key) => Find(key) as HoconObject ?? throw InvalidValueError(key, "a block: { … }");
+    public HoconObject GetObject(string key) => Find(key) as HoconObject ?? throw CreateInvalidValueError(key, "a block: { … }");
 
     public string GetHost(string key) =>
-        HostNames.ToAscii(GetString(key)) ?? throw InvalidValueError(key, "a host name or an IP address");
+        HostNames.ToAscii(GetString(key)) ?? throw CreateInvalidValueError(key, "a host name or an IP address");
 
     /// <summary>Returns a <c>HOST:PORT</c> value in which the port is optional.</summary>
     public HostPort GetEndpoint(string key, int defaultPort) => Read(key, (block, name) => block.GetEndpoint(name, defaultPort));
@@ -80,13 +80,13 @@ public sealed class MonitorSettings
     /// <summary>Returns a node name, derived from the host name if the setting is empty.</summary>
     public string GetNodeName(string key, string hostName) => GetOptionalString(key) is not { } name
         ? NodeName.FromHostName(hostName)
-        : NodeName.IsValid(name) ? name : throw InvalidValueError(key, NodeName.Hint);
+        : NodeName.IsValid(name) ? name : throw CreateInvalidValueError(key, NodeName.ExpectedFormat);
 
     /// <summary>Returns the source of the effective value: a file location, an environment variable or an option.</summary>
     public HoconOrigin GetOrigin(string key) => Find(key).Origin;
 
     /// <summary>Determines whether a key has its default value, meaning that no file, environment variable or option sets it.</summary>
-    public bool IsDefault(string key) => ReferenceEquals(Find(key), SettingsLoader.Reference.Find(key));
+    public bool IsDefault(string key) => ReferenceEquals(Find(key), SettingsLoader.ReferenceConfig.Find(key));
 
     /// <summary>Returns settings that use the specified value as the default for a key. An explicitly set value takes precedence.</summary>
     /// <param name="text">The value, as it would be written in a file.</param>
@@ -96,8 +96,8 @@ public sealed class MonitorSettings
             SettingsLoader.CreateTree(key, SettingsLoader.CreateValue(key, [text], new HoconOrigin(source, 0, 0))).Over(_root), Warnings)
         : this;
 
-    public UserError InvalidValueError(string key, string expected) =>
-        Read(key, (block, name) => ToUsageError(block.InvalidValueError(name, expected)));
+    public UserError CreateInvalidValueError(string key, string expected) =>
+        Read(key, (block, name) => ToUsageError(block.CreateInvalidValueError(name, expected)));
 
     private static UserError ToUsageError(HoconException e) => new(e.Message, e) { ExitCode = ExitCodes.Usage };
 

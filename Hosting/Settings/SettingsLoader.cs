@@ -31,11 +31,11 @@ public static class SettingsLoader
         "monitor.cluster.retry-after",
     ];
 
-    private static readonly string[] ReferenceNames = ["common", "seed", "agent", "tui"];
-    private static readonly Lazy<HoconObject> LazyReference = new(ReadReference);
+    private static readonly string[] ReferenceConfigNames = ["common", "seed", "agent", "tui"];
+    private static readonly Lazy<HoconObject> LazyReferenceConfig = new(ReadReferenceConfig);
 
     /// <summary>Gets the default value of every key. All programs use the same tree so that they can share a configuration file.</summary>
-    public static HoconObject Reference => LazyReference.Value;
+    public static HoconObject ReferenceConfig => LazyReferenceConfig.Value;
 
     /// <summary>Loads the defaults, the configuration file, the environment and the options, in increasing order of precedence.</summary>
     /// <param name="environment">The environment variables. Each <c>MONITOR_…</c> variable sets the corresponding key.</param>
@@ -51,9 +51,9 @@ public static class SettingsLoader
         var file = overrides.Find(ConfigKey) is HoconScalar { Text.Length: > 0 } path ? path : null;
         try
         {
-            var root = file is null ? Reference : ReadFile(file.Text, environment, beforeRead);
+            var root = file is null ? ReferenceConfig : ReadFile(file.Text, environment, beforeRead);
             ValidateTopLevelKeys(root);
-            ValidateObject(root, Reference, []);
+            ValidateObject(root, ReferenceConfig, []);
             warnings.AddRange(
                 ObsoleteKeys.Where(k => root.Find(k) is not null).Select(k => $"{root.Find(k)!.Origin}: {k} {ObsoleteSettingWarning}"));
             var settings = PathKeys.Aggregate(overrides.Over(root), (all, key) => ExpandHomePath(all, key, environment));
@@ -68,9 +68,9 @@ public static class SettingsLoader
     }
 
     private static HoconObject ReadFile(string path, IReadOnlyDictionary<string, string> environment, Action<string>? beforeRead) =>
-        LegacyKeys.Settings.Upgrade(
-            HoconFile.ReadChecked(path, environment.GetValueOrDefault, LegacyKeys.Settings.AddLegacyNames(Reference), beforeRead),
-            Reference);
+        LegacyKeyMap.Settings.Upgrade(
+            HoconFile.ReadChecked(path, environment.GetValueOrDefault, LegacyKeyMap.Settings.AddLegacyNames(ReferenceConfig), beforeRead),
+            ReferenceConfig);
 
     /// <summary>
     /// Returns a warning if a value has no unit and is less than 1% of the default. Values without a unit are interpreted as milliseconds
@@ -78,7 +78,7 @@ public static class SettingsLoader
     /// </summary>
     private static string? GetMissingUnitWarning(HoconObject settings, string key)
     {
-        if (Reference.Find(key) is not HoconScalar defaultValue || settings.Find(key) is not HoconScalar { Text: not "0" } value
+        if (ReferenceConfig.Find(key) is not HoconScalar defaultValue || settings.Find(key) is not HoconScalar { Text: not "0" } value
             || !value.Text.All(char.IsAsciiDigit))
         {
             return null;
@@ -113,7 +113,7 @@ public static class SettingsLoader
     /// Returns the paths of all settings in the reference configuration. An empty block counts as one setting because its content is
     /// user-defined.
     /// </summary>
-    public static IEnumerable<string> GetKeys() => GetLeafKeys(Reference, []);
+    public static IEnumerable<string> GetKeys() => GetLeafKeys(ReferenceConfig, []);
 
     internal static string GetEnvironmentVariableName(string key) =>
         EnvironmentPrefix + key["monitor.".Length..].Replace('.', '_').Replace('-', '_').ToUpperInvariant();
@@ -125,7 +125,7 @@ public static class SettingsLoader
 
     /// <summary>Converts strings to a value of the type that the reference configuration defines for the key.</summary>
     internal static HoconValue CreateValue(string key, IEnumerable<string> values, HoconOrigin origin) =>
-        CreateValue(key, Reference.Find(key), values, origin);
+        CreateValue(key, ReferenceConfig.Find(key), values, origin);
 
     private static HoconValue CreateValue(string key, HoconValue? template, IEnumerable<string> values, HoconOrigin origin) =>
         template switch
@@ -141,7 +141,7 @@ public static class SettingsLoader
     /// </summary>
     private static HoconScalar CreateScalar(string key, string text, HoconOrigin origin) => text is ['\u201c' or '\u201d' or '\u201e', ..]
         ? throw new UserError(
-            $"{origin}: invalid value for {key}: {(SeedStorage.IsSecret(key) ? "(redacted)" : text)}; "
+            $"{origin}: invalid value for {key}: {(SeedStorageOptions.IsSecret(key) ? "(redacted)" : text)}; "
                 + $"use straight quotes instead of curly quotes")
         {
             ExitCode = ExitCodes.Usage,
@@ -153,7 +153,7 @@ public static class SettingsLoader
         var fields = new Dictionary<string, HoconValue>(StringComparer.Ordinal);
         foreach (var text in values)
         {
-            if (!Labels.TryParse(text, out var label, out var error))
+            if (!LabelParser.TryParse(text, out var label, out var error))
             {
                 throw new UserError($"{origin}: invalid value \"{text}\" for {key}: {error}") { ExitCode = ExitCodes.Usage };
             }
@@ -166,7 +166,7 @@ public static class SettingsLoader
 
     private static HoconObject FromEnvironment(IReadOnlyDictionary<string, string> environment, List<string> warnings)
     {
-        var defaults = LegacyKeys.Settings.AddLegacyNames(Reference);
+        var defaults = LegacyKeyMap.Settings.AddLegacyNames(ReferenceConfig);
         var keys = GetLeafKeys(defaults, []).ToDictionary(GetEnvironmentVariableName, StringComparer.Ordinal);
         var layer = HoconObject.Empty;
         foreach (var (name, text) in environment
@@ -177,7 +177,7 @@ public static class SettingsLoader
             {
                 var warning = ObsoleteKeys.Any(k => GetEnvironmentVariableName(k) == name)
                     ? ObsoleteSettingWarning
-                    : $"does not match any setting{DidYouMean.FormatHint(name, GetKeys().Select(GetEnvironmentVariableName))}";
+                    : $"does not match any setting{SpellingSuggester.FormatHint(name, GetKeys().Select(GetEnvironmentVariableName))}";
                 warnings.Add($"environment variable {name} {warning}");
                 continue;
             }
@@ -191,7 +191,7 @@ public static class SettingsLoader
 
         try
         {
-            return LegacyKeys.Settings.Upgrade(layer);
+            return LegacyKeyMap.Settings.Upgrade(layer);
         }
         catch (HoconException e)
         {
@@ -207,7 +207,7 @@ public static class SettingsLoader
         string[] knownKeys = ["monitor", "akka"];
         foreach (var (key, value) in root.Fields.Where(f => !knownKeys.Contains(f.Key)))
         {
-            if (DidYouMean.FindClosest(key, knownKeys) is { } suggestion)
+            if (SpellingSuggester.FindClosest(key, knownKeys) is { } suggestion)
             {
                 throw new HoconException(value.Origin, $"unknown top-level key \"{key}\"; did you mean {suggestion}?");
             }
@@ -230,7 +230,7 @@ public static class SettingsLoader
             var name = HoconPath.Render(keyPath);
             if (!ObsoleteKeys.Contains(name))
             {
-                throw new HoconException(value.Origin, $"unknown setting \"{name}\"{DidYouMean.FormatHint(name, GetKeys())}");
+                throw new HoconException(value.Origin, $"unknown setting \"{name}\"{SpellingSuggester.FormatHint(name, GetKeys())}");
             }
         }
     }
@@ -268,10 +268,10 @@ public static class SettingsLoader
             ? GetLeafKeys(group, [.. path, f.Key])
             : [HoconPath.Render([.. path, f.Key])]);
 
-    private static HoconObject ReadReference()
+    private static HoconObject ReadReferenceConfig()
     {
         var merged = HoconObject.Empty;
-        foreach (var name in ReferenceNames.Select(r => $"{r}.reference.conf"))
+        foreach (var name in ReferenceConfigNames.Select(r => $"{r}.reference.conf"))
         {
             using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream(name)
                 ?? throw new InvalidOperationException($"embedded resource {name} not found");

@@ -17,7 +17,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
     private readonly TaskCompletionSource _completed = CreateSignal();
     private TaskCompletionSource _outputSignal = CreateSignal();
     private ActionEnd? _result;
-    private long _length;
+    private long _outputLength;
     private bool _isTruncated;
 
     public DoAction Action => action;
@@ -31,7 +31,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
 
     public bool IsCompleted => _result is not null;
 
-    public bool IsLog => action.Verb == ActionNames.Log;
+    public bool IsLogStream => action.Verb == ActionNames.Log;
 
     public long BufferedBytes => _lines.SizeInBytes;
 
@@ -51,7 +51,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
     {
         lock (_lock)
         {
-            if (!IsLog && (_isTruncated || _length + line.Length > MaxActionOutputChars))
+            if (!IsLogStream && (_isTruncated || _outputLength + line.Length > MaxActionOutputChars))
             {
                 line = "(output truncated at 1 MiB)";
                 if (_isTruncated)
@@ -63,7 +63,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
             }
 
             _lines.Add(line);
-            _length += line.Length + 1;
+            _outputLength += line.Length + 1;
             NotifyReaders();
         }
     }
@@ -86,12 +86,12 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
         lock (_lock)
         {
             LastReadTimestamp = timeProvider.GetTimestamp();
-            if (IsLog && _result is null)
+            if (IsLogStream && _result is null)
             {
                 StopSource.CancelAfter(LogIdleTimeout);
             }
 
-            if (IsLog)
+            if (IsLogStream)
             {
                 // A read request acknowledges all lines before the requested position, so those lines can be released.
                 _lines.DropBefore(after);

@@ -27,7 +27,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     /// <summary>The output limit across all runs. It is large enough for a log of 10,000 lines of 300 characters each.</summary>
     private const long MaxBufferedBytes = 8 << 20;
 
-    private readonly ActionTickets _tickets = new(timeProvider);
+    private readonly ActionTicketStore _tickets = new(timeProvider);
     private readonly Dictionary<ulong, ActionRun> _runs = [];
     private ITimer? _pruneTimer;
 
@@ -127,7 +127,8 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     {
         var activeRuns = _runs.Values.Where(r => !r.IsCompleted).ToList();
         if (activeRuns.Find(r =>
-            !r.IsLog && action.Verb != ActionNames.Log && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
+            !r.IsLogStream && action.Verb != ActionNames.Log
+                && GetTargetKey(r.Action) == GetTargetKey(action)) is { Action: var conflicting })
         {
             throw new IOException(
                 $"another action by {conflicting.Who} is in progress on this target: "
@@ -159,7 +160,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         lock (_runs)
         {
             // Evict log requests first, because the seed may still need the result of an action.
-            var finished = _runs.Where(r => r.Value.IsCompleted).OrderBy(r => r.Value.IsLog)
+            var finished = _runs.Where(r => r.Value.IsCompleted).OrderBy(r => r.Value.IsLogStream)
                 .ThenByDescending(r => r.Value.LastReadTimestamp)
                 .ToList();
             foreach (var expired in finished.Where(
@@ -190,7 +191,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     {
         try
         {
-            var task = run.IsLog ? HelperCatalog.ReadLogTaskName : HelperCatalog.RunActionTaskName;
+            var task = run.IsLogStream ? HelperCatalog.ReadLogTaskName : HelperCatalog.RunActionTaskName;
             var statusLine = "";
             await foreach (var line in helper.StreamAsync(task, ActionRequest.FromMessage(run.Action).ToArguments(), run.StopSource.Token)
                 .ConfigureAwait(false))
@@ -233,7 +234,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
     private async Task<ActionOutput> StopAsync(ulong id)
     {
         var run = GetRun(id);
-        if (run.IsLog)
+        if (run.IsLogStream)
         {
             await run.StopSource.CancelAsync().ConfigureAwait(false);
         }

@@ -17,7 +17,7 @@ internal static class Downsampler
             var values = new long[schema.Count];
             for (var c = 0; c < values.Length; c++)
             {
-                values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? last.Values[c] : Mean(samples, start, count, c);
+                values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? last.Values[c] : ComputeMean(samples, start, count, c);
             }
 
             result.Add(new Sample(last.TimeMs, values, last.Processes, last.Flags | SampleFlags.Thinned));
@@ -45,7 +45,7 @@ internal static class Downsampler
                 var values = aggregates[i].Values.ToArray();
                 for (var c = 0; c < values.Length; c++)
                 {
-                    values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? values[c] : Mean(aggregates, start, count, c);
+                    values[c] = schema.Descriptors[c].Kind == MetricKind.Counter ? values[c] : ComputeMean(aggregates, start, count, c);
                 }
 
                 retained.Add(aggregates[i] with { Values = values });
@@ -79,7 +79,7 @@ internal static class Downsampler
         return samples.Select(s => s with { Values = [.. columns.Select(c => c < 0 ? MetricValue.Missing : s.Values[c])] });
     }
 
-    private static long Mean(IReadOnlyList<Sample> samples, int start, int count, int column)
+    private static long ComputeMean(IReadOnlyList<Sample> samples, int start, int count, int column)
     {
         Int128 sum = 0;
         var valueCount = 0;

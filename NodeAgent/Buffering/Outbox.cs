@@ -72,7 +72,7 @@ internal sealed class Outbox(OutboxLimits limits)
     private readonly Dictionary<string, OutboxCursor> _cursors = new(StringComparer.Ordinal);
     private readonly List<Sample> _pendingSamples = [];
     private MetricSchema _pendingSchema = MetricSchema.Empty;
-    private long _bytes;
+    private long _memoryBytes;
     private long _lastSequence;
     private long _downsampledSamples;
     private long _droppedSamples;
@@ -105,7 +105,7 @@ internal sealed class Outbox(OutboxLimits limits)
         foreach (var block in state.Blocks)
         {
             Blocks.Add(block);
-            _bytes += block.MemoryBytes;
+            _memoryBytes += block.MemoryBytes;
             _sealedBytes += block.Bytes.Length;
         }
     }
@@ -123,7 +123,14 @@ internal sealed class Outbox(OutboxLimits limits)
             {
                 var oldest = Blocks.Count == 0 ? 0 : Blocks[0].Sequence;
                 return new OutboxCounters(
-                    Blocks.Count, _bytes, _downsampledSamples, _droppedSamples, _lastSequence, oldest, MinAckedSequence, _sealedBytes);
+                    Blocks.Count,
+                    _memoryBytes,
+                    _downsampledSamples,
+                    _droppedSamples,
+                    _lastSequence,
+                    oldest,
+                    MinAckedSequence,
+                    _sealedBytes);
             }
         }
     }
@@ -180,7 +187,7 @@ internal sealed class Outbox(OutboxLimits limits)
                 && (schema.Hash != _pendingSchema.Hash || sample.TimeMs <= _pendingSamples[^1].TimeMs
                     || sample.TimeMs - _pendingSamples[^1].TimeMs > limits.SamplesPerBlock * 1000L))
             {
-                Seal();
+                SealPendingBlock();
                 hasSealed = true;
             }
 
@@ -192,7 +199,7 @@ internal sealed class Outbox(OutboxLimits limits)
                 return hasSealed;
             }
 
-            Seal();
+            SealPendingBlock();
             return true;
         }
     }
@@ -208,13 +215,13 @@ internal sealed class Outbox(OutboxLimits limits)
                 return false;
             }
 
-            Seal();
+            SealPendingBlock();
             return true;
         }
     }
 
     /// <summary>Returns the index of the first block with a higher sequence number.</summary>
-    internal int IndexAfter(long sequence)
+    internal int FindIndexAfter(long sequence)
     {
         int low = 0, high = Blocks.Count;
         while (low < high)
@@ -228,8 +235,8 @@ internal sealed class Outbox(OutboxLimits limits)
 
     internal void RemoveAckedBlocks()
     {
-        var acked = IndexAfter(MinAckedSequence);
-        _bytes -= Blocks.Take(acked).Sum(b => b.MemoryBytes);
+        var acked = FindIndexAfter(MinAckedSequence);
+        _memoryBytes -= Blocks.Take(acked).Sum(b => b.MemoryBytes);
         Blocks.RemoveRange(0, acked);
         _loggedLossLevel = Blocks.Count == 0 ? LossLevel.None : _loggedLossLevel;
     }
@@ -240,7 +247,7 @@ internal sealed class Outbox(OutboxLimits limits)
     /// </summary>
     private MetricSchema InternSchema(MetricSchema schema) => Blocks.FindLast(b => b.Schema.Hash == schema.Hash)?.Schema ?? schema;
 
-    private void Seal()
+    private void SealPendingBlock()
     {
         var bytes = SampleBlock.Encode(_pendingSchema, _pendingSamples);
         var isDownsampled = _pendingSamples.TrueForAll(s => (s.Flags & SampleFlags.Thinned) != 0);
@@ -255,14 +262,14 @@ internal sealed class Outbox(OutboxLimits limits)
             0);
         _pendingSamples.Clear();
         Blocks.Add(block);
-        _bytes += block.MemoryBytes;
+        _memoryBytes += block.MemoryBytes;
         _sealedBytes += bytes.Length;
-        while (_bytes > limits.MaxBytes && ReclaimSpace() is var loss and not LossLevel.None)
+        while (_memoryBytes > limits.MaxBytes && ReclaimSpace() is var loss and not LossLevel.None)
         {
             if (loss > _loggedLossLevel)
             {
                 _loggedLossLevel = loss;
-                Log($"Outbox is full ({_bytes >> 20} MiB awaiting delivery to a seed); {DescribeLoss(loss)}");
+                Log($"Outbox is full ({_memoryBytes >> 20} MiB awaiting delivery to a seed); {DescribeLoss(loss)}");
             }
         }
     }
@@ -364,7 +371,7 @@ internal sealed class Outbox(OutboxLimits limits)
             last.Sequence, retained[0].TimeMs, last.LastMs, retained.Count, schema, SampleBlock.Encode(schema, retained), true,
             run.Sum(b => b.PrecedingDroppedSamples));
         _downsampledSamples += IsAckedByAnySeed(last) ? 0 : samples.Count - retained.Count;
-        _bytes += merged.MemoryBytes - run.Sum(b => b.MemoryBytes);
+        _memoryBytes += merged.MemoryBytes - run.Sum(b => b.MemoryBytes);
         Blocks.RemoveRange(first, run.Count);
         Blocks.Insert(first, merged);
     }
@@ -380,7 +387,7 @@ internal sealed class Outbox(OutboxLimits limits)
         var first = Blocks[0];
         var nextBlock = Blocks[1];
         _droppedSamples += IsAckedByAnySeed(first) ? 0 : first.Samples;
-        _bytes -= first.MemoryBytes;
+        _memoryBytes -= first.MemoryBytes;
         Blocks[1] = nextBlock with
         {
             PrecedingDroppedSamples = nextBlock.PrecedingDroppedSamples + first.Samples

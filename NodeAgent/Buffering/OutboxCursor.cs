@@ -59,7 +59,7 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
         }
     }
 
-    private int InFlightCount => outbox.IndexAfter(_sentSequence) - outbox.IndexAfter(_ackedSequence);
+    private int InFlightCount => outbox.FindIndexAfter(_sentSequence) - outbox.FindIndexAfter(_ackedSequence);
 
     /// <summary>Starts sending after the last block that the seed has committed.</summary>
     /// <param name="acked">The last committed sequence number of this incarnation, or 0 if there is none.</param>
@@ -101,8 +101,8 @@ internal sealed class OutboxCursor(Outbox outbox, OutboxCursorState state)
         lock (outbox.SyncRoot)
         {
             item = default;
-            var next = outbox.IndexAfter(_sentSequence);
-            if (next == outbox.Blocks.Count || next - outbox.IndexAfter(_ackedSequence) >= _windowSize)
+            var next = outbox.FindIndexAfter(_sentSequence);
+            if (next == outbox.Blocks.Count || next - outbox.FindIndexAfter(_ackedSequence) >= _windowSize)
             {
                 return false;
             }

@@ -12,7 +12,7 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
 
     private readonly Lock _lock = new();
     private ITimer? _timer;
-    private long _lastTickMs;
+    private long _lastTimerTimestampMs;
     private long _lastSequence;
     private ImmutableArray<ScheduledCheck> _checks = [];
 
@@ -52,7 +52,7 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
             }
 
             updated.AddRange(assigned.Values.Take(MaxChecks - updated.Count).Select(task => new ScheduledCheck(task) { Seeds = [seed] }));
-            _lastTickMs = _checks.IsEmpty ? NowMs : Math.Min(_lastTickMs, NowMs);
+            _lastTimerTimestampMs = _checks.IsEmpty ? NowMs : Math.Min(_lastTimerTimestampMs, NowMs);
             _checks = [.. updated.OrderBy(c => c.Task.Check, StringComparer.Ordinal)];
             _timer ??= _checks.IsEmpty
                 ? null
@@ -108,14 +108,14 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
                 if (!check.IsRunning
                     && (check.Task.Once
                         ? check.LatestResult is null
-                        : CheckSchedule.IsDue(check.Task, check.LatestResult is null, Math.Min(_lastTickMs, now), now)))
+                        : CheckSchedule.IsDue(check.Task, check.LatestResult is null, Math.Min(_lastTimerTimestampMs, now), now)))
                 {
                     check.IsRunning = true;
                     due.Add(check);
                 }
             }
 
-            _lastTickMs = now;
+            _lastTimerTimestampMs = now;
             ScheduleTimer();
         }
 
@@ -145,7 +145,7 @@ internal sealed class AgentCheckRunner(Func<CheckTask, Task<CheckResult>> probe,
             return;
         }
 
-        var nextDueMs = _checks.Min(c => !c.Task.Once ? CheckSchedule.GetNextDueMs(c.Task, c.LatestResult is null, _lastTickMs)
+        var nextDueMs = _checks.Min(c => !c.Task.Once ? CheckSchedule.GetNextDueMs(c.Task, c.LatestResult is null, _lastTimerTimestampMs)
             : c.LatestResult is null && !c.IsRunning ? 0
             : long.MaxValue);
         _timer!.Change(

@@ -5,8 +5,8 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// <summary>Exposes the latest check results as metrics so that they can be stored, charted and used in alert rules.</summary>
 internal sealed class CheckCollector(AgentCheckRunner checks) : ICollector
 {
-    private ImmutableArray<ScheduledCheck> _assigned = [];
-    private (ScheduledCheck Check, CheckPhase[] Phases)[] _reported = [];
+    private ImmutableArray<ScheduledCheck> _assignedChecks = [];
+    private (ScheduledCheck Check, CheckPhase[] Phases)[] _reportedChecks = [];
 
     public string Name => "check";
 
@@ -15,15 +15,15 @@ internal sealed class CheckCollector(AgentCheckRunner checks) : ICollector
     public void Read(in CollectorTick tick)
     {
         var assigned = checks.Checks;
-        if (assigned == _assigned)
+        if (assigned == _assignedChecks)
         {
             return;
         }
 
         // Two seeds can assign different checks with the same name, but each name gets only one set of series.
-        _assigned = assigned;
-        _reported = [.. assigned.Where(c => !c.Task.Once).DistinctBy(c => c.Task.Check).Select(c => (c, CheckPhase.ForTask(c.Task)))];
-        ImmutableArray<MetricDescriptor> descriptors = [.. _reported.SelectMany(s => CreateDescriptors(s.Check.Task, s.Phases))];
+        _assignedChecks = assigned;
+        _reportedChecks = [.. assigned.Where(c => !c.Task.Once).DistinctBy(c => c.Task.Check).Select(c => (c, CheckPhase.ForTask(c.Task)))];
+        ImmutableArray<MetricDescriptor> descriptors = [.. _reportedChecks.SelectMany(s => CreateDescriptors(s.Check.Task, s.Phases))];
         if (!descriptors.AsSpan().SequenceEqual(Descriptors.AsSpan()))
         {
             Descriptors = descriptors;
@@ -33,7 +33,7 @@ internal sealed class CheckCollector(AgentCheckRunner checks) : ICollector
     public void Write(Span<long> values)
     {
         var index = 0;
-        foreach (var (check, checkPhases) in _reported)
+        foreach (var (check, checkPhases) in _reportedChecks)
         {
             // Read the result once, because a concurrent probe can replace it.
             var latest = check.LatestResult;

@@ -14,7 +14,7 @@ internal sealed record CheckPermissions(EgressPolicy? Egress, IReadOnlyDictionar
     {
         var commands = settings.GetDictionary(CommandsKey);
         return commands.FirstOrDefault(c => string.IsNullOrWhiteSpace(c.Value)) is { Key: { } emptyCommandName }
-            ? throw settings.InvalidValueError($"{CommandsKey}.{HoconPath.Render([emptyCommandName])}", "a command line")
+            ? throw settings.CreateInvalidValueError($"{CommandsKey}.{HoconPath.Render([emptyCommandName])}", "a command line")
             : new CheckPermissions(ReadEgressPolicy(settings), commands);
     }
 
@@ -25,7 +25,7 @@ internal sealed record CheckPermissions(EgressPolicy? Egress, IReadOnlyDictionar
         {
             ["off" or "false" or "no"] => null,
             ["on" or "true" or "yes"] => EgressPolicy.AllowAll,
-            [] => throw settings.InvalidValueError(ChecksKey, "on, off, or a list of allowed destinations"),
+            [] => throw settings.CreateInvalidValueError(ChecksKey, "on, off, or a list of allowed destinations"),
             _ => EgressPolicy.Parse(entries, out var invalidEntry) ?? throw new UserError(
                 $"{settings.GetOrigin(ChecksKey)}: invalid entry \"{invalidEntry}\" in {ChecksKey}; expected on, off, or a list of hosts, "
                     + $"*.domains, IP addresses "

@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 /// the status message.
 /// </summary>
 /// <param name="commands">The shell command lines by name.</param>
-internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands, ILocalPrograms programs) : IProber
+internal sealed class CommandProber(IReadOnlyDictionary<string, string> commands, IProgramRunner programs) : IProber
 {
     private const int MaxOutputLength = 1024;
 

@@ -16,7 +16,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
     /// How long to wait for the second address record type (A or AAAA) after the first has resolved. Some name servers never respond to
     /// AAAA queries (RFC 4074).
     /// </summary>
-    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SecondQueryGracePeriod = TimeSpan.FromSeconds(1);
 
     private static readonly DnsExpected DefaultExpectations = new();
 
@@ -52,8 +52,8 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
 
     private static bool MatchesExpected(IEnumerable<string> records, DnsExpected expected, QueryType type)
     {
-        var expectedValues = expected.Values.Select(v => DnsValue.Normalize(type, v)).ToHashSet(StringComparer.Ordinal);
-        var actualValues = records.Select(v => DnsValue.Normalize(type, v));
+        var expectedValues = expected.Values.Select(v => DnsRecordFormatter.Normalize(type, v)).ToHashSet(StringComparer.Ordinal);
+        var actualValues = records.Select(v => DnsRecordFormatter.Normalize(type, v));
         return expectedValues.Count == 0 || expected.Match switch
         {
             "all" => expectedValues.SetEquals(actualValues),
@@ -67,7 +67,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
     private static QueryType[] ParseQueryTypes(string type) => type.Length == 0 ? [QueryType.A, QueryType.AAAA]
         : Enum.TryParse<QueryType>(type, ignoreCase: true, out var queryType) && Enum.IsDefined(queryType) ? [queryType]
         : throw CheckException.Skipped(
-            $"unknown DNS record type {ReasonText.Quote(type)}; expected a type such as A, AAAA, CNAME, MX or TXT");
+            $"unknown DNS record type {CheckReasonFormatter.Quote(type)}; expected a type such as A, AAAA, CNAME, MX or TXT");
 
     private async ValueTask<LookupClient> GetClientAsync(string server, ProbeContext context)
     {
@@ -78,7 +78,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
 
         var (host, port) = HostPort.TryParse(server, DefaultPort, out var endpoint, out var error)
             ? endpoint
-            : throw CheckException.Skipped($"invalid name server {ReasonText.Quote(server)}: {error}");
+            : throw CheckException.Skipped($"invalid name server {CheckReasonFormatter.Quote(server)}: {error}");
         var addresses = await dialer.ResolveAsync(host, port, context).ConfigureAwait(false);
         return new LookupClient(new LookupClientOptions([.. addresses.Select(a => new IPEndPoint(a, port))]) { UseCache = false });
     }
@@ -103,7 +103,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
 
             if (records.Count > 0)
             {
-                timeoutSource.CancelAfter(GracePeriod);
+                timeoutSource.CancelAfter(SecondQueryGracePeriod);
             }
         }
 
@@ -128,7 +128,7 @@ internal sealed class DnsProber(ProbeDialer dialer, EgressPolicy egressPolicy) :
             {
                 DnsHeaderResponseCode.NoError => response.Answers
                     .Where(a => type == QueryType.ANY || (int)a.RecordType == (int)type)
-                    .Select(DnsValue.Format),
+                    .Select(DnsRecordFormatter.Format),
                 DnsHeaderResponseCode.NotExistentDomain => throw CheckException.Failed($"{name} does not exist (NXDOMAIN)"),
                 var code => throw CheckException.Failed($"name server returned {code}"),
             };

@@ -17,45 +17,47 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
     private const int BufferBytes = 16 * 1024;
 
     /// <summary>How long to keep reading a potentially unbounded response after all expectations are met.</summary>
-    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UnboundedBodyGracePeriod = TimeSpan.FromSeconds(1);
 
-    private readonly TextFinder _textFinder = new(expected.Text, GetCharset(headers));
-    private readonly JsonFinder? _jsonFinder = expected.JsonPath.Length > 0 ? new JsonFinder(expected.JsonPath, GetCharset(headers)) : null;
-    private readonly MemoryStream? _captured = captureBody ? new MemoryStream() : null;
+    private readonly StreamingTextMatcher _textMatcher = new(expected.Text, GetCharset(headers));
+    private readonly JsonValueExtractor? _jsonExtractor = expected.JsonPath.Length > 0
+        ? new JsonValueExtractor(expected.JsonPath, GetCharset(headers))
+        : null;
+    private readonly MemoryStream? _capturedBody = captureBody ? new MemoryStream() : null;
     private string? _jsonError;
     private long _bytesReceived;
     private bool _isTruncated;
 
     /// <summary>Gets the value at the configured JSON path, or null if it was not found.</summary>
-    public string? JsonValue => _jsonFinder?.Value;
+    public string? JsonValue => _jsonExtractor?.Value;
 
     /// <summary>Gets the first <see cref="MaxCapturedBytes"/> bytes of the body as text.</summary>
     public string CapturedText
     {
         get
         {
-            var bytes = _captured is null ? [] : _captured.GetBuffer().AsSpan(0, (int)_captured.Length);
+            var bytes = _capturedBody is null ? [] : _capturedBody.GetBuffer().AsSpan(0, (int)_capturedBody.Length);
             var (encoding, bomLength) = CharsetDetector.Detect(GetCharset(headers), bytes, isComplete: true)!.Value;
             return encoding.GetString(bytes[bomLength..]);
         }
     }
 
     /// <summary>Gets a value indicating whether further content can no longer change the result.</summary>
-    private bool IsResultFinal => _textFinder.IsFound && (_jsonFinder is null || _jsonFinder.IsDone || _jsonError is not null)
-        && _bytesReceived >= expected.MinBytes && (expected.MaxBytes == 0 || _bytesReceived > expected.MaxBytes) && _captured is null;
+    private bool IsResultFinal => _textMatcher.IsFound && (_jsonExtractor is null || _jsonExtractor.IsDone || _jsonError is not null)
+        && _bytesReceived >= expected.MinBytes && (expected.MaxBytes == 0 || _bytesReceived > expected.MaxBytes) && _capturedBody is null;
 
     /// <summary>
     /// Gets a value indicating whether the body may be an endless stream, such as audio, video or server-sent events. HTML and JSON
     /// responses are assumed to be finite unless the check has content expectations.
     /// </summary>
     private bool MayBeUnbounded => !(headers.ContentLength <= MaxBodyBytes)
-        && (expected.Text.Length > 0 || _jsonFinder is not null || expected.MinBytes > 0
+        && (expected.Text.Length > 0 || _jsonExtractor is not null || expected.MinBytes > 0
             || headers.ContentType?.MediaType is not ("text/html" or "application/xhtml+xml" or "application/json"));
 
     /// <summary>Reads until the body ends, the size limit is reached, or an unbounded body has met all expectations.</summary>
     public async Task ReadAsync(Stream stream, ProbeContext context)
     {
-        var body = new DecompressedBody(stream, headers.ContentEncoding, MaxBodyBytes);
+        var body = new DecompressingBodyReader(stream, headers.ContentEncoding, MaxBodyBytes);
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.TimeoutToken);
         var resultFinalUs = 0L;
@@ -67,7 +69,7 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
                 if (resultFinalUs == 0 && MayBeUnbounded && IsResultFinal)
                 {
                     resultFinalUs = context.ElapsedUs;
-                    timeoutSource.CancelAfter(GracePeriod);
+                    timeoutSource.CancelAfter(UnboundedBodyGracePeriod);
                 }
 
                 bytesRead = await body.ReadAsync(buffer, timeoutSource.Token).ConfigureAwait(false);
@@ -102,10 +104,10 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
             throw CheckException.Failed($"response body is {qualifier}{size} bytes; expected at most {expected.MaxBytes}");
         }
 
-        if (!_textFinder.IsFound)
+        if (!_textMatcher.IsFound)
         {
             throw CheckException.Failed(
-                $"{ReasonText.Quote(expected.Text)} not found in the {(_isTruncated ? "first 4 MiB of the " : "")}response "
+                $"{CheckReasonFormatter.Quote(expected.Text)} not found in the {(_isTruncated ? "first 4 MiB of the " : "")}response "
                     + $"body{FormatUnsupportedEncodings()}");
         }
 
@@ -114,18 +116,18 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
 
     /// <summary>Returns a message suffix that lists unsupported content encodings, or an empty string if there are none.</summary>
     private string FormatUnsupportedEncodings() =>
-        headers.ContentEncoding.Where(c => !DecompressedBody.IsSupportedEncoding(c)).ToList() is { Count: > 0 } unsupported
-            ? $" (unsupported Content-Encoding {ReasonText.Quote(string.Join(", ", unsupported))})"
+        headers.ContentEncoding.Where(c => !DecompressingBodyReader.IsSupportedEncoding(c)).ToList() is { Count: > 0 } unsupported
+            ? $" (unsupported Content-Encoding {CheckReasonFormatter.Quote(string.Join(", ", unsupported))})"
             : "";
 
     private void ValidateJson()
     {
-        if (_jsonFinder is null)
+        if (_jsonExtractor is null)
         {
             return;
         }
 
-        if (_jsonFinder.Value is not { } value)
+        if (_jsonExtractor.Value is not { } value)
         {
             throw CheckException.Failed(_jsonError ?? $"JSON path {expected.JsonPath} not found in the response body");
         }
@@ -133,30 +135,30 @@ internal sealed partial class HttpBodyValidator(HttpExpected expected, HttpConte
         if (expected.JsonValue.Length > 0 && value != expected.JsonValue)
         {
             throw CheckException.Failed(
-                $"{expected.JsonPath} is {ReasonText.Quote(value)}; expected {ReasonText.Quote(expected.JsonValue)}");
+                $"{expected.JsonPath} is {CheckReasonFormatter.Quote(value)}; expected {CheckReasonFormatter.Quote(expected.JsonValue)}");
         }
     }
 
     private void ProcessChunk(ReadOnlySpan<byte> chunk, bool isFinal)
     {
-        _textFinder.Read(chunk, isFinal);
-        if (_captured is not null)
+        _textMatcher.ProcessChunk(chunk, isFinal);
+        if (_capturedBody is not null)
         {
-            _captured.Write(chunk[..Math.Min(chunk.Length, MaxCapturedBytes - (int)_captured.Length)]);
+            _capturedBody.Write(chunk[..Math.Min(chunk.Length, MaxCapturedBytes - (int)_capturedBody.Length)]);
         }
 
         try
         {
             if (_jsonError is null)
             {
-                _jsonFinder?.Read(chunk, isFinal);
+                _jsonExtractor?.ProcessChunk(chunk, isFinal);
             }
         }
         catch (JsonException e)
         {
             _jsonError = chunk.TrimStart(" \t\r\n"u8).StartsWith("<"u8)
                 ? $"response body is not JSON; "
-                    + $"it starts with {ReasonText.Quote(Encoding.UTF8.GetString(chunk).Trim().Split('\n')[0].Trim())}"
+                    + $"it starts with {CheckReasonFormatter.Quote(Encoding.UTF8.GetString(chunk).Trim().Split('\n')[0].Trim())}"
                 : $"invalid JSON in response body: {e.Message}";
         }
     }

@@ -40,7 +40,7 @@ internal sealed class HttpProber : IProber
         if (!HostNames.TryParseUrl(context.Task.Target, out var target))
         {
             throw CheckException.Skipped(
-                $"invalid target {ReasonText.Quote(context.Task.Target)}: must be an http:// or https:// URL");
+                $"invalid target {CheckReasonFormatter.Quote(context.Task.Target)}: must be an http:// or https:// URL");
         }
 
         var expected = context.Task.Http ?? DefaultExpectations;
@@ -75,7 +75,7 @@ internal sealed class HttpProber : IProber
             if (redirects == MaxRedirects)
             {
                 throw CheckException.Failed(
-                    $"stopped after {MaxRedirects} redirects; last location was {ReasonText.Quote(redirectUrl.ToString())}");
+                    $"stopped after {MaxRedirects} redirects; last location was {CheckReasonFormatter.Quote(redirectUrl.ToString())}");
             }
 
             method = GetRedirectMethod(method, context.Result.Status);
@@ -110,7 +110,7 @@ internal sealed class HttpProber : IProber
             request.Headers.Remove(name);
             if (!request.Headers.TryAddWithoutValidation(name, value))
             {
-                throw CheckException.Skipped($"invalid request header {ReasonText.Quote(name)}");
+                throw CheckException.Skipped($"invalid request header {CheckReasonFormatter.Quote(name)}");
             }
         }
 
@@ -138,7 +138,7 @@ internal sealed class HttpProber : IProber
             && GetHeaderValues(response, "Location").FirstOrDefault(l => l.Length > 0) is { } location
             ? Uri.TryCreate(url, location, out var redirectUrl) && HostNames.TryParseUrl(redirectUrl.AbsoluteUri, out redirectUrl)
                 ? redirectUrl
-                : throw CheckException.Failed($"invalid redirect location {ReasonText.Quote(location)}")
+                : throw CheckException.Failed($"invalid redirect location {CheckReasonFormatter.Quote(location)}")
             : null;
 
     // Only 307 and 308 redirects repeat a POST (RFC 9110, section 15.4).
@@ -158,7 +158,8 @@ internal sealed class HttpProber : IProber
         if (value.Length > 0 && !actualValues.Contains(value))
         {
             throw CheckException.Failed(
-                $"response header {name} is {ReasonText.Quote(string.Join(", ", actualValues))}; expected {ReasonText.Quote(value)}");
+                $"response header {name} is {CheckReasonFormatter.Quote(string.Join(", ", actualValues))}; "
+                    + $"expected {CheckReasonFormatter.Quote(value)}");
         }
     }
 

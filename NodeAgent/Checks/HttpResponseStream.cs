@@ -86,7 +86,7 @@ internal sealed class HttpResponseStream(Stream connection) : ReadFilterStream(c
 
     private static InvalidHttpResponseException CreateInvalidResponseException(ReadOnlySpan<byte> bytes) =>
         new($"malformed HTTP response "
-            + $"{ReasonText.Quote(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]).Split('\n')[0].Trim())}");
+            + $"{CheckReasonFormatter.Quote(Encoding.Latin1.GetString(bytes[..Math.Min(bytes.Length, 100)]).Split('\n')[0].Trim())}");
 }
 
 internal sealed class InvalidHttpResponseException(string message) : IOException(message);

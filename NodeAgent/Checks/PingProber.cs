@@ -25,7 +25,8 @@ internal sealed class PingProber(ProbeDialer dialer, Func<IPAddress, TimeSpan, T
     {
         var host = HostPort.IsValidHost(context.Task.Target)
             ? context.Task.Target
-            : throw CheckException.Skipped($"invalid target {ReasonText.Quote(context.Task.Target)}: must be a host name or an IP address");
+            : throw CheckException.Skipped(
+                $"invalid target {CheckReasonFormatter.Quote(context.Task.Target)}: must be a host name or an IP address");
         var address = (await dialer.ResolveAsync(host, 0, context).ConfigureAwait(false))[0];
         if (systemPing is not null)
         {

@@ -38,7 +38,7 @@ internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, Ca
     /// <summary>Records a warning without failing the check.</summary>
     /// <exception cref="CheckException">The seed is an older version that alerts only on failures.</exception>
     public void SetWarning(CheckWarningKind kind, string text) => Result.Warning ??= Task.AllowWarnings
-        ? new CheckWarning { Kind = kind, Text = ReasonText.ToSingleLine(text) }
+        ? new CheckWarning { Kind = kind, Text = CheckReasonFormatter.ToSingleLine(text) }
         : throw CheckException.Failed(text);
 
     /// <summary>Returns the elapsed microseconds. The minimum is 1, because 0 denotes a phase that did not occur.</summary>
@@ -47,7 +47,7 @@ internal sealed class ProbeContext(CheckTask task, TimeProvider timeProvider, Ca
 }
 
 /// <summary>The exception that is thrown when a check fails or is skipped.</summary>
-/// <param name="reason">The user-facing reason, which <see cref="ReasonText"/> reduces to a single line.</param>
+/// <param name="reason">The user-facing reason, which <see cref="CheckReasonFormatter"/> reduces to a single line.</param>
 internal sealed class CheckException(CheckOutcome outcome, string reason) : Exception(reason)
 {
     public CheckOutcome Outcome { get; } = outcome;
@@ -58,7 +58,7 @@ internal sealed class CheckException(CheckOutcome outcome, string reason) : Exce
 }
 
 /// <summary>Truncates and escapes server responses and exception messages so that they fit on one line.</summary>
-internal static class ReasonText
+internal static class CheckReasonFormatter
 {
     private const int MaxLength = 300;
 

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterMonitor.NodeAgent.Checks;
 
 /// <summary>Performs the TLS handshake for a check and validates the server certificate.</summary>
-internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider timeProvider)
+internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider timeProvider)
 {
     private static readonly TlsExpected DefaultExpectations = new();
 
@@ -88,7 +88,7 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
             if (e is AuthenticationException or IOException && recorder.IsPlaintext)
             {
                 throw CheckException.Failed(
-                    $"TLS handshake failed: server sent the plaintext response {ReasonText.Quote(recorder.FirstLine)}; "
+                    $"TLS handshake failed: server sent the plaintext response {CheckReasonFormatter.Quote(recorder.FirstLine)}; "
                         + "use http:// for URLs on this port");
             }
 
@@ -181,7 +181,8 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
     /// </summary>
     private static string? ValidateName(X509Certificate2 certificate, SslPolicyErrors errors, TlsExpected expected, string name) =>
         (errors & SslPolicyErrors.RemoteCertificateNameMismatch) != 0
-            ? $"certificate is valid for {ReasonText.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, not {name}"
+            ? $"certificate is valid for {CheckReasonFormatter.Quote(certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false))}, "
+                + $"not {name}"
         : !expected.AnyChain && !certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().Any()
             ? $"certificate has no subjectAltName, which browsers require; reissue it with {name} as a subjectAltName"
         : null;
@@ -191,7 +192,7 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
         var statusFlags = (chain?.ChainStatus ?? []).Aggregate(X509ChainStatusFlags.NoError, (sum, s) => sum | s.Status);
         return certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData) ? "self-signed certificate"
             : (statusFlags & (X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) != 0
-                ? $"unknown issuer {ReasonText.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true))} "
+                ? $"unknown issuer {CheckReasonFormatter.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true))} "
                     + "or incomplete certificate chain"
             : chain?.ChainElements.Select(e => e.Certificate).FirstOrDefault(c => GetExpiry(c) < timeProvider.GetUtcNow()) is { } expired
                 ? $"CA certificate {FormatSubjectName(expired)} expired on {FormatDate(GetExpiry(expired))}"
@@ -201,7 +202,7 @@ internal sealed class ProbeTlsClient(TrustedRoots trustedRoots, TimeProvider tim
     private static DateTimeOffset GetExpiry(X509Certificate2 certificate) => new(certificate.NotAfter.ToUniversalTime());
 
     private static string FormatSubjectName(X509Certificate2 certificate) =>
-        ReasonText.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
+        CheckReasonFormatter.Quote(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false));
 
     private static string FormatDays(TimeSpan duration) =>
         (int)duration.TotalDays is var days && days == 1 ? "1 day" : string.Create(CultureInfo.InvariantCulture, $"{days} days");

@@ -7,9 +7,9 @@ internal sealed class ProcessProber(IMachine machine) : IProber
     public Task ProbeAsync(ProbeContext context)
     {
         var target = context.Task.Target;
-        if (!WatchedCommands.IsValidName(target))
+        if (!WatchList.IsValidName(target))
         {
-            throw CheckException.Skipped($"invalid target {ReasonText.Quote(target)}: must be a program name");
+            throw CheckException.Skipped($"invalid target {CheckReasonFormatter.Quote(target)}: must be a program name");
         }
 
         var count = machine.CountProcesses(target)

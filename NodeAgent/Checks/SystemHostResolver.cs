@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Checks;
 internal sealed class SystemHostResolver(Func<string, IPAddress[]> resolve)
 {
     private const int MaxThreads = 8;
-    private const int StackBytes = 256 * 1024;
+    private const int ThreadStackSizeBytes = 256 * 1024;
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
     private readonly object _lock = new();
@@ -37,7 +37,7 @@ internal sealed class SystemHostResolver(Func<string, IPAddress[]> resolve)
             else if (_threadCount < MaxThreads)
             {
                 _threadCount++;
-                new Thread(ProcessQueue, StackBytes) { IsBackground = true, Name = "DNS resolver" }.Start();
+                new Thread(ProcessQueue, ThreadStackSizeBytes) { IsBackground = true, Name = "DNS resolver" }.Start();
             }
         }
 

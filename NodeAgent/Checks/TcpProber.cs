@@ -11,5 +11,5 @@ internal sealed class TcpProber(ProbeDialer dialer) : IProber
     public static HostPort ParseTarget(ProbeContext context, int? defaultPort = null) =>
         HostPort.TryParse(context.Task.Target, defaultPort, out var target, out var error)
             ? target
-            : throw CheckException.Skipped($"invalid target {ReasonText.Quote(context.Task.Target)}: {error}");
+            : throw CheckException.Skipped($"invalid target {CheckReasonFormatter.Quote(context.Task.Target)}: {error}");
 }

@@ -14,13 +14,13 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
     {
         var current = ExtractVersion(context.Task.Version)
             ?? throw CheckException.Skipped(
-                $"invalid current version {ReasonText.Quote(context.Task.Version)}: must contain a version number");
+                $"invalid current version {CheckReasonFormatter.Quote(context.Task.Version)}: must contain a version number");
         var body = await _httpProber.FetchAsync(context, captureBody: true).ConfigureAwait(false);
         var (text, marker) = body.JsonValue is { } value ? (value, "") : (body.CapturedText, context.Task.Http?.Text ?? "");
         var start = Math.Max(0, text.IndexOf(marker, StringComparison.Ordinal)) + marker.Length;
         var latest = ExtractVersion(text[start..], preferStable: !IsPrerelease(current))
             ?? throw CheckException.Failed("no version found in the response");
-        if (Compare(latest, current) <= 0)
+        if (CompareVersions(latest, current) <= 0)
         {
             context.Result.Reason = $"{current} is the latest version";
         }
@@ -47,7 +47,7 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
     /// Compares versions numerically from left to right, treating missing components as 0. Prereleases follow SemVer section 11, so
     /// 2.0.0-alpha.1 precedes 2.0.0-rc.2, which precedes 2.0.0.
     /// </summary>
-    public static int Compare(string left, string right)
+    public static int CompareVersions(string left, string right)
     {
         var leftParts = ParseVersion(left);
         var rightParts = ParseVersion(right);
@@ -75,14 +75,14 @@ internal sealed partial class VersionProber(ProbeDialer dialer) : IProber
     private static bool IsPrerelease(string version) => ParseVersion(version).Prerelease.Length > 0;
 
     private static int CompareIdentifiers(string left, string right) =>
-        (IsNumber(left, out var leftNumber), IsNumber(right, out var rightNumber)) switch
+        (TryParseNumber(left, out var leftNumber), TryParseNumber(right, out var rightNumber)) switch
         {
             (true, true) => leftNumber.CompareTo(rightNumber),
             (false, false) => string.Compare(left, right, StringComparison.OrdinalIgnoreCase),
             var (isNumber, _) => isNumber ? -1 : 1,
         };
 
-    private static bool IsNumber(string identifier, out long number) =>
+    private static bool TryParseNumber(string identifier, out long number) =>
         long.TryParse(identifier, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
     /// <summary>Splits a version into numeric components and prerelease identifiers. For example, "rc10" becomes "rc" and "10".</summary>

@@ -70,7 +70,7 @@ internal static class AgentCommand
             "--label", "monitor.agent.labels", "KEY=VALUE", "Label to attach to this node", OptionValidators.ValidateLabel);
     }
 
-    private static async Task<int> RunSampleAsync(ProgramRun run, int count, bool json)
+    private static async Task<int> RunSampleAsync(CommandInvocation run, int count, bool json)
     {
         using var stopSource = new CancellationTokenSource();
         using var signals = new ProgramSignals(_ => stopSource.Cancel());
@@ -84,19 +84,19 @@ internal static class AgentCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> RunAsync(ProgramRun run)
+    private static async Task<int> RunAsync(CommandInvocation run)
     {
         var options = AgentOptions.FromSettings(run.Settings, Environment.MachineName);
         using var identity = AgentIdentity.Open(options.Data, options.Name, run.Context.Random);
         return await RunAgentAsync(run, options, identity).ConfigureAwait(false);
     }
 
-    private static async Task<int> RunAgentAsync(ProgramRun run, AgentOptions options, AgentIdentity identity)
+    private static async Task<int> RunAgentAsync(CommandInvocation run, AgentOptions options, AgentIdentity identity)
     {
         var context = run.Context;
         using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(context.StopToken);
         using var signals = new ProgramSignals(_ => stopSource.Cancel());
-        using var log = ProgramLog.ToStandardError(context, run.Settings);
+        using var log = ProgramLog.CreateForStandardError(context, run.Settings);
         foreach (var warning in AgentOptions.GetObsoleteSettingWarnings(run.Settings))
         {
             log.Warning(AgentHost.LogSource, warning);
@@ -128,7 +128,8 @@ internal static class AgentCommand
         finally
         {
             log.Info(
-                AgentHost.LogSource, $"Sampling stopped (samples collected: {state.SampleCount}, intervals missed: {state.MissedTicks})");
+                AgentHost.LogSource,
+                $"Sampling stopped (samples collected: {state.SampleCount}, intervals missed: {state.MissedSampleCount})");
 
             // Save undelivered blocks so that they are sent after the next start.
             var unsent = state.Outbox.CreateSnapshot();
@@ -153,14 +154,14 @@ internal static class AgentCommand
     internal static IMachine CreateLocalMachine(
         MonitorSettings settings, TimeProvider timeProvider, JobRegistry? jobs = null, HardwareInventory? inventory = null) =>
         OperatingSystem.IsWindows()
-            ? new WindowsMachine(new WindowsCalls(), new WindowsProgramRunner(), timeProvider)
+            ? new WindowsMachine(new WindowsApi(), new WindowsProgramRunner(), timeProvider)
             : new LinuxMachine(GetHostRoot(settings), timeProvider, jobs, inventory);
 
     private static CustomMetricsCollector CreateCustomMetricsCollector(
         MonitorSettings settings, IMachine machine, TimeProvider timeProvider, bool hasSocket) =>
             new(
-                new MetricFolders(settings.GetStrings(MetricFolders.FoldersKey), settings.GetStrings(
-                    MetricFolders.TextfilesKey), machine.Programs, timeProvider),
+                new MetricFolderSet(settings.GetStrings(MetricFolderSet.FoldersKey), settings.GetStrings(
+                    MetricFolderSet.TextfilesKey), machine.Programs, timeProvider),
                 hasSocket ? settings.GetOptionalString("monitor.agent.metrics-socket") : null,
                 machine.Programs,
                 timeProvider);
@@ -184,15 +185,15 @@ internal static class AgentCommand
             ProgramContext.Version,
             machine.GetMachineInfo(),
             options.Labels);
-        var watchedCommands = new WatchedCommands();
-        var runningSystem = new RunningSystem();
+        var watchedCommands = new WatchList();
+        var runningSystem = new ActorSystemRegistry();
         var outbox = savedOutbox is null
             ? new Outbox(OutboxLimits.OneDayRetention) { Log = log }
             : new Outbox(OutboxLimits.OneDayRetention, savedOutbox.State) { Log = log };
-        var prober = new Prober(
+        var prober = new ProbeDispatcher(
             CheckPermissions.FromSettings(options.Settings),
             SystemHostResolver.CreateDefault(),
-            TrustedRoots.CreateDefault(),
+            TrustedRootStore.CreateDefault(),
             machine,
             timeProvider);
         var checks = new AgentCheckRunner(
@@ -206,14 +207,14 @@ internal static class AgentCommand
         source.Collect();
         return new AgentState(profile, source, outbox)
         {
-            LastSecondMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
-            LastTimestamp = timeProvider.GetTimestamp(),
-            WatchedProcesses = watchedCommands,
-            Running = runningSystem,
-            Checks = checks,
+            LastSampleTimeMs = savedOutbox?.State.Blocks.LastOrDefault()?.LastMs ?? 0,
+            LastSampleTimestamp = timeProvider.GetTimestamp(),
+            WatchList = watchedCommands,
+            ActorSystems = runningSystem,
+            CheckRunner = checks,
             Jobs = jobs,
-            Actions = new NodeActionRunner(new HelperClient(GetHostRoot(options.Settings), timeProvider), timeProvider),
-            JobReports = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
+            ActionRunner = new NodeActionRunner(new HelperClient(GetHostRoot(options.Settings), timeProvider), timeProvider),
+            JobReportListener = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
                 ? new JobReportSocket(machine.Programs, endpoint).Listen(jobs, log)
                 : null,
             Machine = machine,

@@ -29,7 +29,7 @@ internal static class HardwareCommand
 
     // A data directory can contain several agents, such as a seed's embedded agent. They all monitor the same host.
     private static List<(string Type, string Id, string? Name)> QueryInventories(
-        ProgramRun run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> selector)
+        CommandInvocation run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> selector)
     {
         var agentsDirectory = new DataFolder(run.Settings.GetString("monitor.data")).AgentsDirectory;
         try
@@ -48,7 +48,7 @@ internal static class HardwareCommand
         }
     }
 
-    private static async Task<int> PrintAsync(ProgramRun run, string prefix, List<(string Type, string Id, string? Name)> parts)
+    private static async Task<int> PrintAsync(CommandInvocation run, string prefix, List<(string Type, string Id, string? Name)> parts)
     {
         foreach (var (type, id, name) in parts)
         {

@@ -66,15 +66,15 @@ internal sealed class JobCommand(ProgramContext context)
         });
     }
 
-    /// <inheritdoc cref="JobArguments.Normalize"/>
+    /// <inheritdoc cref="JobArgumentParser.Normalize"/>
     public static string[] NormalizeArguments(ProgramContext context, string[] args) =>
-        JobArguments.Normalize(args, new JobCommand(context).Warn);
+        JobArgumentParser.Normalize(args, new JobCommand(context).Warn);
 
     // `job -- NAME COMMAND` is valid syntax. However, if $NAME is empty, `job $NAME -- ssh host reboot` must not use `ssh` as the name and
     // run `host reboot`.
     private static bool IsNameMissing(ParseResult arguments, string firstArgument, string[] remainingArguments, ProgramContext context) =>
         arguments.Tokens.SkipWhile(t => t.Type != TokenType.DoubleDash).Skip(1).Count() > remainingArguments.Length
-        && (remainingArguments.Length == 0 || JobArguments.StartsCommand(firstArgument, context.Environment));
+        && (remainingArguments.Length == 0 || JobArgumentParser.IsCommandStart(firstArgument, context.Environment));
 
     private async Task<int> ForgetAsync(string name, string? configPath)
     {
@@ -89,11 +89,11 @@ internal sealed class JobCommand(ProgramContext context)
     private async Task<int> RunAsync(string name, string[] command, string? configPath)
     {
         var agent = await FindAgentAsync(configPath).ConfigureAwait(false);
-        var assignmentCount = JobArguments.CountAssignments(command);
+        var assignmentCount = JobArgumentParser.CountAssignments(command);
         var program = command[assignmentCount];
         if (!JobRegistry.IsValidName(name))
         {
-            name = SafeName.Sanitize(name.Length > 0 ? name : Path.GetFileName(program), JobRegistry.MaxNameLength);
+            name = NameSanitizer.Sanitize(name.Length > 0 ? name : Path.GetFileName(program), JobRegistry.MaxNameLength);
             Warn($"invalid job name: must be 1 to {JobRegistry.MaxNameLength} characters long with no control characters; "
                 + $"using \"{name}\" instead");
         }
@@ -105,9 +105,9 @@ internal sealed class JobCommand(ProgramContext context)
             Warn($"running job {name} without reporting: no agent is listening on {agent.Value.Socket}");
         }
 
-        var stderr = new JobOutput();
+        var stderr = new JobOutputBuffer();
         var startTimestamp = context.Time.GetTimestamp();
-        ChildExit exit;
+        ChildExitStatus exit;
         try
         {
             exit = unixProcess?.Run(command, assignmentCount, context.Environment, stderr)
@@ -117,7 +117,7 @@ internal sealed class JobCommand(ProgramContext context)
         {
             Warn($"{program}: {e.Message}");
             stderr.Append(Encoding.UTF8.GetBytes($"{program}: {e.Message}"));
-            exit = new ChildExit(
+            exit = new ChildExitStatus(
                 e is Win32Exception { NativeErrorCode: not ChildProcess.FileNotFoundErrno } ? CannotExecuteExitCode : NotFoundExitCode, 0);
         }
 
@@ -136,13 +136,13 @@ internal sealed class JobCommand(ProgramContext context)
 
         if (exit.Signal != 0)
         {
-            JobProcess.Raise(exit.Signal);
+            JobProcess.RaiseSignal(exit.Signal);
         }
 
         return exit.Code;
     }
 
-    private async Task<ChildExit> RunOnWindowsAsync(string[] command, int assignmentCount, JobOutput stderr)
+    private async Task<ChildExitStatus> RunOnWindowsAsync(string[] command, int assignmentCount, JobOutputBuffer stderr)
     {
         // Windows sends Ctrl+C to every process attached to the console, so this process ignores the signal and waits for the command to
         // exit.
@@ -159,10 +159,10 @@ internal sealed class JobCommand(ProgramContext context)
 
         // Background processes may keep the pipe open.
         await Task.WhenAny(copyTask, Task.Delay(DrainTimeout, context.Time)).ConfigureAwait(false);
-        return new ChildExit(process.ExitCode, 0);
+        return new ChildExitStatus(process.ExitCode, 0);
     }
 
-    private static async Task CopyStandardErrorAsync(Stream source, JobOutput stderr)
+    private static async Task CopyStandardErrorAsync(Stream source, JobOutputBuffer stderr)
     {
         await using var standardError = Console.OpenStandardError();
         var buffer = new byte[4096];

@@ -12,7 +12,9 @@ namespace ClusterMonitor.NodeAgent.Cli;
 internal static class JoinAgentCommand
 {
     public static void AddTo(
-        ProgramCommand root, Action<ProgramCommand> addNodeOptions, Func<ProgramRun, AgentOptions, AgentIdentity, Task<int>> runAgent)
+        ProgramCommand root,
+        Action<ProgramCommand> addNodeOptions,
+        Func<CommandInvocation, AgentOptions, AgentIdentity, Task<int>> runAgent)
     {
         var command = root.AddCommand(
             "join", "Join a cluster and start the agent; run Seed token create on the seed to get the join command");
@@ -46,7 +48,7 @@ internal static class JoinAgentCommand
         ProgramContext context, AgentOptions options, AgentIdentity identity, HostPort seed, JoinToken token)
     {
         var certificateFiles = options.Data.GetJoinedAgentCertificate(options.Name);
-        var joinedAgent = new JoinedAgent([seed], options.Labels);
+        var joinedAgent = new SavedJoinSettings([seed], options.Labels);
         using var existingCertificate = LocalCertificateFile.TryRead(certificateFiles);
         if (existingCertificate is not null && CertificateNames.GetName(existingCertificate) == options.Name
             && LocalCertificateFile.IsValidForCluster(certificateFiles, token.Fingerprint, context.Time.GetUtcNow()))

@@ -10,12 +10,12 @@ internal static class CollectorCatalog
     /// </param>
     public static ICollector[] CreateAll(
         IMachine machine,
-        WatchedCommands? watchedCommands = null,
-        RunningSystem? runningSystem = null,
+        WatchList? watchedCommands = null,
+        ActorSystemRegistry? runningSystem = null,
         IEnumerable<ICollector>? additionalCollectors = null) =>
     [
-        .. machine.CreateCollectors(watchedCommands ?? new WatchedCommands()),
-        new LinkCollector(runningSystem ??= new RunningSystem()),
+        .. machine.CreateCollectors(watchedCommands ?? new WatchList()),
+        new LinkCollector(runningSystem ??= new ActorSystemRegistry()),
         new RoundTripCollector(runningSystem),
         .. additionalCollectors ?? [],
     ];

@@ -18,16 +18,16 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
     // The seed rejects schemas with longer metric names.
     private const int MaxNameLength = 256;
 
-    private readonly Slot[] _slots = [.. collectors.Select(c => new Slot(c))];
+    private readonly CollectorState[] _collectorStates = [.. collectors.Select(c => new CollectorState(c))];
     private long _tickCount;
     private long _lastTimestamp;
     private TimeSpan _uptime;
-    private RateSlot[] _rates = [];
+    private RateColumnState[] _rateColumns = [];
 
     public MetricSchema Schema { get; private set; } = MetricSchema.Empty;
 
     public IReadOnlyList<string> Failures =>
-        [.. _slots.Where(s => s.IsDisabled).Select(s => s.Collector.Name), .. _slots.SelectMany(s => s.Errors)];
+        [.. _collectorStates.Where(s => s.IsDisabled).Select(s => s.Collector.Name), .. _collectorStates.SelectMany(s => s.Errors)];
 
     public CollectedValues Collect()
     {
@@ -38,7 +38,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         _uptime += elapsed;
 
         var hasLayoutChanged = tick.Number == 0;
-        foreach (var slot in _slots)
+        foreach (var slot in _collectorStates)
         {
             hasLayoutChanged |= ReadCollector(slot, tick);
         }
@@ -50,7 +50,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
         var values = new long[Schema.Count];
         ImmutableArray<ProcessSample> processes = [];
-        foreach (var slot in _slots)
+        foreach (var slot in _collectorStates)
         {
             var columns = values.AsSpan(slot.FirstColumn, slot.Columns.Length);
             if (slot.IsDisabled)
@@ -72,14 +72,14 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
     public void Dispose()
     {
-        foreach (var slot in _slots)
+        foreach (var slot in _collectorStates)
         {
             slot.Collector.Dispose();
         }
     }
 
     // Returns true if the collector's columns changed. An exception disables only that collector.
-    private bool ReadCollector(Slot slot, in CollectorTick tick)
+    private bool ReadCollector(CollectorState slot, in CollectorTick tick)
     {
         if (slot.IsDisabled && tick.Number < slot.RetryAtTick)
         {
@@ -112,7 +112,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         return true;
     }
 
-    private void LogErrorChanges(Slot slot)
+    private void LogErrorChanges(CollectorState slot)
     {
         if (slot.LastSeenErrors == slot.Collector.Errors)
         {
@@ -134,7 +134,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
         slot.Errors = current;
     }
 
-    private void Disable(Slot slot, string reason)
+    private void Disable(CollectorState slot, string reason)
     {
         if (!slot.IsDisabled)
         {
@@ -151,7 +151,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
     private void RebuildSchema()
     {
         var nextColumn = 0;
-        foreach (var slot in _slots)
+        foreach (var slot in _collectorStates)
         {
             if (nextColumn + slot.Columns.Length > MetricSchema.MaxColumns)
             {
@@ -163,18 +163,19 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
             nextColumn += slot.Columns.Length;
         }
 
-        _rates = [.. FindSlowCounters().Take(MetricSchema.MaxColumns - nextColumn)];
-        Schema = new MetricSchema(_slots.SelectMany(s => s.Columns).Concat(_rates.Select(r => r.State.Rate)));
+        _rateColumns = [.. FindSlowCounters().Take(MetricSchema.MaxColumns - nextColumn)];
+        Schema = new MetricSchema(_collectorStates.SelectMany(s => s.Columns).Concat(_rateColumns.Select(r => r.State.Rate)));
     }
 
     // Existing counters keep their last reading so that a schema change does not interrupt their rates.
-    private IEnumerable<RateSlot> FindSlowCounters()
+    private IEnumerable<RateColumnState> FindSlowCounters()
     {
-        var existing = _rates.ToDictionary(r => r.State.Counter, r => r.State);
-        var usedDescriptors = _slots.SelectMany(s => s.Columns).Where(c => c.Unit.EndsWith("/s", StringComparison.Ordinal)).ToHashSet();
-        foreach (var slot in _slots)
+        var existing = _rateColumns.ToDictionary(r => r.State.Counter, r => r.State);
+        var usedDescriptors = _collectorStates.SelectMany(s => s.Columns).Where(c => c.Unit.EndsWith("/s", StringComparison.Ordinal))
+            .ToHashSet();
+        foreach (var slot in _collectorStates)
         {
-            if (slot.Collector is not ISlowCounters source)
+            if (slot.Collector is not ISlowCounterSource source)
             {
                 continue;
             }
@@ -187,7 +188,7 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
                     var state = existing.GetValueOrDefault(metric) ?? new SlowCounter(metric);
                     if (state.Rate.Name.Length <= MaxNameLength && usedDescriptors.Add(state.Rate))
                     {
-                        yield return new RateSlot(source, column, slot.FirstColumn + column, state);
+                        yield return new RateColumnState(source, column, slot.FirstColumn + column, state);
                     }
                 }
             }
@@ -196,9 +197,9 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
 
     private void WriteRates(long[] values)
     {
-        var nextColumn = values.Length - _rates.Length;
+        var nextColumn = values.Length - _rateColumns.Length;
         var nowMs = (long)_uptime.TotalMilliseconds;
-        foreach (var (source, sourceColumn, column, state) in _rates)
+        foreach (var (source, sourceColumn, column, state) in _rateColumns)
         {
             var total = values[column];
             values[nextColumn++] = total == MetricValue.Missing
@@ -210,9 +211,9 @@ internal sealed class CollectorSet(IEnumerable<ICollector> collectors, TimeProvi
     /// <summary>
     /// A slow counter and its column indexes in the collector and in the schema. Rate columns come after all other columns.
     /// </summary>
-    private readonly record struct RateSlot(ISlowCounters Source, int SourceColumn, int Column, SlowCounter State);
+    private readonly record struct RateColumnState(ISlowCounterSource Source, int SourceColumn, int Column, SlowCounter State);
 
-    private sealed class Slot(ICollector collector)
+    private sealed class CollectorState(ICollector collector)
     {
         public ICollector Collector { get; } = collector;
 

@@ -36,7 +36,7 @@ internal sealed class DeviceTable(int countersPerDevice)
             _names.RemoveRange(_count, _names.Count - _count);
             _labels.RemoveRange(_count, _labels.Count - _count);
             _names.Add(name.ToArray());
-            _labels.Add(SafeName.MakeUnique(SafeName.Sanitize(name), _labels));
+            _labels.Add(NameSanitizer.MakeUnique(NameSanitizer.Sanitize(name), _labels));
             _hasChanged = true;
         }
 

@@ -3,13 +3,13 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <summary>Abstracts the operating system of the monitored host.</summary>
 internal interface IMachine
 {
-    ILocalPrograms Programs { get; }
+    IProgramRunner Programs { get; }
 
     MachineInfo GetMachineInfo();
 
     /// <summary>Creates the host's collectors in column order.</summary>
     /// <param name="watchedCommands">The programs and units referenced by alert rules.</param>
-    IEnumerable<ICollector> CreateCollectors(WatchedCommands watchedCommands);
+    IEnumerable<ICollector> CreateCollectors(WatchList watchedCommands);
 
     /// <summary>
     /// Returns the number of processes that run a program, or null if access is denied. Names are matched as in alert rules.

@@ -33,8 +33,8 @@ internal sealed class Interpreter
         IsShell = true,
         FlagOptions = "abefhiklmnpruvxBCEHP",
         TrailingValueOptions = "oO",
-        InputOptions = "s",
-        CodeOptions = "c",
+        StandardInputOptions = "s",
+        InlineCodeOptions = "c",
         LongOptions = CreateOptionTable(
             flags: "--login --noediting --noprofile --norc --posix --restricted --verbose",
             values: "--rcfile --init-file"),
@@ -44,14 +44,14 @@ internal sealed class Interpreter
     {
         FlagOptions = "3bBdEiIJOPqRsStuUvx",
         ValueOptions = "QWX",
-        CodeOptions = "c",
+        InlineCodeOptions = "c",
         ProgramOptions = "m",
         LongOptions = CreateOptionTable(values: "--check-hash-based-pycs"),
     };
 
     private static readonly Interpreter Node = new()
     {
-        CodeOptions = "ep",
+        InlineCodeOptions = "ep",
         ValueOptions = "rC",
         LongOptions = CreateOptionTable(
             flags: "--abort-on-uncaught-exception --enable-source-maps --experimental-modules --experimental-strip-types --expose-gc "
@@ -92,21 +92,21 @@ internal sealed class Interpreter
             FlagOptions = "0123456789acdfglnpsStTuUwWX",
             ValueOptions = "I",
             AttachedValueOptions = "CDFimMV:",
-            CodeOptions = "eE",
+            InlineCodeOptions = "eE",
         },
         ["ruby"] = new()
         {
             FlagOptions = "0123456789acdlnpsSTUvwWy",
             ValueOptions = "CEIrX",
             AttachedValueOptions = "Fi:",
-            CodeOptions = "e",
+            InlineCodeOptions = "e",
             LongOptions = CreateOptionTable(flags: "--debug --jit --verbose --yjit"),
         },
         ["php"] = new()
         {
             FlagOptions = "CeHnqw",
             ValueOptions = "cdSt",
-            CodeOptions = "rBRE",
+            InlineCodeOptions = "rBRE",
             ProgramOptions = "f",
             LongOptions = CreateOptionTable(input: "--"),
         },
@@ -136,7 +136,7 @@ internal sealed class Interpreter
         {
             HasPositionalScript = false,
             FlagOptions = "q",
-            CodeOptions = "e",
+            InlineCodeOptions = "e",
             ProgramOptions = "f",
             LongOptions = CreateOptionTable(
                 flags: "--interactive --no-echo --no-environ --no-init-file --no-restore --no-save --no-site-file --quiet --silent --slave "
@@ -170,9 +170,9 @@ internal sealed class Interpreter
     // These options take an optional value from the rest of the same argument.
     private string AttachedValueOptions { get; init; } = "";
 
-    private string CodeOptions { get; init; } = "";
+    private string InlineCodeOptions { get; init; } = "";
 
-    private string InputOptions { get; init; } = "";
+    private string StandardInputOptions { get; init; } = "";
 
     private string ProgramOptions { get; init; } = "";
 
@@ -241,9 +241,9 @@ internal sealed class Interpreter
 
             valueIndex = i + 1;
             return AttachedValueOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.Flag
-                : CodeOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.Code
+                : InlineCodeOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.Code
                 : ProgramOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.Program
-                : InputOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.StandardInput
+                : StandardInputOptions.Contains(letter, StringComparison.Ordinal) ? OptionKind.StandardInput
                 : ValueOptions.Contains(letter, StringComparison.Ordinal)
                     || (valueIndex == argument.Length && TrailingValueOptions.Contains(letter, StringComparison.Ordinal)) ? OptionKind.Value
                 : OptionKind.Unknown;

@@ -3,7 +3,7 @@ using ClusterMonitor.Hosting.Links;
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>Collects the number of links to seeds and the traffic on those links.</summary>
-internal sealed class LinkCollector(RunningSystem runningSystem) : ICollector
+internal sealed class LinkCollector(ActorSystemRegistry actorSystems) : ICollector
 {
     private LinkTraffic? _traffic;
 
@@ -19,7 +19,7 @@ internal sealed class LinkCollector(RunningSystem runningSystem) : ICollector
     ];
 
     // Keep the series while the actor system restarts, so that a restart does not create new schemas.
-    public void Read(in CollectorTick tick) => _traffic = runningSystem.System is { } system ? PeerLinks.Get(system).Traffic : null;
+    public void Read(in CollectorTick tick) => _traffic = actorSystems.Current is { } system ? PeerLinkManager.Get(system).Traffic : null;
 
     public void Write(Span<long> values)
     {

@@ -8,12 +8,12 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// <param name="Kernel">The kernel release, such as "6.1.0-18-amd64".</param>
 /// <param name="Cores">The number of online cores, including those that this process cannot use.</param>
 /// <param name="MemoryBytes">The total memory, or 0 if unknown.</param>
-/// <param name="BootedMs">The boot time in Unix milliseconds according to the current clock, or 0 if unknown.</param>
-internal sealed record MachineInfo(string Os, string Kernel, int Cores, long MemoryBytes, long BootedMs)
+/// <param name="BootTimeMs">The boot time in Unix milliseconds according to the current clock, or 0 if unknown.</param>
+internal sealed record MachineInfo(string Os, string Kernel, int Cores, long MemoryBytes, long BootTimeMs)
 {
     // The maximum boot time drift allowed between two readings. Clock slewing adjusts the clock by less than this amount per minute.
     private const long ClockToleranceMs = 2000;
 
     public bool IsEquivalentTo(MachineInfo other) =>
-        Math.Abs(other.BootedMs - BootedMs) < ClockToleranceMs && other with { BootedMs = BootedMs } == this;
+        Math.Abs(other.BootTimeMs - BootTimeMs) < ClockToleranceMs && other with { BootTimeMs = BootTimeMs } == this;
 }

@@ -42,7 +42,7 @@ internal sealed class ProcessCommandLine
     /// </param>
     public static ProcessCommandLine ParseWindows(string commandLine, string program)
     {
-        string[] arguments = [.. WindowsCommandLine.Split(commandLine, program).Select(NormalizeWindowsText)];
+        string[] arguments = [.. WindowsCommandLineParser.Split(commandLine, program).Select(NormalizeWindowsText)];
         var line = new ProcessCommandLine(string.Join(' ', arguments), isWindows: true);
         line.AddNameOffsets(0, arguments[0], "");
         line.FindScript(arguments, Interpreter.FindOnWindows(GetFileName(arguments[0])));

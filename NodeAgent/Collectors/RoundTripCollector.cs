@@ -3,7 +3,7 @@ using ClusterMonitor.Hosting.Links;
 namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>Collects the round-trip time of the link to each seed.</summary>
-internal sealed class RoundTripCollector(RunningSystem runningSystem) : ICollector
+internal sealed class RoundTripCollector(ActorSystemRegistry actorSystems) : ICollector
 {
     // Links measure the round-trip time every 10 seconds.
     private const int ReadIntervalTicks = 5;
@@ -25,7 +25,8 @@ internal sealed class RoundTripCollector(RunningSystem runningSystem) : ICollect
 
         var current = _roundTripsBySeed.ToImmutableSortedDictionary(s => s.Key, _ => MetricValue.Missing, StringComparer.Ordinal)
             .SetItems(
-                runningSystem.All.SelectMany(s => PeerLinks.Get(s).RoundTrips).Select(r => KeyValuePair.Create(r.Peer, r.Microseconds)));
+                actorSystems.All.SelectMany(s => PeerLinkManager.Get(s).RoundTripTimes)
+                    .Select(r => KeyValuePair.Create(r.Peer, r.Microseconds)));
         if (current.Count != _roundTripsBySeed.Count)
         {
             Descriptors =

@@ -96,7 +96,7 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
     /// Waits briefly for a read that may still be queued, because Windows reads anonymous pipes on the thread pool. PeekNamedPipe cannot be
     /// used because it blocks while a synchronous read is pending.
     /// </summary>
-    private static async Task<bool> CompletesSoonAsync(Task readTask, CancellationToken cancellationToken)
+    private static async Task<bool> WaitForPendingReadAsync(Task readTask, CancellationToken cancellationToken)
     {
         do
         {
@@ -127,7 +127,7 @@ internal sealed class ProgramOutput(Stream pipe, Task exited, Func<bool>? isRead
         {
             // On a busy thread pool, the timer can fire before the read completes, even if data is available.
             var hasData = isReadable?.Invoke()
-                ?? (!_isDrained && await CompletesSoonAsync(readTask, cancellationToken).ConfigureAwait(false));
+                ?? (!_isDrained && await WaitForPendingReadAsync(readTask, cancellationToken).ConfigureAwait(false));
             return hasData || readTask.IsCompleted ? await readTask.ConfigureAwait(false) : 0;
         }
     }

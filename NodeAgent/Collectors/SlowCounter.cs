@@ -10,8 +10,8 @@ internal sealed class SlowCounter(MetricDescriptor counter)
     // A pushed counter without updates is assumed to have stopped increasing. Files are polled every 5 seconds, so an update can be
     // detected that much later.
     private const long PollDelayMs = 5_000;
-    private const long MaxPushedHoldMs = 2 * 3_600_000;
-    private const long SecondPushTimeoutMs = 600_000;
+    private const long MaxStaleRateTimeoutMs = 2 * 3_600_000;
+    private const long InitialRateTimeoutMs = 600_000;
 
     private long _lastTotal = MetricValue.Missing;
     private long _readAtMs;
@@ -44,11 +44,11 @@ internal sealed class SlowCounter(MetricDescriptor counter)
             return _rate;
         }
 
-        return readAt.IsPushed && nowMs - _observedAtMs > PushedHoldMs ? 0 : _rate;
+        return readAt.IsPushed && nowMs - _observedAtMs > StaleRateTimeoutMs ? 0 : _rate;
     }
 
-    private long PushedHoldMs =>
-        _rate == MetricValue.Missing ? SecondPushTimeoutMs : Math.Min(MaxPushedHoldMs, (2 * _intervalMs) + PollDelayMs);
+    private long StaleRateTimeoutMs =>
+        _rate == MetricValue.Missing ? InitialRateTimeoutMs : Math.Min(MaxStaleRateTimeoutMs, (2 * _intervalMs) + PollDelayMs);
 
     // Any increase must produce a nonzero rate, because rules with `above = 0` depend on it. The conversion saturates on overflow.
     private long ToRatePerSecond(double increase) =>

@@ -11,7 +11,7 @@ internal static class SystemMetrics
 
     public static readonly MetricDescriptor Uptime = MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, -2);
 
-    public static readonly MetricDescriptor Processes = MetricDescriptor.Of("system.processes.count", "{process}", MetricKind.Gauge, 0);
+    public static readonly MetricDescriptor ProcessCount = MetricDescriptor.Of("system.processes.count", "{process}", MetricKind.Gauge, 0);
 
     /// <param name="core">The core index, or null for the total across all cores.</param>
     public static MetricDescriptor DescribeCpu(int? core, string state) => core is { } coreIndex

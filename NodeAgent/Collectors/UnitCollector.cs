@@ -5,17 +5,17 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// the last hour also gets its own series. A host without units reports no series.
 /// </summary>
 /// <param name="name">The name of the service manager.</param>
-internal sealed class UnitCollector(string name, IUnitSource source, WatchedCommands watchedCommands) : ICollector
+internal sealed class UnitCollector(string name, IUnitSource source, WatchList watchedCommands) : ICollector
 {
     private const int RefreshIntervalTicks = 10;
     private const int RetentionSeconds = 3600;
     private const int MaxUnits = 50;
 
     // Each new series creates a new schema, so a single crash is not reported.
-    private const int MinCrashes = 2;
+    private const int CrashLoopThreshold = 2;
 
-    private readonly RecentUnits _failed = new("failed");
-    private readonly RecentUnits _crashing = new("crashing");
+    private readonly RecentUnitTracker _failedUnits = new("failed");
+    private readonly RecentUnitTracker _crashingUnits = new("crashing");
     private IReadOnlyList<ServiceUnit> _units = [];
     private ImmutableArray<string> _watchedUnits = [];
     private long[] _values = [];
@@ -72,35 +72,35 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchedComm
         var nowSeconds = (long)_elapsedSeconds;
         var crashes = source.CrashCounts;
         var failed = _units.Where(u => u.ActiveState == "failed").Select(u => u.Name).ToHashSet(StringComparer.Ordinal);
-        var hasNamesChanged = _failed.Update(failed, nowSeconds) | _crashing.Update(
-            [.. crashes.Keys.Where(unit => crashes[unit] >= MinCrashes)], nowSeconds);
+        var hasNamesChanged = _failedUnits.Update(failed, nowSeconds) | _crashingUnits.Update(
+            [.. crashes.Keys.Where(unit => crashes[unit] >= CrashLoopThreshold)], nowSeconds);
         if (hasNamesChanged || _watchedUnits != watchedUnits || (Descriptors.IsEmpty && _units.Count > 0))
         {
             _watchedUnits = watchedUnits;
-            Descriptors = CreateDescriptors(_failed.Names, _watchedUnits, _crashing.Names);
+            Descriptors = CreateDescriptors(_failedUnits.Names, _watchedUnits, _crashingUnits.Names);
         }
 
         _values = Descriptors.IsEmpty ? [] :
         [
             failed.Count,
-            .. _failed.Names.Select(unit => failed.Contains(unit) ? 1L : 0),
+            .. _failedUnits.Names.Select(unit => failed.Contains(unit) ? 1L : 0),
             .. _watchedUnits.Select(unit => source.IsRunning(unit) is { } isRunning ? (isRunning ? 1 : 0) : MetricValue.Missing),
-            .. _crashing.Names.Select(unit => (long)crashes.GetValueOrDefault(unit)),
+            .. _crashingUnits.Names.Select(unit => (long)crashes.GetValueOrDefault(unit)),
         ];
         watchedCommands.SetAliasTargets(source.AliasTargets);
-        string[] errors = [.. source.Errors, .. _failed.Errors, .. _crashing.Errors];
+        string[] errors = [.. source.Errors, .. _failedUnits.Errors, .. _crashingUnits.Errors];
         Errors = errors.SequenceEqual(Errors) ? Errors : errors;
     }
 
     /// <summary>
     /// Tracks the units that were in a given state during the last hour. Units that are still in that state take priority.
     /// </summary>
-    private sealed class RecentUnits(string state)
+    private sealed class RecentUnitTracker(string state)
     {
         // Up to this many units bypass schema change throttling, so that their alerts are not delayed.
         private const int MaxUnthrottledUnits = 10;
 
-        private readonly Dictionary<string, long> _lastSeen = new(StringComparer.Ordinal);
+        private readonly Dictionary<string, long> _lastSeenSecondsByUnit = new(StringComparer.Ordinal);
         private ThrottledNameSet _nameSet = new();
 
         public ImmutableArray<string> Names => _nameSet.Names;
@@ -112,13 +112,13 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchedComm
         {
             foreach (var unit in current)
             {
-                _lastSeen[unit] = nowSeconds;
+                _lastSeenSecondsByUnit[unit] = nowSeconds;
             }
 
-            var ranked = _lastSeen.OrderByDescending(u => u.Value).ThenBy(u => u.Key, StringComparer.Ordinal).ToList();
+            var ranked = _lastSeenSecondsByUnit.OrderByDescending(u => u.Value).ThenBy(u => u.Key, StringComparer.Ordinal).ToList();
             foreach (var (unit, _) in ranked.Where((u, rank) => rank >= MaxUnits || nowSeconds - u.Value > RetentionSeconds))
             {
-                _lastSeen.Remove(unit);
+                _lastSeenSecondsByUnit.Remove(unit);
             }
 
             Errors = current.Count > MaxUnits ? [$"{state} units (only the first {MaxUnits} are reported by name)"] : [];
@@ -127,7 +127,7 @@ internal sealed class UnitCollector(string name, IUnitSource source, WatchedComm
                 _nameSet = new ThrottledNameSet();
             }
 
-            return _nameSet.TryUpdate([.. _lastSeen.Keys.Order(StringComparer.Ordinal)], nowSeconds);
+            return _nameSet.TryUpdate([.. _lastSeenSecondsByUnit.Keys.Order(StringComparer.Ordinal)], nowSeconds);
         }
     }
 }

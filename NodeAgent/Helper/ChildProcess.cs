@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Helper;
 /// <summary>The exit status of a child process.</summary>
 /// <param name="Code">The exit code, or 128 plus the signal number, as reported by shells.</param>
 /// <param name="Signal">The signal that terminated the process, or 0 if it exited normally.</param>
-internal readonly record struct ChildExit(int Code, int Signal);
+internal readonly record struct ChildExitStatus(int Code, int Signal);
 
 /// <summary>
 /// A Linux child process started with posix_spawn(3). <c>Process.Start</c> is not used because it searches the current directory before
@@ -30,22 +30,22 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     private const int NotADirectoryErrno = 20; // ENOTDIR
     private const int CloseOnExec = 0x80000; // O_CLOEXEC
     private const int ReadWrite = 2; // O_RDWR
-    private const short SetProcessGroup = 2; // POSIX_SPAWN_SETPGROUP
-    private const short SetSignalDefaults = 4; // POSIX_SPAWN_SETSIGDEF
-    private const short SetSignalMask = 8; // POSIX_SPAWN_SETSIGMASK
+    private const short PosixSpawnSetPgroup = 2; // POSIX_SPAWN_SETPGROUP
+    private const short PosixSpawnSetSigDef = 4; // POSIX_SPAWN_SETSIGDEF
+    private const short PosixSpawnSetSigMask = 8; // POSIX_SPAWN_SETSIGMASK
 
     // Resets SIGPIPE and signals 32 and 33, which posix_spawn in glibc would leave ignored. Signal N corresponds to bit N - 1.
-    private const ulong AlwaysResetSignals = (1UL << 12) | (1UL << 31) | (1UL << 32);
+    private const ulong AlwaysResetSignalMask = (1UL << 12) | (1UL << 31) | (1UL << 32);
 
     // Large enough for posix_spawnattr_t (336 bytes in glibc and musl), posix_spawn_file_actions_t (80 bytes) or sigset_t (128 bytes).
-    private const int OpaqueStructWords = 64;
-    private const int WaiterStackBytes = 256 * 1024;
+    private const int SpawnStructSizeInWords = 64;
+    private const int WaitThreadStackBytes = 256 * 1024;
 
     // posix_spawn_file_actions_addchdir_np requires glibc 2.29 or later.
     private static readonly bool CanChangeDirectory =
         NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "posix_spawn_file_actions_addchdir_np", out _);
 
-    private readonly TaskCompletionSource<ChildExit> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ChildExitStatus> _exit = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PipeStream?[] _pipes = new PipeStream?[3];
     private readonly bool _isGroupLeader;
 
@@ -54,7 +54,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     public int Id { get; private set; }
 
     /// <summary>Gets a task that completes when the process exits, even if descendants still hold its pipes open.</summary>
-    public Task<ChildExit> Exited => _exit.Task;
+    public Task<ChildExitStatus> Exited => _exit.Task;
 
     public PipeStream StandardInput => _pipes[0] ?? throw new InvalidOperationException("Standard input is not a pipe.");
 
@@ -65,12 +65,13 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     /// <exception cref="Win32Exception">The program cannot be started. The native error code is the errno value.</exception>
     public static ChildProcess Start(ChildStartInfo startInfo)
     {
-        var child = new ChildProcess(startInfo.NewProcessGroup);
+        var child = new ChildProcess(startInfo.CreateNewProcessGroup);
         var started = new TaskCompletionSource();
 
         // When running as PID 1, the .NET runtime reaps all child processes on SIGCHLD. Spawn the child on the thread that waits for it, so
         // that waitpid gets the exit status before the runtime does.
-        new Thread(() => child.SpawnAndWait(startInfo, started), WaiterStackBytes) { IsBackground = true, Name = "Child process" }.Start();
+        new Thread(() => child.SpawnAndWait(startInfo, started), WaitThreadStackBytes) { IsBackground = true, Name = "Child process" }
+            .Start();
         started.Task.GetAwaiter().GetResult();
         return child;
     }
@@ -100,7 +101,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     {
         try
         {
-            if (!startInfo.InheritNetRaw)
+            if (!startInfo.InheritNetRawCapability)
             {
                 AmbientCapabilities.DropNetRaw();
             }
@@ -128,13 +129,13 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         }
 
         var signal = status & 0x7f;
-        _exit.SetResult(new ChildExit(signal == 0 ? (status >> 8) & 0xff : 128 + signal, signal));
+        _exit.SetResult(new ChildExitStatus(signal == 0 ? (status >> 8) & 0xff : 128 + signal, signal));
     }
 
     private int Spawn(ChildStartInfo startInfo)
     {
-        var actions = stackalloc ulong[OpaqueStructWords];
-        var attributes = stackalloc ulong[OpaqueStructWords];
+        var actions = stackalloc ulong[SpawnStructSizeInWords];
+        var attributes = stackalloc ulong[SpawnStructSizeInWords];
         var childHandles = new List<SafeHandle>();
         ThrowIfError(posix_spawn_file_actions_init(actions));
         try
@@ -164,34 +165,36 @@ internal sealed unsafe partial class ChildProcess : IDisposable
     private static void SetAttributes(ulong* attributes, ChildStartInfo startInfo)
     {
         ThrowIfError(posix_spawnattr_init(attributes));
-        var signals = stackalloc ulong[OpaqueStructWords];
-        new Span<ulong>(signals, OpaqueStructWords).Clear();
+        var signals = stackalloc ulong[SpawnStructSizeInWords];
+        new Span<ulong>(signals, SpawnStructSizeInWords).Clear();
         ThrowIfError(posix_spawnattr_setsigmask(attributes, signals));
-        signals[0] = startInfo.InheritSignals ? AlwaysResetSignals : ulong.MaxValue;
+        signals[0] = startInfo.InheritSignals ? AlwaysResetSignalMask : ulong.MaxValue;
         ThrowIfError(posix_spawnattr_setsigdefault(attributes, signals));
-        var flags = SetSignalDefaults | (startInfo.InheritSignals ? 0 : SetSignalMask) | (startInfo.NewProcessGroup ? SetProcessGroup : 0);
+        var flags = PosixSpawnSetSigDef | (startInfo.InheritSignals ? 0 : PosixSpawnSetSigMask) | (startInfo.CreateNewProcessGroup
+            ? PosixSpawnSetPgroup
+            : 0);
         ThrowIfError(posix_spawnattr_setflags(attributes, (short)flags));
     }
 
     private void RedirectStreams(ulong* actions, ChildStartInfo startInfo, List<SafeHandle> childHandles)
     {
         var pipeFds = stackalloc int[2];
-        ChildStream[] streams = [startInfo.Input, startInfo.Output, startInfo.Error];
+        ChildStreamMode[] streams = [startInfo.Input, startInfo.Output, startInfo.Error];
         for (var fd = 0; fd < streams.Length; fd++)
         {
             if (fd == 0 && startInfo.InputHandle is { } input)
             {
                 ThrowIfError(posix_spawn_file_actions_adddup2(actions, (int)input.DangerousGetHandle(), fd));
             }
-            else if (streams[fd] == ChildStream.Null)
+            else if (streams[fd] == ChildStreamMode.Null)
             {
                 ThrowIfError(posix_spawn_file_actions_addopen(actions, fd, "/dev/null", ReadWrite, 0));
             }
-            else if (streams[fd] == ChildStream.Output)
+            else if (streams[fd] == ChildStreamMode.Output)
             {
                 ThrowIfError(posix_spawn_file_actions_adddup2(actions, 1, fd));
             }
-            else if (streams[fd] == ChildStream.Pipe)
+            else if (streams[fd] == ChildStreamMode.Pipe)
             {
                 ThrowIfError(pipe2(pipeFds, CloseOnExec) == 0 ? 0 : Marshal.GetLastPInvokeError());
                 var (parentFd, childFd, direction) = fd == 0
@@ -213,7 +216,7 @@ internal sealed unsafe partial class ChildProcess : IDisposable
         foreach (var path in GetCandidatePaths(startInfo))
         {
             var error = SpawnFile(path, startInfo.Command, startInfo.Environment, actions, attributes, out var id);
-            if (error == ExecFormatErrno && startInfo.ShellFallback)
+            if (error == ExecFormatErrno && startInfo.UseShellFallback)
             {
                 var shell = "/bin/sh"u8.ToArray();
                 error = SpawnFile(shell, [shell, path, .. startInfo.Command.Skip(1)], startInfo.Environment, actions, attributes, out id);

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace ClusterMonitor.NodeAgent.Helper;
 
 /// <summary>Specifies how a standard stream of a child process is connected.</summary>
-internal enum ChildStream
+internal enum ChildStreamMode
 {
     /// <summary>The stream is redirected to <c>/dev/null</c>.</summary>
     Null,
@@ -23,11 +23,11 @@ internal enum ChildStream
 /// <param name="Environment">The complete environment of the child, as <c>NAME=value</c> entries.</param>
 internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyList<byte[]> Environment)
 {
-    public ChildStream Input { get; init; }
+    public ChildStreamMode Input { get; init; }
 
-    public ChildStream Output { get; init; }
+    public ChildStreamMode Output { get; init; }
 
-    public ChildStream Error { get; init; }
+    public ChildStreamMode Error { get; init; }
 
     /// <summary>Gets an open file to use as standard input instead of <see cref="Input"/>.</summary>
     public SafeHandle? InputHandle { get; init; }
@@ -40,10 +40,10 @@ internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyLi
     /// <summary>
     /// Gets whether to create a new process group, so that <see cref="ChildProcess.SendSignal"/> also reaches descendants.
     /// </summary>
-    public bool NewProcessGroup { get; init; }
+    public bool CreateNewProcessGroup { get; init; }
 
     /// <summary>Gets whether an executable file without a <c>#!</c> line is run with <c>/bin/sh</c>, as in execvp(3).</summary>
-    public bool ShellFallback { get; init; }
+    public bool UseShellFallback { get; init; }
 
     /// <summary>
     /// Gets whether the child inherits ignored and blocked signals, which is required for <c>nohup</c>. SIGPIPE is always reset because the
@@ -52,7 +52,7 @@ internal sealed record ChildStartInfo(IReadOnlyList<byte[]> Command, IReadOnlyLi
     public bool InheritSignals { get; init; }
 
     /// <summary>Gets whether the child inherits the ambient CAP_NET_RAW capability. See <see cref="AmbientCapabilities"/>.</summary>
-    public bool InheritNetRaw { get; init; }
+    public bool InheritNetRawCapability { get; init; }
 
     /// <summary>Creates an instance by encoding the command and environment as UTF-8.</summary>
     public static ChildStartInfo Create(IEnumerable<string> command, IEnumerable<KeyValuePair<string, string>> environment) =>

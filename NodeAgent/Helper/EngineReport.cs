@@ -40,7 +40,7 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Container
     public IReadOnlyList<ContainerEvent> Events { get; init; } = [];
 
     /// <summary>Gets the host names of Proxmox containers, keyed by guest ID.</summary>
-    public IReadOnlyDictionary<string, string> Guests { get; init; } = ImmutableDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> ProxmoxHostnames { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Serializes the report as one JSON line per container, event and guest.</summary>
     public IEnumerable<string> ToLines() =>
@@ -48,7 +48,7 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Container
         .. Containers.Select(c => c.ToJson()),
         .. Events.Select(e =>
             new JsonObject { ["event"] = (int)e.Action, ["time"] = e.Time, ["id"] = e.Id, ["name"] = e.Name }.ToJsonString()),
-        .. Guests.Select(g => new JsonObject { ["guest"] = g.Key, ["name"] = g.Value }.ToJsonString()),
+        .. ProxmoxHostnames.Select(g => new JsonObject { ["guest"] = g.Key, ["name"] = g.Value }.ToJsonString()),
     ];
 
     /// <exception cref="System.Text.Json.JsonException">A line is not valid JSON.</exception>
@@ -74,6 +74,6 @@ internal sealed record EngineReport(IReadOnlyCollection<ContainerInfo> Container
             }
         }
 
-        return new EngineReport(containers) { Events = events, Guests = guests };
+        return new EngineReport(containers) { Events = events, ProxmoxHostnames = guests };
     }
 }

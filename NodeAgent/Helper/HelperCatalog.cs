@@ -15,10 +15,10 @@ internal static class HelperCatalog
 
     public static ImmutableArray<HelperTask> CollectorTasks { get; } =
     [
-        new("containers", ContainersTask.RunAsync),
-        new("disks", DisksTask.RunAsync),
-        new("pools", PoolsTask.RunAsync),
-        new("updates", UpdatesTask.RunAsync),
+        new("containers", ListContainersTask.RunAsync),
+        new("disks", ReadDiskHealthTask.RunAsync),
+        new("pools", ReadZfsPoolErrorsTask.RunAsync),
+        new("updates", CountPendingUpdatesTask.RunAsync),
     ];
 
     /// <summary>
@@ -28,7 +28,7 @@ internal static class HelperCatalog
     [
         new(ListActionsTaskName, ListActionsTask.RunAsync),
         new(RunActionTaskName, RunActionTask.RunAsync) { Timeout = MaxActionDuration, ContinuesOnDisconnect = true },
-        new(ReadLogTaskName, LogTask.RunAsync) { Timeout = MaxActionDuration },
+        new(ReadLogTaskName, ReadLogTask.RunAsync) { Timeout = MaxActionDuration },
     ];
 
     /// <summary>Returns the names of the tasks that are enabled in the configuration.</summary>
@@ -42,7 +42,8 @@ internal static class HelperCatalog
             ["off" or "false" or "no"] => [],
             ["on" or "true" or "yes"] => [.. knownTasks],
             _ when values.All(knownTasks.Contains) => [.. values],
-            _ => throw settings.InvalidValueError(AllowedTasksKey, $"on, off, or a list of task names ({string.Join(", ", knownTasks)})"),
+            _ => throw settings.CreateInvalidValueError(
+                AllowedTasksKey, $"on, off, or a list of task names ({string.Join(", ", knownTasks)})"),
         };
     }
 }

@@ -17,7 +17,7 @@ internal sealed record HelperConfig(IReadOnlyCollection<string> AllowedTasks, st
     {
         var settings = loadSettings(path =>
         {
-            if (TrustedPath.Validate(path) is { } trustError)
+            if (TrustedPathValidator.Validate(path) is { } trustError)
             {
                 throw new UserError($"refusing to load {path}, which must be writable only by root: {trustError}");
             }

@@ -19,7 +19,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
     /// <exception cref="UserError">The agent cannot start, for example because its certificate is not readable.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var savedSeeds = environment.SeedsFile is { } file ? SeedList.Read(file) : SeedRoster.Empty;
+        var savedSeeds = environment.SeedsFile is { } file ? SeedRosterStore.Read(file) : SeedRoster.Empty;
         state.Seeds.Update(known => options.Seeds.Count > 0 ? SeedRoster.Create(options.Seeds, savedSeeds) : known);
         var certificate = await WaitForCertificateAsync(cancellationToken).ConfigureAwait(false);
         using var shutdownSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -89,7 +89,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
     {
         try
         {
-            SeedList.Write(file, state.Seeds.Current, FileModes.OwnerFile);
+            SeedRosterStore.Write(file, state.Seeds.Current, FileModes.OwnerFile);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -30,7 +30,7 @@ internal sealed record AgentOptions(
     {
         var configuredLabels = settings.GetDictionary("monitor.agent.labels").ToImmutableSortedDictionary(StringComparer.Ordinal);
         var labels = (savedLabels ?? configuredLabels).SetItems(configuredLabels);
-        return Hosting.Settings.Labels.Validate(labels) is { } error
+        return Hosting.Settings.LabelParser.Validate(labels) is { } error
             ? throw new UserError($"monitor.agent.labels (--label): {error}") { ExitCode = ExitCodes.Usage }
             : labels;
     }
@@ -40,12 +40,12 @@ internal sealed record AgentOptions(
     {
         var data = new DataFolder(settings.GetString("monitor.data"));
         var name = settings.GetNodeName("monitor.name", AgentIdentity.ResolveContainerName(data, hostName));
-        if (settings.GetOptionalString("monitor.name") is null && JoinedAgent.Read(data, name) is null)
+        if (settings.GetOptionalString("monitor.name") is null && SavedJoinSettings.Read(data, name) is null)
         {
-            name = JoinedAgent.FindSingleAgentName(data) ?? name;
+            name = SavedJoinSettings.FindSingleAgentName(data) ?? name;
         }
 
-        var joined = JoinedAgent.Read(data, name);
+        var joined = SavedJoinSettings.Read(data, name);
         var seeds = settings.GetEndpoints("monitor.agent.seeds", DefaultSeedPort);
         seeds = seeds.Count > 0 ? seeds : joined?.Seeds ?? [];
         if (seeds.Count == 0)

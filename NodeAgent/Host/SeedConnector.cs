@@ -55,7 +55,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
 
     /// <summary>Returns the local address that routes to the seed.</summary>
     public Task<string> ResolveLocalAddressAsync(CancellationToken cancellationToken) =>
-        RetryAsync(() => Task.FromResult((LocalAddress.Resolve(getSeedAddresses(), out var error), error)), cancellationToken);
+        RetryAsync(() => Task.FromResult((AgentAddressResolver.Resolve(getSeedAddresses(), out var error), error)), cancellationToken);
 
     /// <summary>Connects the actor system to the first seed address that responds.</summary>
     public Task<Address> ConnectAsync(ActorSystem system, CancellationToken cancellationToken) => RetryAsync(
@@ -69,7 +69,7 @@ internal sealed class SeedConnector(Func<IReadOnlyList<HostPort>> getSeedAddress
             {
                 try
                 {
-                    var found = await PeerLinks.Get(system).ConnectAsync(address, cancellationToken).ConfigureAwait(false);
+                    var found = await PeerLinkManager.Get(system).ConnectAsync(address, cancellationToken).ConfigureAwait(false);
                     _lastAddress = address;
                     return (found, "");
                 }

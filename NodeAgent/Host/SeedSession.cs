@@ -89,7 +89,7 @@ internal sealed class SeedSession
         var restartRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Akka blocks on its system actors during startup, so starting on a thread pool thread could starve them.
-        var startTask = DedicatedThread.Run(() => MonitorSystem.Start(config, _environment.Log));
+        var startTask = DedicatedThread.Run(() => ActorSystemFactory.Start(config, _environment.Log));
         await _state.SampleWhileWaitingAsync(startTask, _environment.Time).ConfigureAwait(false);
         var system = await startTask.ConfigureAwait(false);
         ReconnectPolicy? reconnectPolicy = null;
@@ -105,17 +105,17 @@ internal sealed class SeedSession
             var policy = reconnectPolicy = new ReconnectPolicy(
                 _environment.Time, requestRestart)
             { OnSeedUnresponsive = _connector.MarkUnresponsive };
-            var uplinkSettings = new UplinkSettings([$"{seed}{AgentActors.LocalRegistryPath}"], self.ToString())
+            var uplinkSettings = new UplinkSettings([$"{seed}{AgentActorLauncher.LocalRegistryPath}"], self.ToString())
             {
-                Seed = _seedKey,
+                SeedKey = _seedKey,
                 HasPeerSeeds = _connector.HasPeerSeeds,
-                PingSeed = () => PeerLinks.Get(system).ProbeIfIdle(seed),
-                Redirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),
-                Join = () => cluster.JoinSeedNodes([seed]),
-                GetRoundTripUs = () => PeerLinks.Get(system).RoundTrips.FirstOrDefault().Microseconds,
+                PingSeed = () => PeerLinkManager.Get(system).ProbeIfIdle(seed),
+                OnRedirect = address => _ = _connector.RedirectAsync(address, () => policy.Abort($"node reassigned to {address}")),
+                JoinCluster = () => cluster.JoinSeedNodes([seed]),
+                GetRoundTripUs = () => PeerLinkManager.Get(system).RoundTripTimes.FirstOrDefault().Microseconds,
             };
-            Action<UplinkReport> onReport = report => _connector.HasPeerSeeds |= report == UplinkReport.HasPeerSeeds;
-            var uplinkActor = AgentActors.Start(system, _state, uplinkSettings, _environment.Time, CreateRandom(), onReport
+            Action<UplinkReport> onReport = report => _connector.HasPeerSeeds |= report == UplinkReport.PeerSeedsAvailable;
+            var uplinkActor = AgentActorLauncher.Start(system, _state, uplinkSettings, _environment.Time, CreateRandom(), onReport
                 + reconnectPolicy.OnUplinkReport + _environment.OnUplinkReport);
             _environment.OnSystemStarted?.Invoke(system, uplinkActor);
             if (certificate != _options.Data.LocalAgentCertificate)
@@ -123,7 +123,7 @@ internal sealed class SeedSession
                 // The local agent certificate is renewed by the seed that issued it.
                 var renewal = new RenewalOptions(certificate, FileModes.OwnerFile, Addresses, _environment.Time);
                 var onCertificateRenewed = OnCertificateRenewed;
-                system.ActorOf(Props.Create(() => new CertificateRenewal(renewal, onCertificateRenewed)), "renewal");
+                system.ActorOf(Props.Create(() => new CertificateRenewalActor(renewal, onCertificateRenewed)), "renewal");
             }
 
             using (ProgramShutdown.Get(system).ShutdownStarted.Register(() => requestRestart("actor system shut down by Akka")))
@@ -141,7 +141,7 @@ internal sealed class SeedSession
             var keepRunning = !stoppingToken.IsCancellationRequested;
 
             // Unless this flag is set, the seed expects the agent to reconnect shortly.
-            PeerLinks.Get(system).IsLeaving = leaveToken.IsCancellationRequested;
+            PeerLinkManager.Get(system).IsLeaving = leaveToken.IsCancellationRequested;
 
             var shutdownTask = ShutdownAsync(system, keepRunning, reconnectPolicy?.IsClusterTerminated == true);
             await (keepRunning ? _state.SampleWhileWaitingAsync(shutdownTask, _environment.Time) : shutdownTask).ConfigureAwait(false);
@@ -236,7 +236,7 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
             case UplinkReport.Refused:
                 _disconnectedAt = time.GetTimestamp();
                 break;
-            case UplinkReport.Lost:
+            case UplinkReport.ConnectionLost:
                 _disconnectedAt ??= time.GetTimestamp();
                 break;
             case UplinkReport.SeedReplaced:
@@ -249,7 +249,7 @@ internal sealed class ReconnectPolicy(TimeProvider time, Action<string> requestR
                 OnSeedUnresponsive();
                 Abort("seed not responding; trying other seeds");
                 break;
-            case UplinkReport.Unanswered
+            case UplinkReport.HandshakeUnanswered
                 when _disconnectedAt is { } disconnectedAt && time.GetElapsedTime(disconnectedAt) > ReconnectTimeout:
                 requestRestart("no response from any seed for 1 minute");
                 break;
@@ -264,12 +264,12 @@ internal sealed class ReconnectBackoff(Random random)
 
     public void Reset() => Attempts = 0;
 
-    public TimeSpan NextDelay()
+    public TimeSpan GetNextDelay()
     {
         var delayMs = Attempts++ == 0 ? 0 : Math.Min(10_000, 250 * Math.Pow(2, Math.Min(Attempts, 10) - 1));
         return TimeSpan.FromMilliseconds(delayMs * (0.8 + (0.4 * random.NextDouble())));
     }
 
     public async Task WaitAsync(TimeProvider time, CancellationToken stoppingToken) =>
-        await Task.Delay(NextDelay(), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(GetNextDelay(), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

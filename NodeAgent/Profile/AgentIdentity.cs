@@ -24,8 +24,8 @@ internal sealed class AgentIdentity(string nodeId, string name, ulong incarnatio
     public static AgentIdentity Open(DataFolder data, string name, Random random)
     {
         var folder = data.GetAgentDirectory(name);
-        data.Create(data.AgentsDirectory);
-        data.Create(folder);
+        data.CreateSubdirectory(data.AgentsDirectory);
+        data.CreateSubdirectory(folder);
         var @lock = AcquireLock(Path.Combine(folder, LockFileName), name);
         try
         {

@@ -16,7 +16,7 @@ internal sealed record CollectedSample(MetricSchema Schema, Sample Sample);
 /// </summary>
 internal sealed class AgentState(AgentProfile profile, ISampleSource source, Outbox outbox) : IDisposable
 {
-    private CollectedSample? _latest;
+    private CollectedSample? _latestSample;
     private AgentProfile _profile = profile;
     private ImmutableArray<IActorRef> _uplinks = [];
 
@@ -30,26 +30,26 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     public Outbox Outbox { get; } = outbox;
 
     /// <summary>The processes monitored by the seed's alert rules.</summary>
-    public WatchedCommands WatchedProcesses { get; init; } = new();
+    public WatchList WatchList { get; init; } = new();
 
     /// <summary>The job registry, or null if the agent does not accept job reports.</summary>
     public JobRegistry? Jobs { get; init; }
 
     /// <summary>The runner for operator actions, or null if the agent does not support actions.</summary>
-    public NodeActionRunner? Actions { get; init; }
+    public NodeActionRunner? ActionRunner { get; init; }
 
     /// <summary>The listener for local job reports, or null if reports are only accepted through a seed.</summary>
-    public IDisposable? JobReports { get; init; }
+    public IDisposable? JobReportListener { get; init; }
 
     /// <summary>The checks assigned to this agent, or null if the agent cannot run checks.</summary>
-    public AgentCheckRunner? Checks { get; init; }
+    public AgentCheckRunner? CheckRunner { get; init; }
 
-    public SeedList Seeds { get; init; } = new(SeedRoster.Empty);
+    public SeedRosterStore Seeds { get; init; } = new(SeedRoster.Empty);
 
     /// <summary>Whether sampling has stopped for shutdown, which guarantees that no samples follow the final block.</summary>
     public bool IsStopped { get; private set; }
 
-    public RunningSystem Running { get; init; } = new();
+    public ActorSystemRegistry ActorSystems { get; init; } = new();
 
     /// <summary>The lock held while a sample is collected.</summary>
     public Lock SamplingLock { get; } = new();
@@ -57,16 +57,16 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     /// <summary>
     /// The timestamp of the last sample in Unix milliseconds, or 0 if there is none. May be restored from a previous process.
     /// </summary>
-    public long LastSecondMs { get; set; }
+    public long LastSampleTimeMs { get; set; }
 
     /// <summary>The monotonic timestamp of the last sample, or of process start if there is none.</summary>
-    public long LastTimestamp { get; set; }
+    public long LastSampleTimestamp { get; set; }
 
     /// <summary>The most recent sample, which is sent immediately after a seed accepts the agent.</summary>
-    public CollectedSample? Latest
+    public CollectedSample? LatestSample
     {
-        get => Volatile.Read(ref _latest);
-        set => Volatile.Write(ref _latest, value);
+        get => Volatile.Read(ref _latestSample);
+        set => Volatile.Write(ref _latestSample, value);
     }
 
     /// <summary>Subscribes an uplink to <see cref="CollectedSample"/> and <see cref="BlockSealed"/> messages.</summary>
@@ -116,10 +116,10 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     }
 
     /// <summary>The number of seconds without a sample since process start.</summary>
-    public long MissedTicks { get; set; }
+    public long MissedSampleCount { get; set; }
 
     /// <summary>The number of samples collected late since process start.</summary>
-    public long LateTicks { get; set; }
+    public long LateSampleCount { get; set; }
 
     public long SampleCount { get; set; }
 
@@ -132,7 +132,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             Name = profile.Name,
             Incarnation = profile.Incarnation,
             StartedMs = profile.StartedMs,
-            BootedMs = profile.Machine.BootedMs,
+            BootedMs = profile.Machine.BootTimeMs,
             AgentVersion = profile.Version,
             Os = profile.Machine.Os,
             Kernel = profile.Machine.Kernel,
@@ -142,7 +142,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             OldestUnackedSequence = Outbox.Counters.OldestSequence,
             Address = address,
             ListsWorkloads = Machine is not null,
-            TakesActions = Actions is not null,
+            TakesActions = ActionRunner is not null,
         };
         hello.Labels.Add(profile.Labels);
         hello.FailedCollectors.Add(Source.Failures);
@@ -187,8 +187,8 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
         var outbox = Outbox.Counters;
         return new AgentCounters
         {
-            MissedTicks = MissedTicks,
-            LateTicks = LateTicks,
+            MissedTicks = MissedSampleCount,
+            LateTicks = LateSampleCount,
             OutboxBlocks = outbox.Blocks,
             OutboxBytes = outbox.Bytes,
             ThinnedSamples = outbox.DownsampledSamples,
@@ -199,7 +199,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     public void Dispose()
     {
         Source.Dispose();
-        Checks?.Dispose();
-        JobReports?.Dispose();
+        CheckRunner?.Dispose();
+        JobReportListener?.Dispose();
     }
 }

@@ -10,10 +10,10 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
     // A refresh reads several files and may trigger an update to every seed, so it does not run on every sample.
     private const int MachineRefreshIntervalSamples = 30;
 
-    private long _targetMs = GetFirstTargetMs(
-        state.LastSecondMs, SamplingSchedule.FloorToSecond(time.GetUtcNow().ToUnixTimeMilliseconds()));
+    private long _nextSampleTimeMs = GetFirstSampleTimeMs(
+        state.LastSampleTimeMs, SamplingSchedule.FloorToSecond(time.GetUtcNow().ToUnixTimeMilliseconds()));
 
-    public TimeSpan TimeUntilNextSample => TimeSpan.FromMilliseconds(Math.Max(0, _targetMs - NowMs));
+    public TimeSpan TimeUntilNextSample => TimeSpan.FromMilliseconds(Math.Max(0, _nextSampleTimeMs - NowMs));
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -21,9 +21,10 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
     {
         lock (state.SamplingLock)
         {
-            var step = SamplingSchedule.GetNextStep(NowMs, _targetMs, state.LastSecondMs, time.GetElapsedTime(state.LastTimestamp));
-            _targetMs = step.NextMs;
-            if (!step.ShouldSample || step.SecondMs == state.LastSecondMs || state.IsStopped)
+            var step = SamplingSchedule.GetNextStep(
+                NowMs, _nextSampleTimeMs, state.LastSampleTimeMs, time.GetElapsedTime(state.LastSampleTimestamp));
+            _nextSampleTimeMs = step.NextSampleTimeMs;
+            if (!step.ShouldSample || step.SampleTimeMs == state.LastSampleTimeMs || state.IsStopped)
             {
                 return;
             }
@@ -38,18 +39,19 @@ internal sealed class Sampler(AgentState state, TimeProvider time)
         }
     }
 
-    private static long GetFirstTargetMs(long lastMs, long secondMs) => lastMs != 0 && secondMs > lastMs ? secondMs : secondMs + 1000;
+    private static long GetFirstSampleTimeMs(long lastMs, long secondMs) => lastMs != 0 && secondMs > lastMs ? secondMs : secondMs + 1000;
 
     private CollectedSample CollectSample(in SamplingStep step)
     {
         state.SampleCount++;
-        state.MissedTicks += step.MissedSeconds;
-        state.LateTicks += (step.Flags & SampleFlags.Late) != 0 ? 1 : 0;
-        state.LastSecondMs = step.SecondMs;
-        state.LastTimestamp = time.GetTimestamp();
+        state.MissedSampleCount += step.MissedSeconds;
+        state.LateSampleCount += (step.Flags & SampleFlags.Late) != 0 ? 1 : 0;
+        state.LastSampleTimeMs = step.SampleTimeMs;
+        state.LastSampleTimestamp = time.GetTimestamp();
         var collected = state.Source.Collect();
-        var sample = new CollectedSample(collected.Schema, new Sample(step.SecondMs, collected.Values, collected.Processes, step.Flags));
-        state.Latest = sample;
+        var sample = new CollectedSample(
+            collected.Schema, new Sample(step.SampleTimeMs, collected.Values, collected.Processes, step.Flags));
+        state.LatestSample = sample;
         if (state.SampleCount % MachineRefreshIntervalSamples == 0)
         {
             state.RefreshMachineInfo();

@@ -1,8 +1,9 @@
 namespace ClusterMonitor.NodeAgent.Sampling;
 
 /// <param name="MissedSeconds">The number of seconds skipped since the last sample.</param>
-/// <param name="NextMs">The time of the next sample, in Unix milliseconds.</param>
-internal readonly record struct SamplingStep(bool ShouldSample, long SecondMs, SampleFlags Flags, long MissedSeconds, long NextMs);
+/// <param name="NextSampleTimeMs">The time of the next sample, in Unix milliseconds.</param>
+internal readonly record struct SamplingStep(
+    bool ShouldSample, long SampleTimeMs, SampleFlags Flags, long MissedSeconds, long NextSampleTimeMs);
 
 /// <summary>
 /// Aligns samples to wall-clock seconds. Missed samples are counted with the monotonic clock because the wall clock can jump.

@@ -17,7 +17,7 @@ internal sealed class CheckResultSender(AgentState state, UplinkSettings setting
     /// <summary>Returns the results since the previous call, or null if there is nothing new to send.</summary>
     public ChecksSeen? GetNextBatch()
     {
-        var results = state.Checks?.GetUnsentResults(settings.Seed, ref _sentCursor) ?? [];
+        var results = state.CheckRunner?.GetUnsentResults(settings.SeedKey, ref _sentCursor) ?? [];
         var roundTripUs = settings.GetRoundTripUs();
         if (results.Count == 0 && roundTripUs == _lastSentRoundTripUs)
         {

@@ -13,9 +13,9 @@ namespace ClusterMonitor.NodeAgent.Uplink;
 internal sealed class UplinkActor : ReceiveActor, IWithTimers
 {
     private readonly AgentState _state;
-    private readonly OutboxCursor _outbox;
+    private readonly OutboxCursor _outboxCursor;
     private readonly UplinkSettings _settings;
-    private readonly CheckResultSender _checks;
+    private readonly CheckResultSender _checkResultSender;
     private readonly TimeProvider _time;
     private readonly Random _random;
     private readonly Action<UplinkReport> _onReport;
@@ -38,9 +38,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     public UplinkActor(AgentState state, UplinkSettings settings, TimeProvider time, Random random, Action<UplinkReport> onReport)
     {
         _state = state;
-        _outbox = state.Outbox.GetOrCreateCursor(settings.Seed);
+        _outboxCursor = state.Outbox.GetOrCreateCursor(settings.SeedKey);
         _settings = settings;
-        _checks = new CheckResultSender(state, settings);
+        _checkResultSender = new CheckResultSender(state, settings);
         _time = time;
         _random = random;
         _onReport = onReport;
@@ -51,20 +51,20 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Receive<HelloAccepted>(HandleHelloAccepted);
         Receive<HelloRefused>(HandleHelloRefused);
         Receive<HelloWanted>(_ => Disconnect("seed requested a new handshake"), _ => _seed is null || Sender.Equals(_seed));
-        Receive<WatchProcesses>(watch => _state.WatchedProcesses.Update(watch.Commands, watch.Units));
-        Receive<ChecksAssigned>(assigned => _state.Checks?.Assign(_settings.Seed, assigned.Tasks.Concat(assigned.Peers)));
+        Receive<WatchProcesses>(watch => _state.WatchList.Update(watch.Commands, watch.Units));
+        Receive<ChecksAssigned>(assigned => _state.CheckRunner?.Assign(_settings.SeedKey, assigned.Tasks.Concat(assigned.Peers)));
         Receive<SeedsKnown>(known =>
         {
             _state.Seeds.Update(seeds => seeds.Apply(known));
             _hasPeerSeeds = known.Together;
             if (_hasPeerSeeds)
             {
-                _onReport(UplinkReport.HasPeerSeeds);
+                _onReport(UplinkReport.PeerSeedsAvailable);
             }
 
             if (HostPort.TryParse(known.MoveTo, null, out var address, out _))
             {
-                _settings.Redirect(address);
+                _settings.OnRedirect(address);
             }
         });
         Receive<ProcessesWanted>(
@@ -80,7 +80,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
                 Sender.Tell(new JobTaken { NodeId = _state.Profile.NodeId, Ask = reported.Ask, Problem = error ?? "" }, Self);
             },
             reported => reported.Run is not null && _state.Jobs is not null);
-        Receive<ActionAsked>(HandleActionRequest, _ => _state.Actions is not null);
+        Receive<ActionAsked>(HandleActionRequest, _ => _state.ActionRunner is not null);
         Receive<BlockAcked>(HandleBlockAcked);
         Receive<TimerKind>(OnTimer);
         Receive<FlushOutbox>(_ => Flush());
@@ -96,7 +96,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(AssociationErrorEvent));
-        _outbox.EndSession();
+        _outboxCursor.EndSession();
         _state.Attach(Self);
         AttemptHandshake();
     }
@@ -105,10 +105,10 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         Context.System.EventStream.Unsubscribe(Self);
         _state.Detach(Self);
-        _outbox.EndSession();
+        _outboxCursor.EndSession();
     }
 
-    private string CurrentRegistry => _settings.Registries[_registryIndex % _settings.Registries.Count];
+    private string CurrentRegistryPath => _settings.RegistryPaths[_registryIndex % _settings.RegistryPaths.Count];
 
     private void AttemptHandshake()
     {
@@ -118,12 +118,12 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         CheckSeedLiveness();
-        if (++_helloAttempts > _settings.MaxHellosPerAddress)
+        if (++_helloAttempts > _settings.MaxHelloAttemptsPerAddress)
         {
             // If the link is alive, the seed is only busy. Failing over would add load, because all seeds depend on the same cluster
             // singleton.
-            _onReport(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.Unanswered);
-            _log.LogOnce($"No response from {CurrentRegistry}; retrying");
+            _onReport(_hasPeerSeeds && _settings.PingSeed() is null ? UplinkReport.SeedUnresponsive : UplinkReport.HandshakeUnanswered);
+            _log.LogOnce($"No response from {CurrentRegistryPath}; retrying");
             _registryIndex++;
             _helloAttempts = 1;
         }
@@ -137,7 +137,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private void SendHello()
     {
         _lastSentProfile = _state.Profile;
-        Context.ActorSelection(CurrentRegistry).Tell(_state.CreateHello(_settings.SelfAddress, NowMs()), Self);
+        Context.ActorSelection(CurrentRegistryPath).Tell(_state.CreateHello(_settings.SelfAddress, GetNowMs()), Self);
     }
 
     private void ScheduleHello(TimeSpan delay) => Timers.StartSingleTimer(TimerKind.Hello, TimerKind.Hello, delay);
@@ -169,9 +169,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         Context.Watch(_seed);
         Timers.Cancel(TimerKind.Hello);
         _log.Reset();
-        _log.LogOnce($"Connected to {accepted.SeedName} at {CurrentRegistry}");
+        _log.LogOnce($"Connected to {accepted.SeedName} at {CurrentRegistryPath}");
         _onReport(UplinkReport.Accepted);
-        _state.Seeds.Update(seeds => seeds.WithName(_settings.Seed, accepted.SeedName));
+        _state.Seeds.Update(seeds => seeds.WithName(_settings.SeedKey, accepted.SeedName));
 
         if (!_isJoinScheduled)
         {
@@ -180,9 +180,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         _announcedSchemas.Clear();
-        _checks.Reset();
+        _checkResultSender.Reset();
         _lastAckTimestamp = _time.GetTimestamp(); // Restart the ack timeout.
-        if (_state.Latest is { } latest)
+        if (_state.LatestSample is { } latest)
         {
             SendLiveSample(latest);
         }
@@ -193,7 +193,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     private void BeginSession(HelloAccepted accepted)
     {
         var acked = accepted.Acked.FirstOrDefault(a => a.Incarnation == _state.Profile.Incarnation)?.Sequence ?? 0;
-        _outbox.BeginSession(acked, accepted.Window);
+        _outboxCursor.BeginSession(acked, accepted.Window);
         _lastAckTimestamp = _time.GetTimestamp();
         SendBlocks();
     }
@@ -205,7 +205,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _log.LogOnce($"Rejected by {CurrentRegistry}: {refused.Text}", isWarning: true);
+        _log.LogOnce($"Rejected by {CurrentRegistryPath}: {refused.Text}", isWarning: true);
         Disconnect(null);
         _onReport(UplinkReport.Refused);
         _registryIndex++;
@@ -219,10 +219,10 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         {
             Context.Unwatch(_seed);
             _seed = null;
-            _onReport(UplinkReport.Lost);
+            _onReport(UplinkReport.ConnectionLost);
             if (reason is not null)
             {
-                _log.LogOnce($"Lost connection to {CurrentRegistry}: {reason}");
+                _log.LogOnce($"Lost connection to {CurrentRegistryPath}: {reason}");
             }
         }
         else if (reason is null || Timers.IsTimerActive(TimerKind.Hello))
@@ -230,7 +230,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _outbox.EndSession();
+        _outboxCursor.EndSession();
         Timers.Cancel(TimerKind.Backlog);
         _helloAttempts = 0;
         ScheduleHello(_settings.HelloInterval * (0.1 + (0.3 * _random.NextDouble())));
@@ -277,15 +277,15 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
         }
 
         AnnounceSchema(sample.Schema);
-        _seed.Tell(_state.CreateLiveSample(sample, NowMs()), Self);
-        if (_checks.GetNextBatch() is { } checkResults)
+        _seed.Tell(_state.CreateLiveSample(sample, GetNowMs()), Self);
+        if (_checkResultSender.GetNextBatch() is { } checkResults)
         {
             _seed.Tell(checkResults, Self);
         }
 
         if (_time.GetElapsedTime(_lastAckTimestamp) > _settings.GetAckTimeout(
             _lastAckTimeoutTimestamp is { } at ? _time.GetElapsedTime(at) : null)
-            && _outbox.HasInFlight)
+            && _outboxCursor.HasInFlight)
         {
             _lastAckTimeoutTimestamp = _time.GetTimestamp();
             Disconnect("timed out waiting for an acknowledgment");
@@ -307,12 +307,12 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (!_outbox.HasInFlight)
+        if (!_outboxCursor.HasInFlight)
         {
             _lastAckTimestamp = _time.GetTimestamp();
         }
 
-        while (_sendBudget > 0 && _outbox.TryGetNext(out var item))
+        while (_sendBudget > 0 && _outboxCursor.TryGetNext(out var item))
         {
             if (item.Block is { } block)
             {
@@ -334,7 +334,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         var nodeId = _state.Profile.NodeId;
         var requestId = request.Ask;
-        _state.Actions!.HandleRequestAsync(request).PipeTo(Sender, Self, response =>
+        _state.ActionRunner!.HandleRequestAsync(request).PipeTo(Sender, Self, response =>
         {
             response.NodeId = nodeId;
             response.Ask = requestId;
@@ -350,7 +350,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
                 AttemptHandshake();
                 break;
             case TimerKind.Join:
-                _settings.Join();
+                _settings.JoinCluster();
                 break;
             case TimerKind.Backlog:
                 _sendBudget = _settings.BacklogBatchSize;
@@ -366,9 +366,9 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var previousSequence = _outbox.AckedSequence;
-        _outbox.Acknowledge(acked.Sequence);
-        if (_outbox.AckedSequence > previousSequence)
+        var previousSequence = _outboxCursor.AckedSequence;
+        _outboxCursor.Acknowledge(acked.Sequence);
+        if (_outboxCursor.AckedSequence > previousSequence)
         {
             // Duplicate acknowledgments indicate message loss and must not reset the timeout.
             _lastAckTimestamp = _time.GetTimestamp();
@@ -392,7 +392,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
     {
         foreach (var (requester, targetSequence) in _pendingFlushes.ToList())
         {
-            if (_seed is null || _outbox.AckedSequence >= targetSequence)
+            if (_seed is null || _outboxCursor.AckedSequence >= targetSequence)
             {
                 requester.Tell(Done.Instance, Self);
                 _pendingFlushes.Remove((requester, targetSequence));
@@ -402,9 +402,10 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
     private bool IsSeedAddress(Address address) => _seed is not null && _seed.Path.Address.Equals(address);
 
-    private bool IsRegistryAddress(Address address) => ActorPath.TryParse(CurrentRegistry, out var path) && path.Address.Equals(address);
+    private bool IsRegistryAddress(Address address) =>
+        ActorPath.TryParse(CurrentRegistryPath, out var path) && path.Address.Equals(address);
 
-    private long NowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long GetNowMs() => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Each value is used as both the timer key and the timer message.</summary>
     private enum TimerKind

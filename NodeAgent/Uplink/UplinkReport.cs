@@ -5,10 +5,10 @@ internal enum UplinkReport
     Accepted,
 
     /// <summary>The connection to the seed was lost, and the handshake will be retried.</summary>
-    Lost,
+    ConnectionLost,
 
     Refused,
-    Unanswered,
+    HandshakeUnanswered,
 
     /// <summary>A different seed process accepted the agent, which means that the previous cluster has terminated.</summary>
     SeedReplaced,
@@ -19,7 +19,7 @@ internal enum UplinkReport
     SeedTerminated,
 
     /// <summary>The seed shares its database with other seeds, so failover is possible.</summary>
-    HasPeerSeeds,
+    PeerSeedsAvailable,
 
     /// <summary>The seed is not responding, and other seeds are available for failover.</summary>
     SeedUnresponsive,

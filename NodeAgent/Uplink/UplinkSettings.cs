@@ -2,11 +2,11 @@ using ClusterMonitor.NodeAgent.Sampling;
 
 namespace ClusterMonitor.NodeAgent.Uplink;
 
-/// <param name="Registries">The actor path of the seed's node registry at each of its addresses, in order of preference.</param>
-internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string SelfAddress)
+/// <param name="RegistryPaths">The actor path of the seed's node registry at each of its addresses, in order of preference.</param>
+internal sealed record UplinkSettings(IReadOnlyList<string> RegistryPaths, string SelfAddress)
 {
     /// <summary>The key of the seed in <see cref="AgentState.Seeds"/> and in the outbox. Empty for the in-process seed.</summary>
-    public string Seed { get; init; } = "";
+    public string SeedKey { get; init; } = "";
 
     /// <summary>Returns the last measured round-trip time to the seed in microseconds, or 0 if it has not been measured.</summary>
     public Func<long> GetRoundTripUs { get; init; } = () => 0;
@@ -24,16 +24,16 @@ internal sealed record UplinkSettings(IReadOnlyList<string> Registries, string S
     public TimeSpan FailoverTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Joins the cluster. Invoked once, after the delay that the seed specifies on acceptance.</summary>
-    public Action Join { get; init; } = () => { };
+    public Action JoinCluster { get; init; } = () => { };
 
     /// <summary>Invoked when the seed redirects the agent to another address.</summary>
-    public Action<HostPort> Redirect { get; init; } = _ => { };
+    public Action<HostPort> OnRedirect { get; init; } = _ => { };
 
     /// <summary>The retry interval for an unanswered hello message.</summary>
     public TimeSpan HelloInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The number of unanswered hello messages after which the next address is tried.</summary>
-    public int MaxHellosPerAddress { get; init; } = 3;
+    public int MaxHelloAttemptsPerAddress { get; init; } = 3;
 
     public TimeSpan RefusedRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 

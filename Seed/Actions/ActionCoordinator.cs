@@ -22,7 +22,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly ActionDependencies _dependencies;
-    private readonly ActionTickets _tickets;
+    private readonly ActionTicketStore _tickets;
 
     /// <summary>The actions that are in progress or have recently completed.</summary>
     private readonly ConcurrentDictionary<ulong, MachineAction> _trackedActions = [];
@@ -32,7 +32,7 @@ internal sealed class ActionCoordinator : ReceiveActor
     public ActionCoordinator(ActionDependencies dependencies)
     {
         _dependencies = dependencies;
-        _tickets = new ActionTickets(dependencies.Clock);
+        _tickets = new ActionTicketStore(dependencies.Clock);
         Receive<MachineAction>(started =>
         {
             if (_trackedActions.TryAdd(started.Id, started))
@@ -202,7 +202,7 @@ internal sealed class ActionCoordinator : ReceiveActor
                 case ActionOutput:
                     lastResponseTimestamp = _dependencies.Clock.GetTimestamp();
                     continue;
-                case QueryRefused { Reason: not QueryRefusal.NoAgent } when elapsed > 2 * ActionTickets.Lifetime:
+                case QueryRefused { Reason: not QueryRefusal.NoAgent } when elapsed > 2 * ActionTicketStore.Lifetime:
                     await CompleteAsync(action, 1, "result unknown: the agent restarted").ConfigureAwait(false);
                     return;
                 case QueryRefused when elapsed > ResultRetention:

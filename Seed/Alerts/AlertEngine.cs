@@ -8,24 +8,24 @@ namespace ClusterMonitor.Seed.Alerts;
 /// <summary>
 /// Implements the core alerting logic without depending on clocks, files or actors. Converts node and receiver updates into events,
 /// including notifications. The events are applied to the state immediately and must then be written to the journal. The engine consists of
-/// <see cref="Evaluation.Evaluator"/>, <see cref="AlertLifecycle"/> and <see cref="NotificationPlanner"/>.
+/// <see cref="Evaluation.RuleEvaluator"/>, <see cref="AlertLifecycle"/> and <see cref="NotificationPlanner"/>.
 /// </summary>
 internal sealed class AlertEngine
 {
     private const string RuleChangedReason = "rule no longer applies";
 
     private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, long> _unevaluatedSinceMs = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
     private NotificationPlanner _planner = null!;
     private bool _hasChanges;
-    private long _lagMs;
+    private long _maxEvaluationLagMs;
 
     public AlertEngine(AlertsState state, ClockReading now) => Resume(state, now);
 
     public AlertsState State { get; private set; } = null!;
     public AlertLifecycle Lifecycle { get; private set; } = null!;
-    public Evaluator Evaluator { get; private set; } = null!;
+    public RuleEvaluator Evaluator { get; private set; } = null!;
     public AlertSuppressions Suppressions { get; private set; } = null!;
 
     public IReadOnlyCollection<ReceiverTrouble> ReceiverErrors => _receiverErrors.Values;
@@ -44,7 +44,7 @@ internal sealed class AlertEngine
         State = state;
         Lifecycle = new AlertLifecycle(state);
         _planner = new NotificationPlanner(state, Lifecycle);
-        Evaluator = new Evaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null);
+        Evaluator = new RuleEvaluator(key => state.Find(key) is { } open ? open.State != AlertState.Unknown : null);
         Evaluator.SetRules(rules, now);
         RefreshSuppressions(now);
         _hasChanges = true;
@@ -53,7 +53,7 @@ internal sealed class AlertEngine
     /// <summary>Marks firing metric alerts as unknown after a seed outage, until new samples confirm or resolve them.</summary>
     public void MarkMetricAlertsUnknown(ClockReading now)
     {
-        foreach (var alert in State.Open.Values
+        foreach (var alert in State.OpenAlerts.Values
             .Where(a => a is { State: AlertState.Firing, Metric.Length: > 0 } && a.NodeId != AlertKey.SeedNode)
             .ToList())
         {
@@ -75,9 +75,9 @@ internal sealed class AlertEngine
             now);
     }
 
-    public void Apply(NodeSampled sampled, ClockReading now)
+    public void Apply(NodeSampleReceived sampled, ClockReading now)
     {
-        _lagMs = Math.Max(_lagMs, now.WallMs - sampled.ReceivedAtMs);
+        _maxEvaluationLagMs = Math.Max(_maxEvaluationLagMs, now.WallMs - sampled.ReceivedAtMs);
         Evaluator.EvaluateSample(sampled, now);
     }
 
@@ -122,8 +122,8 @@ internal sealed class AlertEngine
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
     public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true)
     {
-        Evaluator.EvaluateSeedSample(SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _lagMs, isDatabaseUp), now);
-        _lagMs = 0;
+        Evaluator.EvaluateSeedSample(SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs, isDatabaseUp), now);
+        _maxEvaluationLagMs = 0;
         _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.
     }
 
@@ -163,25 +163,25 @@ internal sealed class AlertEngine
     public void Sweep(ClockReading now)
     {
         _hasChanges |= Evaluator.HasActiveMaintenance;
-        Evaluator.Sweep(now);
-        foreach (var alert in State.Open.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
+        Evaluator.RemoveStaleInstances(now);
+        foreach (var alert in State.OpenAlerts.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
         {
             var isEvaluated = Evaluator.IsEvaluated(AlertsState.GetKey(alert));
             if (isEvaluated is not true && !Evaluator.RuleAppliesTo(alert))
             {
                 // The node's name or labels have changed.
-                _unevaluatedSinceMs.Remove(alert.Id);
+                _staleSinceMsByAlertId.Remove(alert.Id);
                 Lifecycle.Resolve(alert, RuleChangedReason, now);
                 _hasChanges = true;
             }
             else if (isEvaluated is not false)
             {
-                _unevaluatedSinceMs.Remove(alert.Id);
+                _staleSinceMsByAlertId.Remove(alert.Id);
             }
-            else if (!_unevaluatedSinceMs.TryAdd(alert.Id, now.MonotonicMs)
-                && now.MonotonicMs - _unevaluatedSinceMs[alert.Id] >= Evaluator.StaleTimeoutMs)
+            else if (!_staleSinceMsByAlertId.TryAdd(alert.Id, now.MonotonicMs)
+                && now.MonotonicMs - _staleSinceMsByAlertId[alert.Id] >= RuleEvaluator.StaleTimeoutMs)
             {
-                _unevaluatedSinceMs.Remove(alert.Id);
+                _staleSinceMsByAlertId.Remove(alert.Id);
                 Lifecycle.Resolve(alert, $"{(alert.Instance.Length > 0 ? alert.Instance : alert.Metric)} is no longer reported", now);
                 _hasChanges = true;
             }
@@ -214,7 +214,7 @@ internal sealed class AlertEngine
         if (HasRemediations)
         {
             var suppressions = RefreshSuppressions(now);
-            foreach (var alert in State.Open.Values.ToList())
+            foreach (var alert in State.OpenAlerts.Values.ToList())
             {
                 if (AutoRemediation.GetAnnotation(alert, suppressions, now) is { } annotation
                     && !alert.Text.EndsWith(annotation, StringComparison.Ordinal))
@@ -231,7 +231,7 @@ internal sealed class AlertEngine
     public AlertSuppressions RefreshSuppressions(ClockReading now) => Suppressions = new AlertSuppressions(
         State,
         Evaluator.Rules,
-        [.. Evaluator.Pending.Select(f => (f.ToAlert(AlertState.Pending, now.ToWallMs(f.SinceMonotonicMs)), f.Condition.DueMs))],
+        [.. Evaluator.PendingResults.Select(f => (f.ToAlert(AlertState.Pending, now.ToWallMs(f.SinceMonotonicMs)), f.Condition.DueMs))],
         id => Evaluator.IsInMaintenance(id, now),
         _bootTimes,
         now);
@@ -248,7 +248,7 @@ internal sealed class AlertEngine
         if (response is OperatorDone success)
         {
             success.Text += string.Concat(
-                new UnmatchedNames(Evaluator.Rules, [.. Evaluator.Subjects]).FindIn(set).Select(w => $". Warning: {w}"));
+                new UnmatchedNameFinder(Evaluator.Rules, [.. Evaluator.Subjects]).FindIn(set).Select(w => $". Warning: {w}"));
         }
 
         return response;
@@ -256,7 +256,7 @@ internal sealed class AlertEngine
 
     private void ResolveWhere(Func<AlertInfo, bool> predicate, string reason, ClockReading now)
     {
-        foreach (var alert in State.Open.Values.Where(predicate).ToList())
+        foreach (var alert in State.OpenAlerts.Values.Where(predicate).ToList())
         {
             Lifecycle.Resolve(alert, reason, now);
             _hasChanges = true;

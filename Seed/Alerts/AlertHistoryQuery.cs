@@ -15,7 +15,7 @@ internal static class AlertHistoryQuery
 
         var state = suppressions.State;
         var limit = query.Limit > 0 ? query.Limit : DefaultLimit;
-        var matches = state.Resolved.Select(suppressions.ToResolvedView).Concat(state.Open.Values.Select(suppressions.ToView))
+        var matches = state.ResolvedAlerts.Select(suppressions.ToResolvedView).Concat(state.OpenAlerts.Values.Select(suppressions.ToView))
             .Where(a => query.Id.Length > 0
                 ? a.Id == query.Id
                 : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs))

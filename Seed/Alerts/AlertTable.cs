@@ -27,9 +27,9 @@ internal sealed class AlertTable(ulong seedIncarnation)
     public bool Update(AlertSuppressions suppressions, IEnumerable<ReceiverTrouble> receiverErrors, string rulesError, long nowMs)
     {
         var state = suppressions.State;
-        var open = state.Open.Values.Select(suppressions.ToView).ToList();
-        var pending = suppressions.Pending.Take(MaxPendingAlerts).Select(p => p.Alert).ToList();
-        var resolved = state.Resolved.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts)
+        var open = state.OpenAlerts.Values.Select(suppressions.ToView).ToList();
+        var pending = suppressions.PendingAlerts.Take(MaxPendingAlerts).Select(p => p.Alert).ToList();
+        var resolved = state.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts)
             .Select(suppressions.ToResolvedView);
         var summary = new AlertsFrame { RulesProblem = rulesError, Counts = CountAlerts(open.Concat(pending)) };
         summary.Silences.Add(state.Silences.Values.Select(s => s.Info));

@@ -48,7 +48,7 @@ internal sealed partial class AlertsActor
         _engine.Lifecycle.Emit(action, Now);
         _engine.MarkChanged();
         var events = _engine.DrainEvents();
-        _dependencies.Peers?.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
+        _dependencies.Peers?.Tell(new SendToPeers(AlertReplicationMapper.ToMessage(events)), Self);
         Commit(events, onCommitted);
     }
 }

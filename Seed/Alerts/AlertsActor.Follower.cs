@@ -17,7 +17,7 @@ internal sealed partial class AlertsActor
         {
             if (message.Message is AlertsSaid alerts && message.Name == _leader?.Name)
             {
-                Replicate(alerts);
+                ApplyReplicatedState(alerts);
             }
         });
         Receive<TimerKind>(_ => ReloadRules(), timer => timer == TimerKind.Refresh);
@@ -33,7 +33,7 @@ internal sealed partial class AlertsActor
         }
     }
 
-    private void Replicate(AlertsSaid message)
+    private void ApplyReplicatedState(AlertsSaid message)
     {
         if (message.All is { } snapshot)
         {
@@ -43,7 +43,7 @@ internal sealed partial class AlertsActor
             _engine.Resume(state, Now);
         }
 
-        ApplyEvents(AlertReplication.GetEvents(message));
+        ApplyEvents(AlertReplicationMapper.GetEvents(message));
         RefreshView();
     }
 

@@ -21,10 +21,10 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private readonly AlertEngine _engine;
     private readonly AlertTable _table;
     private readonly LongPollSubscribers<AlertsFrame> _subscribers;
-    private readonly RulesReloader _rules;
-    private readonly UnmatchedNameMonitor _unmatchedNames;
+    private readonly RulesReloader _rulesReloader;
+    private readonly UnmatchedNameMonitor _unmatchedNameMonitor;
     private readonly TrendBackfill _backfill;
-    private readonly PostCommitQueue _postCommit;
+    private readonly PostCommitQueue _postCommitQueue;
     private readonly IActorRef _deadMansSwitch;
     private LeaderElected? _leader;
     private bool _hadPersistenceError;
@@ -33,7 +33,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     /// <param name="pendingEvents">
     /// The events that have not been persisted yet. The instance survives actor restarts to prevent duplicate notifications.
     /// </param>
-    public AlertsActor(AlertSettings settings, AlertDependencies dependencies, PendingEvents pendingEvents)
+    public AlertsActor(AlertSettings settings, AlertDependencies dependencies, PendingEventBuffer pendingEvents)
         : base(SeedPaths.Alerts, settings.Persistence, dependencies.Clock, pendingEvents)
     {
         _settings = settings;
@@ -42,11 +42,11 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _table = new AlertTable(settings.SeedIncarnation);
         _subscribers = new LongPollSubscribers<AlertsFrame>(
             settings.SeedIncarnation, known => _table.GetFrameSince(known, Now.WallMs), this);
-        _rules = new RulesReloader(dependencies.RulesFile, _log);
-        _unmatchedNames = new UnmatchedNameMonitor(
+        _rulesReloader = new RulesReloader(dependencies.RulesFile, _log);
+        _unmatchedNameMonitor = new UnmatchedNameMonitor(
             _log, text => dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-names", text), Self));
         _backfill = new TrendBackfill(dependencies.History);
-        _postCommit = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
+        _postCommitQueue = new PostCommitQueue((long)settings.CommitTimeout.TotalMilliseconds);
         _deadMansSwitch = StartDeadMansSwitch(dependencies);
         _leader = settings.RequiresLeaderElection ? new LeaderElected("", null) : null;
         AwaitRecovery(HandleWhileLoading);
@@ -71,7 +71,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     /// <summary>Called after recovery to load notifications left undelivered by release 0.1.0.</summary>
     protected override void OnRecovered()
     {
-        var legacyJournal = Context.ActorOf(Props.Create(() => new LegacyNotifications()), "former-outbox");
+        var legacyJournal = Context.ActorOf(Props.Create(() => new LegacyNotificationMigrator()), "former-outbox");
         Become(() =>
         {
             RegisterJournalHandlers();
@@ -101,7 +101,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private void HandleWhileLoading(object message)
     {
         // Samples can be dropped because new ones arrive every second. Other messages are sent only once.
-        if (message is AlertsPull or AlertsQuery or AckAlert or SetSilence or EndSilence or CanNotifyQuery or MaintenanceQuery
+        if (message is AlertsPull or AlertsQuery or AckAlert or SetSilence or EndSilence or NotificationHealthQuery or MaintenanceQuery
             or MachineAction)
         {
             Sender.Tell(new QueryRefused
@@ -113,7 +113,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         {
             _leader = elected;
         }
-        else if (message is not NodeSampled)
+        else if (message is not NodeSampleReceived)
         {
             Stash.Stash();
         }
@@ -138,15 +138,15 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private void CompleteStartup()
     {
         Timers.Cancel(TimerKind.MigrationTimeout);
-        EnterRole();
+        SwitchToCurrentRole();
         Stash.UnstashAll();
     }
 
     /// <summary>Switches to leader or follower behavior. Called at startup and whenever the role changes.</summary>
-    private void EnterRole()
+    private void SwitchToCurrentRole()
     {
         _engine.Resume(State, Now);
-        _unmatchedNames.Reset(Now);
+        _unmatchedNameMonitor.Reset(Now);
         Become(IsFollower ? FollowerBehavior : LeaderBehavior);
         UpdateDeadMansSwitch();
         ReloadRules();
@@ -164,14 +164,14 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Timers.StartPeriodicTimer(TimerKind.Tick, TimerKind.Tick, _settings.TickInterval);
         _dependencies.Membership.Tell(new RepublishState(), Self);
         _dependencies.Checks.Tell(new RepublishState(), Self);
-        _dependencies.NotificationSender.Tell(new UseReceivers(_engine.Evaluator.Rules.Channels), Self);
+        _dependencies.NotificationSender.Tell(new UpdateReceivers(_engine.Evaluator.Rules.Channels), Self);
         SendNotifications(State.PendingNotifications.Values.OrderBy(p => p.TimeMs));
     }
 
     private void RegisterCommonHandlers()
     {
         RegisterJournalHandlers();
-        Receive<PeerAppeared>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
+        Receive<PeerConnected>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
         Receive<AlertsPull>(
             pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
@@ -193,7 +193,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _log.Info(IsFollower
             ? "Seed {Seed} is the notification leader; this seed is a follower"
             : "This seed ({Seed}) is now the notification leader", elected.Name);
-        EnterRole();
+        SwitchToCurrentRole();
         if (!IsFollower)
         {
             SendSnapshot(seedName: null);
@@ -202,9 +202,9 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     private void ReloadRules()
     {
-        if (_rules.TryReload(ApplyRules))
+        if (_rulesReloader.TryReload(ApplyRules))
         {
-            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rules.Warning), Self);
+            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-rules", _rulesReloader.Warning), Self);
             _engine.MarkChanged();
         }
     }
@@ -214,17 +214,17 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         _engine.Evaluator.SetRules(rules, Now);
         _dependencies.Reports.Tell(new QuotasUpdated(rules.Quotas), Self);
         UpdateDeadMansSwitch();
-        _dependencies.Nodes.Tell(new ProcessesWatched(hello => rules.GetWatchList(hello.Name, hello.Labels)), Self);
+        _dependencies.Nodes.Tell(new ProcessWatchListChanged(hello => rules.GetWatchList(hello.Name, hello.Labels)), Self);
         if (!IsFollower)
         {
-            _dependencies.NotificationSender.Tell(new UseReceivers(rules.Channels), Self);
+            _dependencies.NotificationSender.Tell(new UpdateReceivers(rules.Channels), Self);
             _engine.ResolveOrphanedAlerts(Now);
         }
     }
 
     private void UpdateView(ClockReading now)
     {
-        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rules.Error, now.WallMs))
+        if (_table.Update(_engine.Suppressions, _engine.ReceiverErrors, _rulesReloader.Error, now.WallMs))
         {
             _subscribers.RespondToAll();
         }
@@ -233,7 +233,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
     private void LeaderBehavior()
     {
         RegisterCommonHandlers();
-        Receive<NodeSampled>(sampled => _engine.Apply(sampled, Now));
+        Receive<NodeSampleReceived>(sampled => _engine.Apply(sampled, Now));
         Receive<NodeStatusChanged>(changed => _engine.Apply(changed, Now));
         Receive<CheckStatusChanged>(checkStatus => _engine.Apply(checkStatus, Now));
         Receive<ChecksConfigured>(known => _engine.Apply(known, Now));
@@ -242,8 +242,8 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<SetSilence>(set => ReplyAfterCommit(_engine.ExecuteCommand(set, Now)));
         Receive<EndSilence>(end => ReplyAfterCommit(_engine.ExecuteCommand(end, Now)));
         Receive<MachineAction>(HandleAction);
-        Receive<CanNotifyQuery>(_ => Sender.Tell(new CanNotify(_engine.NotificationBlockedReason)));
-        Receive<NotificationEnded>(HandleNotificationEnded);
+        Receive<NotificationHealthQuery>(_ => Sender.Tell(new NotificationHealthResponse(_engine.NotificationBlockedReason)));
+        Receive<NotificationCompleted>(HandleNotificationEnded);
         Receive<SendNotification>(generated => _dependencies.NotificationSender.Tell(generated, Self), generated =>
             State.PendingNotifications.ContainsKey(generated.Notification.Key));
         Receive<ReceiverFailed>(
@@ -266,7 +266,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
                 RunScheduledTasks(Now);
                 PollRunningActions();
                 _engine.Sweep(Now);
-                _unmatchedNames.Check(_engine.Evaluator, Now);
+                _unmatchedNameMonitor.Check(_engine.Evaluator, Now);
             },
             timer => timer == TimerKind.Refresh);
         ReceiveAny(_ => { }); // Ignore updates that are relevant only to the fleet actor.
@@ -290,7 +290,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         }
 
         PersistEvents();
-        _postCommit.RunOverdue(now.MonotonicMs, canWrite: JournalError is null);
+        _postCommitQueue.RunOverdue(now.MonotonicMs, canWrite: JournalError is null);
     }
 
     /// <summary>Replies to an operator once the command has been persisted or persistence has failed.</summary>
@@ -313,9 +313,9 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             return;
         }
 
-        _dependencies.Peers?.Tell(new ToPeers(AlertReplication.ToMessage(events)), Self);
-        var sequence = _postCommit.Add(Dispatch, Now.MonotonicMs);
-        Commit(events, () => _postCommit.OnCommitted(sequence));
+        _dependencies.Peers?.Tell(new SendToPeers(AlertReplicationMapper.ToMessage(events)), Self);
+        var sequence = _postCommitQueue.Add(Dispatch, Now.MonotonicMs);
+        Commit(events, () => _postCommitQueue.OnCommitted(sequence));
 
         void Dispatch()
         {
@@ -326,12 +326,12 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
 
     /// <summary>Sends a snapshot of the alert state to the given seed, or to all seeds if the name is null.</summary>
     private void SendSnapshot(string? seedName) =>
-        _dependencies.Peers?.Tell(new ToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
+        _dependencies.Peers?.Tell(new SendToPeers(new AlertsSaid { All = (AlertsSnapshot)State.ToSnapshot(Now) }, seedName), Self);
 
     /// <summary>
     /// Removes a delivered or permanently failed notification from the replicated state and updates the receiver's health.
     /// </summary>
-    private void HandleNotificationEnded(NotificationEnded ended)
+    private void HandleNotificationEnded(NotificationCompleted ended)
     {
         if (State.PendingNotifications.ContainsKey(ended.Key))
         {

@@ -5,11 +5,11 @@ namespace ClusterMonitor.Seed.Alerts;
 /// <summary>Sets the heartbeat configuration. A null configuration disables the heartbeat.</summary>
 internal sealed record ConfigureDeadMansSwitch(DeadMansSwitchConfig? Config);
 
-/// <summary>Asks whether notifications can currently be delivered. The response is <see cref="CanNotify"/>.</summary>
-internal sealed record CanNotifyQuery;
+/// <summary>Asks whether notifications can currently be delivered. The response is <see cref="NotificationHealthResponse"/>.</summary>
+internal sealed record NotificationHealthQuery;
 
 /// <param name="Error">The reason why notifications cannot be delivered, or null if they can.</param>
-internal sealed record CanNotify(string? Error);
+internal sealed record NotificationHealthResponse(string? Error);
 
 /// <summary>
 /// Sends a periodic heartbeat to an external monitor. The heartbeat is withheld if the alerts or membership actor is unresponsive or all
@@ -63,7 +63,8 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
     {
         try
         {
-            if (await _alerts.Ask<object>(new CanNotifyQuery(), AskTimeout).ConfigureAwait(false) is not CanNotify response)
+            if (await _alerts.Ask<object>(new NotificationHealthQuery(), AskTimeout)
+                .ConfigureAwait(false) is not NotificationHealthResponse response)
             {
                 return "skipped because alerts are still loading from the journal";
             }
@@ -73,7 +74,7 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
                 return $"skipped because {response.Error}";
             }
 
-            await _membership.Ask<object>(new ReadyQuery(), AskTimeout).ConfigureAwait(false);
+            await _membership.Ask<object>(new ReadinessQuery(), AskTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
         {

@@ -30,7 +30,7 @@ internal sealed class TrendBackfill(INodeHistory? history)
     private long _nextReadMs;
 
     /// <summary>Starts the next backfill read. Returns null if no read is due or requested.</summary>
-    public Task<TrendHistory>? TryStartNext(Evaluator evaluator, ClockReading now)
+    public Task<TrendHistory>? TryStartNext(RuleEvaluator evaluator, ClockReading now)
     {
         if (history is null || _isReading || now.MonotonicMs < _nextReadMs || evaluator.DequeueBackfill() is not { } request)
         {
@@ -42,7 +42,7 @@ internal sealed class TrendBackfill(INodeHistory? history)
         return ReadAsync(history, request, now.WallMs);
     }
 
-    public void Apply(TrendHistory result, Evaluator evaluator)
+    public void Apply(TrendHistory result, RuleEvaluator evaluator)
     {
         _isReading = false;
         foreach (var (metric, points) in result.Series)

@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Alerts.Evaluation;
 namespace ClusterMonitor.Seed.Alerts;
 
 /// <summary>
-/// Reports the <see cref="UnmatchedNames"/> in the rules file to the log and to dashboards whenever rules or nodes change.
+/// Reports the <see cref="UnmatchedNameFinder"/> in the rules file to the log and to dashboards whenever rules or nodes change.
 /// </summary>
 /// <param name="publishWarning">Receives the dashboard warning when it changes. An empty string clears the warning.</param>
 internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> publishWarning)
@@ -26,13 +26,13 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
         Report([]);
     }
 
-    public void Check(Evaluator evaluator, ClockReading now)
+    public void Check(RuleEvaluator evaluator, ClockReading now)
     {
         if (evaluator.Revision != _revision && now.MonotonicMs >= _nextCheckMs)
         {
             _revision = evaluator.Revision;
             _nextCheckMs = now.MonotonicMs + IntervalMs;
-            Report([.. new UnmatchedNames(evaluator.Rules, [.. evaluator.Subjects]).FindInRules()]);
+            Report([.. new UnmatchedNameFinder(evaluator.Rules, [.. evaluator.Subjects]).FindInRules()]);
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     private readonly INodeHistory _history;
     private readonly SeedIdentity _seed;
     private readonly TimeProvider _clock;
-    private readonly HistoryStreams _streams = new();
+    private readonly HistoryStreamRegistry _streams = new();
     private readonly Dictionary<Address, RunningQuery> _runningQueries = [];
 
     public HistoryQueryHandler(ICanTell membership, ICanTell checks, INodeHistory history, SeedIdentity seed, TimeProvider clock)
@@ -31,7 +31,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         _seed = seed;
         _clock = clock;
         Receive<FleetAtQuery>(HandleFleetAtQuery);
-        Receive<TopQuery>(query => StartQuery(query.FromMs, query.ToMs, cancellationToken => GetTopAsync(query, cancellationToken)));
+        Receive<TopQuery>(query => StartQuery(query.FromMs, query.ToMs, cancellationToken => GetTopNodesAsync(query, cancellationToken)));
         Receive<ReplayQuery>(query => StartQuery(query.FromMs, query.ToMs, cancellationToken => ReplayAsync(query, cancellationToken)));
         Receive<HistoryOpen>(OpenStream);
         Receive<HistoryNext>(next => ReadNextPart(_streams.Find(next.Stream, Sender.Path.Address), next.Stream));
@@ -42,7 +42,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
                 _streams.Close(stream);
             }
         });
-        Receive<PartRead>(HandlePartRead);
+        Receive<PartReadCompleted>(HandlePartReadCompleted);
         Receive<QueryCompleted>(HandleQueryCompleted);
         Receive<DisassociatedEvent>(e =>
         {
@@ -52,7 +52,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
                 running.Cancellation.Cancel();
             }
         });
-        Receive<Sweep>(_ => _streams.CloseIdle(MonotonicMs));
+        Receive<CleanupTick>(_ => _streams.CloseIdle(MonotonicMs));
     }
 
     /// <inheritdoc/>
@@ -66,7 +66,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
-        Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(10));
+        Timers.StartPeriodicTimer(nameof(CleanupTick), new CleanupTick(), TimeSpan.FromSeconds(10));
     }
 
     /// <inheritdoc/>
@@ -88,14 +88,14 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             return;
         }
 
-        GetFleetAtAsync(query, FleetParts.GetMaxPageBytes(Context.System.Settings.Config)).PipeTo(
+        GetFleetSnapshotAsync(query, FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config)).PipeTo(
             Sender, Self, failure: e => CreateRejection(QueryRefusal.Unspecified, $"failed to read the fleet history: {e.Message}"));
     }
 
     /// <param name="maxPageBytes">
     /// The maximum total size of the node entries in a page. Applies only to clients that support paging.
     /// </param>
-    private async Task<IMessage> GetFleetAtAsync(FleetAtQuery query, int maxPageBytes)
+    private async Task<IMessage> GetFleetSnapshotAsync(FleetAtQuery query, int maxPageBytes)
     {
         var now = NowMs;
         if (await GetStatusAsync(_membership, query.TimeMs).ConfigureAwait(false) is not FleetStatus fleet)
@@ -104,7 +104,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         }
 
         var (nodes, nextCursor) = query.Parts
-            ? FleetParts.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode)
+            ? FleetFramePaginator.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode)
             : (fleet.Nodes, "");
         var availableNodes = nodes.Where(
             n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
@@ -123,7 +123,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             TimeMs = query.TimeMs,
             NowMs = now,
             More = nextCursor,
-            Seed = new SeedInfo { Name = _seed.Name, Address = _seed.Address, Version = _seed.Version, StartedMs = _seed.StartedMs },
+            Seed = new SeedInfo { Name = _seed.Name, Address = _seed.Address, Version = _seed.Version, StartedMs = _seed.StartedAtMs },
             Nodes = { nodes },
         };
     }
@@ -168,9 +168,9 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         : fromMs > NowMs ? "invalid time range: the start is in the future"
         : null;
 
-    private async Task<IMessage> GetTopAsync(TopQuery query, CancellationToken cancellationToken)
+    private async Task<IMessage> GetTopNodesAsync(TopQuery query, CancellationToken cancellationToken)
     {
-        var reader = new TopReader(_history);
+        var reader = new TopNodesReader(_history);
         return await GetStatusAsync(_membership, NowMs).ConfigureAwait(false) is FleetStatus fleet
             ? await reader.ReadAsync(query, fleet.Nodes, cancellationToken).ConfigureAwait(false)
             : CreateRejection(QueryRefusal.Unspecified, "failed to read the node list; see the seed log for details");
@@ -178,7 +178,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
     private async Task<IMessage> ReplayAsync(ReplayQuery query, CancellationToken cancellationToken)
     {
-        var rule = RuleReplayReader.ParseRule(query);
+        var rule = RuleBacktester.ParseRule(query);
         var statusSource = rule.Condition is StateCondition { AppliesToChecks: true } ? _checks : _membership;
         if (await GetStatusAsync(statusSource, NowMs).ConfigureAwait(false) is not FleetStatus fleet)
         {
@@ -187,14 +187,14 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
         if (rule.Condition is not StateCondition)
         {
-            return await new RuleReplayReader(_history).ReplaySamplesAsync(rule, query, fleet.Nodes, cancellationToken)
+            return await new RuleBacktester(_history).ReplaySamplesAsync(rule, query, fleet.Nodes, cancellationToken)
                 .ConfigureAwait(false);
         }
 
         var eventsQuery = new EventsQuery { FromMs = query.FromMs, ToMs = query.ToMs, Limit = int.MaxValue };
         return await GetStatusAsync(statusSource, query.FromMs).ConfigureAwait(false) is FleetStatus initialFleet
             && await statusSource.Ask<object>(eventsQuery, RequestTimeout, cancellationToken).ConfigureAwait(false) is EventsAnswer events
-            ? RuleReplayReader.ReplayStates(rule, query, fleet.Nodes, initialFleet.Nodes, events)
+            ? RuleBacktester.ReplayStates(rule, query, fleet.Nodes, initialFleet.Nodes, events)
             : CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
     }
 
@@ -224,7 +224,8 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         {
             Sender.Tell(
                 CreateRejection(
-                    QueryRefusal.TooLarge, $"too many concurrent history streams (max {HistoryStreams.MaxStreams}); try again later"),
+                    QueryRefusal.TooLarge,
+                    $"too many concurrent history streams (max {HistoryStreamRegistry.MaxStreams}); try again later"),
                 Self);
         }
     }
@@ -250,11 +251,12 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
         stream.ReadNextAsync().PipeTo(
             Self,
             Self,
-            part => new PartRead(stream, replyTo, part),
-            e => new PartRead(stream, replyTo, CreateRejection(QueryRefusal.Unspecified, $"failed to read the history: {e.Message}")));
+            part => new PartReadCompleted(stream, replyTo, part),
+            e => new PartReadCompleted(
+                stream, replyTo, CreateRejection(QueryRefusal.Unspecified, $"failed to read the history: {e.Message}")));
     }
 
-    private void HandlePartRead(PartRead result)
+    private void HandlePartReadCompleted(PartReadCompleted result)
     {
         var stream = result.Stream;
         stream.IsReading = false;
@@ -276,7 +278,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
 
     private sealed record QueryCompleted(RunningQuery Query, object Response);
 
-    private sealed record PartRead(HistoryStream Stream, IActorRef ReplyTo, object Part);
+    private sealed record PartReadCompleted(HistoryStream Stream, IActorRef ReplyTo, object Part);
 
-    private sealed record Sweep;
+    private sealed record CleanupTick;
 }

@@ -31,7 +31,7 @@ internal sealed class ProcessQueryHandler : ReceiveActor
     private static async Task<IMessage> QueryHistoryAsync(INodeHistory history, ProcessesQuery query)
     {
         var results = await history.ReadManyAsync(
-            [query.Node], query.TimeMs - InstantReader.MaxSampleAgeMs, query.TimeMs + 1,
+            [query.Node], query.TimeMs - PointInTimeReader.MaxSampleAgeMs, query.TimeMs + 1,
             reader => reader.GetProcessesAt(query.TimeMs, CancellationToken.None)).ConfigureAwait(false);
         return results.Values.FirstOrDefault() as IMessage
             ?? new QueryRefused { Text = "no process data is stored for the requested time" };

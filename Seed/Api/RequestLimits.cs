@@ -9,17 +9,17 @@ internal static class RequestLimits
     /// <summary>Truncates the text stored with a command, so that a long reason does not cause the command to fail.</summary>
     public static object Truncate(object request) => request switch
     {
-        AckAlert r => new AckAlert(r) { Who = OperatorText.Truncate(r.Who), Why = OperatorText.Truncate(r.Why) },
-        SetSilence r => new SetSilence(r) { Who = OperatorText.Truncate(r.Who), Why = OperatorText.Truncate(r.Why) },
-        EndSilence r => new EndSilence(r) { Who = OperatorText.Truncate(r.Who) },
-        SetMaintenance r => new SetMaintenance(r) { Who = OperatorText.Truncate(r.Who), Why = OperatorText.Truncate(r.Why) },
+        AckAlert r => new AckAlert(r) { Who = FreeTextTruncator.Truncate(r.Who), Why = FreeTextTruncator.Truncate(r.Why) },
+        SetSilence r => new SetSilence(r) { Who = FreeTextTruncator.Truncate(r.Who), Why = FreeTextTruncator.Truncate(r.Why) },
+        EndSilence r => new EndSilence(r) { Who = FreeTextTruncator.Truncate(r.Who) },
+        SetMaintenance r => new SetMaintenance(r) { Who = FreeTextTruncator.Truncate(r.Who), Why = FreeTextTruncator.Truncate(r.Why) },
         DoAction r => new DoAction(r)
         {
-            Who = OperatorText.Truncate(r.Who),
-            Why = OperatorText.Truncate(r.Why),
-            Verb = OperatorText.Truncate(r.Verb),
-            Target = OperatorText.Truncate(r.Target),
-            Alert = OperatorText.Truncate(r.Alert),
+            Who = FreeTextTruncator.Truncate(r.Who),
+            Why = FreeTextTruncator.Truncate(r.Why),
+            Verb = FreeTextTruncator.Truncate(r.Verb),
+            Target = FreeTextTruncator.Truncate(r.Target),
+            Alert = FreeTextTruncator.Truncate(r.Alert),
         },
         _ => request,
     };

@@ -19,7 +19,7 @@ internal sealed record RequestRouterDependencies(
     public required IActorRef Alerts { get; init; }
 
     /// <summary>The actor that applies configuration changes from operators.</summary>
-    public required ICanTell Setup { get; init; }
+    public required ICanTell SetupHandler { get; init; }
 
     public required ICanTell Reports { get; init; }
 
@@ -32,7 +32,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly RequestRouterDependencies _dependencies;
-    private readonly ViewerList _viewers = new();
+    private readonly ViewerTracker _viewers = new();
     private SeedsKnown _seeds = new();
 
     public RequestRouter(RequestRouterDependencies dependencies)
@@ -63,7 +63,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Receive<MachineAction>(actions.Forward);
         Receive<RemediationStarted>(actions.Forward);
         Receive<WarningRaised>(warning => dependencies.Fleet.Tell(warning, Self));
-        Receive<RefusedPeer>(refused => membership.Tell(new PeerRefused(refused.Name, refused.Who, refused.Reason)));
+        Receive<RefusedPeer>(refused => membership.Tell(new PeerRejected(refused.Name, refused.Who, refused.Reason)));
         Route<ActionNext>(actions);
         Route<ActionStop>(actions);
         Route<FleetPull>(dependencies.Fleet);
@@ -78,12 +78,12 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Route<MeshPull>(dependencies.Checks);
         Route<ReportQuery>(dependencies.Reports);
         Route<ServicesQuery>(dependencies.Reports);
-        Route<KeepRule>(dependencies.Setup);
-        Route<KeepReceiver>(dependencies.Setup);
-        Route<KeepMaintenance>(dependencies.Setup);
+        Route<KeepRule>(dependencies.SetupHandler);
+        Route<KeepReceiver>(dependencies.SetupHandler);
+        Route<KeepMaintenance>(dependencies.SetupHandler);
         Route<MaintenanceQuery>(dependencies.Alerts);
-        Route<TestReceiver>(dependencies.Setup);
-        Route<MakeToken>(dependencies.Setup);
+        Route<TestReceiver>(dependencies.SetupHandler);
+        Route<MakeToken>(dependencies.SetupHandler);
         var checks = dependencies.Checks;
         var seed = dependencies.Seed;
         var clock = dependencies.Clock;
@@ -96,13 +96,13 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         Route<HistoryNext>(historyQueries);
         Route<HistoryStop>(historyQueries);
         Receive<GetConnectedPeers>(_ => HandleGetConnectedPeers());
-        Receive<ReadyQuery>(dependencies.Nodes.Forward);
+        Receive<ReadinessQuery>(dependencies.Nodes.Forward);
         Receive<DisassociatedEvent>(e =>
         {
             _viewers.Remove(e.RemoteAddress);
             PublishViewerCount();
         });
-        Receive<Sweep>(_ =>
+        Receive<CleanupTick>(_ =>
         {
             _viewers.RemoveIdle(MonotonicMs);
             PublishViewerCount();
@@ -116,7 +116,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
-        Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), TimeSpan.FromSeconds(5));
+        Timers.StartPeriodicTimer(nameof(CleanupTick), new CleanupTick(), TimeSpan.FromSeconds(5));
     }
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
@@ -191,7 +191,7 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     private void RecordViewerActivity() => _viewers.RecordActivity(Sender.Path.Address, MonotonicMs);
 
-    private void PublishViewerCount() => _dependencies.Fleet.Tell(new ViewersCounted(_viewers.Count));
+    private void PublishViewerCount() => _dependencies.Fleet.Tell(new ViewerCountChanged(_viewers.Count));
 
     private void HandleGetConnectedPeers()
     {
@@ -238,5 +238,5 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         return detail;
     }
 
-    private sealed record Sweep;
+    private sealed record CleanupTick;
 }

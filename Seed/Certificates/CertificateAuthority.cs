@@ -69,7 +69,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
         PeerRoles.Validate(role);
         if (!NodeName.IsValid(name))
         {
-            throw new UserError($"invalid certificate name \"{name}\": must be {NodeName.Hint}");
+            throw new UserError($"invalid certificate name \"{name}\": must be {NodeName.ExpectedFormat}");
         }
 
         var request = new CertificateRequest(BuildSubjectName(name, role), key, HashAlgorithmName.SHA256);
@@ -96,7 +96,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
         var now = time.GetUtcNow();
         var notBefore = Max(now - ClockSkewAllowance, Certificate.NotBefore);
         var notAfter = now + lifetime < Certificate.NotAfter ? now + lifetime : Certificate.NotAfter;
-        return request.Create(Certificate, notBefore, notAfter, NewSerialNumber());
+        return request.Create(Certificate, notBefore, notAfter, GenerateSerialNumber());
     }
 
     /// <summary>
@@ -138,7 +138,7 @@ internal sealed class CertificateAuthority(X509Certificate2 certificate, TimePro
 
     private static DateTimeOffset Max(DateTimeOffset a, DateTimeOffset b) => a > b ? a : b;
 
-    private static byte[] NewSerialNumber()
+    private static byte[] GenerateSerialNumber()
     {
         // Clear the top bit to keep the serial number positive, and set the next bit to keep its length fixed (RFC 5280, section 4.1.2.2).
         var serial = RandomNumberGenerator.GetBytes(16);

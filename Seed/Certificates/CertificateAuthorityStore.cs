@@ -12,7 +12,7 @@ internal static class CertificateAuthorityStore
     /// <exception cref="UserError">The files are corrupt or incomplete, or the certificate is outside its validity period.</exception>
     public static CertificateAuthority LoadOrCreate(DataFolder folder, TimeProvider time, Action<string> log)
     {
-        folder.Create(folder.CaDirectory);
+        folder.CreateSubdirectory(folder.CaDirectory);
         var keyFile = Path.Combine(folder.CaDirectory, "ca.key");
         var certificateFile = Path.Combine(folder.CaDirectory, "ca.crt");
         if (!File.Exists(keyFile) && File.Exists(certificateFile))
@@ -28,8 +28,8 @@ internal static class CertificateAuthorityStore
             FileModes.WriteAtomically(keyFile, Encoding.ASCII.GetBytes(newKey.ExportPkcs8PrivateKeyPem() + "\n"), FileModes.OwnerFile);
         }
 
-        KeyFiles.RestrictPermissions(keyFile, FileModes.OwnerFile, log);
-        using var key = KeyFiles.Read(keyFile, "restore it from a backup", path =>
+        KeyFileHelper.RestrictPermissions(keyFile, FileModes.OwnerFile, log);
+        using var key = KeyFileHelper.Read(keyFile, "restore it from a backup", path =>
         {
             var importedKey = ECDsa.Create();
             importedKey.ImportFromPem(File.ReadAllText(path));
@@ -43,7 +43,7 @@ internal static class CertificateAuthorityStore
             log($"created the cluster CA with fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
         }
 
-        var authority = KeyFiles.Read(certificateFile, "restore it from a backup", path =>
+        var authority = KeyFileHelper.Read(certificateFile, "restore it from a backup", path =>
             CertificateAuthority.FromCertificate(X509Certificate2.CreateFromPem(File.ReadAllText(path)), key, time));
         EnsureValidAt(authority, certificateFile, time.GetUtcNow());
         return authority;

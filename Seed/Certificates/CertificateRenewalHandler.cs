@@ -13,7 +13,7 @@ internal sealed class CertificateRenewalHandler : ReceiveActor
     {
         Receive<CertificateWanted>(request =>
         {
-            if (PeerLinks.Get(Context.System).GetPeer(Sender.Path.Address) is { } peer)
+            if (PeerLinkManager.Get(Context.System).GetPeer(Sender.Path.Address) is { } peer)
             {
                 issuer.RenewAsync(peer, request).PipeTo(Sender, Self, null, e => new CertificateIssued { Refusal = e.Message });
             }
@@ -26,6 +26,6 @@ internal sealed class CertificateRenewalHandler : ReceiveActor
         // The address contains the database password, so only seeds are allowed to request it.
         Receive<StoreWanted>(
             _ => Sender.Tell(new StoreGiven { Store = databaseAddress }, Self),
-            _ => PeerLinks.Get(Context.System).GetPeer(Sender.Path.Address)?.Role == PeerRoles.Seed);
+            _ => PeerLinkManager.Get(Context.System).GetPeer(Sender.Path.Address)?.Role == PeerRoles.Seed);
     }
 }

@@ -15,14 +15,14 @@ internal sealed class IssuingSeedClient(ActorSystem system, DataFolder folder)
     public HostPort Address => GetFirstSeed(folder).Addresses[^1];
 
     public static KnownSeed GetFirstSeed(DataFolder folder) =>
-        SeedList.Read(folder.SeedListFile).Seeds.FirstOrDefault()
+        SeedRosterStore.Read(folder.SeedListFile).Seeds.FirstOrDefault()
             ?? throw new UserError($"no seeds listed in {folder.SeedListFile}; restore the file from a backup, or rejoin with `Seed join`");
 
     /// <returns>The issued certificate, or a refusal if the request was denied or no seed responded.</returns>
     public async Task<CertificateIssued> RequestCertificateAsync(CertificateWanted request)
     {
         var response = new CertificateIssued { Refusal = "no known seed can issue certificates" };
-        foreach (var address in SeedList.Read(folder.SeedListFile).Seeds.SelectMany(s => s.Addresses.Reverse()))
+        foreach (var address in SeedRosterStore.Read(folder.SeedListFile).Seeds.SelectMany(s => s.Addresses.Reverse()))
         {
             response = await RequestCertificateAsync(system, address, request).ConfigureAwait(false);
             if (response.Refusal.Length == 0)

@@ -14,7 +14,7 @@ internal static class JoinCommandFactory
     public static async Task<string> CreateAsync(
         DataFolder folder, MonitorSettings settings, TimeProvider time, TokenRequest request, Action<string> warn)
     {
-        if (SeedTrust.IsJoinedSeed(folder))
+        if (SeedTrustManager.IsJoinedSeed(folder))
         {
             var firstSeed = IssuingSeedClient.GetFirstSeed(folder);
             throw new UserError(
@@ -34,7 +34,7 @@ internal static class JoinCommandFactory
             .UpdateAsync(registry =>
                 (registry.AddToken(token, request.Role, request.NamePattern, request.MaxUses, request.Lifetime, time.GetUtcNow()), true))
             .ConfigureAwait(false);
-        var (address, warning) = SeedAddress.GetJoinAddress(settings, SeedLock.ReadAddress(folder));
+        var (address, warning) = JoinAddressResolver.GetJoinAddress(settings, SeedLock.ReadAddress(folder));
         if (warning is not null)
         {
             warn(warning);

@@ -13,7 +13,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 {
     private readonly ChecksSettings _settings;
     private readonly ChecksDependencies _dependencies;
-    private readonly CheckTrials _trials = new();
+    private readonly OnDemandCheckTracker _onDemandChecks = new();
     private readonly LongPollSubscribers<ChecksFrame> _subscribers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly AgentMesh? _mesh;
@@ -90,12 +90,12 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         Receive<ChecksSeen>(report =>
         {
             _engine.Apply(report, Now);
-            _trials.RecordResults(report);
+            _onDemandChecks.RecordResults(report);
             PublishChanges();
         });
         Receive<NodeStatusChanged>(_engine.Apply);
         Receive<NodeRemoved>(removed => _engine.RemoveNode(removed.NodeId));
-        Receive<ChecksDiffer>(mismatch =>
+        Receive<CheckConfigMismatchChanged>(mismatch =>
         {
             _seedsWithDifferentConfig = mismatch.Seeds;
             _engine.IncrementVersion();
@@ -109,7 +109,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
                     break;
                 case TimerEvent.ReloadConfig:
                     ReloadConfig();
-                    _dependencies.Peers?.Tell(new ChecksHashReported(_engine.Hash), Self);
+                    _dependencies.Peers?.Tell(new ChecksHashReported(_engine.ConfigHash), Self);
                     break;
                 default:
                     RecordLiveness();
@@ -139,7 +139,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             query => Sender.Tell(new FleetStatus([.. _engine.Services.Values.Select(s => s.ToNode(query.TimeMs))])));
         Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
-        Receive<TryCheck>(request => WithService(request.Check, service => StartTrial(service, Sender)));
+        Receive<TryCheck>(request => WithService(request.Check, service => StartOnDemandCheck(service, Sender)));
         Receive<SetMaintenance>(request => WithService(
             request.Node,
             service => HandleSetMaintenance(service, request),
@@ -177,7 +177,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
     private void OnTick()
     {
-        if (_trials.CompleteDueTrials(Now) | _engine.Tick(Now))
+        if (_onDemandChecks.CompleteDueRuns(Now) | _engine.Tick(Now))
         {
             PublishAssignments();
         }
@@ -234,7 +234,8 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         PublishStatuses(_engine.DrainChangedServices());
     }
 
-    private void PublishAssignments() => _dependencies.Nodes.Tell(new ChecksPlanned(_engine.GetAssignments(_trials.Tasks)), Self);
+    private void PublishAssignments() =>
+        _dependencies.Nodes.Tell(new CheckAssignmentsChanged(_engine.GetAssignments(_onDemandChecks.Tasks)), Self);
 
     private void PublishStatuses(IEnumerable<MonitoredService> services)
     {
@@ -256,7 +257,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         }
     }
 
-    private void StartTrial(MonitoredService service, IActorRef replyTo)
+    private void StartOnDemandCheck(MonitoredService service, IActorRef replyTo)
     {
         var locations = _engine.GetLocations(service.Check);
         if (locations.Count == 0)
@@ -265,7 +266,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             return;
         }
 
-        _trials.Start(service.Check, locations, result => replyTo.Tell(result), Now);
+        _onDemandChecks.Start(service.Check, locations, result => replyTo.Tell(result), Now);
         PublishAssignments();
     }
 

@@ -21,9 +21,9 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     private const int MeshAgentsPerSecond = 500;
 
     private readonly SortedDictionary<string, MonitoredService> _services = new(StringComparer.Ordinal);
-    private readonly ProbeLocations _locations = new(localNodeName);
+    private readonly ProbeLocationRegistry _locations = new(localNodeName);
     private readonly List<IMessage> _events = [];
-    private readonly HashSet<MonitoredService> _changed = [];
+    private readonly HashSet<MonitoredService> _changedServices = [];
     private IReadOnlyList<Check> _checks = [];
     private Dictionary<string, ImmutableArray<ProbeLocation>> _assignments = new(StringComparer.Ordinal);
     private bool _needsReassignment;
@@ -37,7 +37,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     public long Version { get; private set; } = 1;
 
     /// <summary>The hash of the check configuration, used to detect differences between seeds.</summary>
-    public ulong Hash { get; private set; } = ComputeHash([]);
+    public ulong ConfigHash { get; private set; } = ComputeHash([]);
 
     /// <summary>Called after recovery. Marks all active checks as unknown, backdated to the last time that a seed was running.</summary>
     public void Start(ClockReading now)
@@ -55,7 +55,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     public void UpdateChecks(IReadOnlyList<Check> checks, ClockReading now)
     {
         _checks = checks;
-        Hash = ComputeHash(checks);
+        ConfigHash = ComputeHash(checks);
         _needsReassignment = true;
         var names = checks.Select(c => c.Name).ToHashSet(StringComparer.Ordinal);
         foreach (var (name, _) in state.Services
@@ -144,7 +144,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         foreach (var service in _services.Values)
         {
-            if (due.Matches(service.Check.Name, service.Check.Labels) && due.ShouldApply(service.History.Maintenance.LastOrDefault()))
+            if (due.Matches(service.Check.Name, service.Check.Labels)
+                && due.ShouldApply(service.History.MaintenanceWindows.LastOrDefault()))
             {
                 ApplyMaintenance(service, due.CreateEvent(service.Check.Name, now.WallMs), now);
             }
@@ -177,7 +178,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         }
 
         // Results are evaluated on arrival. Reevaluate here only after a reassignment or if the check has maintenance windows.
-        foreach (var service in _services.Values.Where(s => shouldReassign || s.History.Maintenance.Count > 0))
+        foreach (var service in _services.Values.Where(s => shouldReassign || s.History.MaintenanceWindows.Count > 0))
         {
             Evaluate(service, now);
         }
@@ -192,7 +193,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         var tasks = _checks
             .SelectMany(check =>
-                CheckPlan.CreateTasks(check, _assignments[check.Name]).Concat(CheckPlan.CreateTasks(check, GetRetryingLocations(check))))
+                CheckAssignmentPlanner.CreateTasks(check, _assignments[check.Name])
+                    .Concat(CheckAssignmentPlanner.CreateTasks(check, GetRetryingLocations(check))))
             .Concat(trials.SelectMany(trial => trial.Locations.Select(location => (location.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);
         return _locations.All.ToDictionary(
@@ -216,8 +218,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     /// <summary>Returns the checks whose state, reason or warning has changed since the last call.</summary>
     public IReadOnlyList<MonitoredService> DrainChangedServices()
     {
-        MonitoredService[] services = [.. _changed.Where(s => _services.ContainsKey(s.Check.Name))];
-        _changed.Clear();
+        MonitoredService[] services = [.. _changedServices.Where(s => _services.ContainsKey(s.Check.Name))];
+        _changedServices.Clear();
         return services;
     }
 
@@ -293,7 +295,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         _needsReassignment = false;
         _needsMeshUpdate = true;
-        _assignments = CheckPlan.Create(_checks, GetAvailableLocations(), (check, location) => _locations.CanRun(check, location, now));
+        _assignments = CheckAssignmentPlanner.Create(
+            _checks, GetAvailableLocations(), (check, location) => _locations.CanRun(check, location, now));
         foreach (var service in _services.Values)
         {
             var previous = service.LocationStates.ToDictionary(v => v.Location.NodeId, StringComparer.Ordinal);
@@ -327,7 +330,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
 
         service.Reason = result.Reason;
         service.Warning = warning;
-        _changed.Add(service);
+        _changedServices.Add(service);
         IncrementVersion(service);
     }
 

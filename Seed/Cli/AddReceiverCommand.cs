@@ -13,14 +13,14 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal sealed class AddReceiverCommand
 {
-    private readonly ProgramRun _run;
+    private readonly CommandInvocation _run;
     private readonly string _type;
     private readonly string _name;
     private readonly ChannelDependencies _dependencies;
     private readonly Dictionary<string, string> _secrets = new(StringComparer.Ordinal);
     private readonly List<(ChannelField Field, string Value)> _fieldValues = [];
 
-    private AddReceiverCommand(ProgramRun run, string type, string name)
+    private AddReceiverCommand(CommandInvocation run, string type, string name)
     {
         _run = run;
         _type = type;
@@ -41,7 +41,7 @@ internal sealed class AddReceiverCommand
                 HelpName = "NAME",
                 Description = "Receiver name",
                 DefaultValueFactory = _ => type,
-            }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.Hint}");
+            }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.ExpectedFormat}");
             var options = channel.Fields.ToDictionary(
                 channelField => channelField, channelField => new Option<string?>($"--{channelField.Key}")
                 {
@@ -86,7 +86,7 @@ internal sealed class AddReceiverCommand
         }
 
         var receivers = new HoconObject([new(_name, BuildConfigBlock(GetSecretLabel))], CreateOrigin("type"));
-        var receiver = ReceiverSet.Read(receivers, _dependencies with { UnsavedSecrets = [.. _secrets.Keys.Select(GetSecretLabel)] })
+        var receiver = ReceiverSet.Read(receivers, _dependencies with { UnsavedSecretLabels = [.. _secrets.Keys.Select(GetSecretLabel)] })
             .ByName[_name];
         await NotifyCommand.SendAsync(_run, receiver, _dependencies).ConfigureAwait(false);
         var rules = SaveReceiver(writer);
@@ -118,7 +118,7 @@ internal sealed class AddReceiverCommand
     /// <returns>The entered value, or an empty string if an optional field was skipped.</returns>
     private string Prompt(ChannelField field)
     {
-        if (field.ShouldPrompt && _run.Context.Terminals.Input)
+        if (field.ShouldPrompt && _run.Context.Terminals.IsInputTerminal)
         {
             _run.Context.Error.Write($"{field.Description}{(field.IsOptional ? " (optional)" : "")}: ");
             var input = _run.Context.ReadLine(field.IsSecret)?.Trim() ?? "";
@@ -134,10 +134,10 @@ internal sealed class AddReceiverCommand
     private async Task<string> FindChatAsync(ChannelField field)
     {
         var values = _fieldValues.ToDictionary(a => a.Field.Key, a => a.Value, StringComparer.Ordinal);
-        var server = WebAddress.TryParse(values.GetValueOrDefault("url", TelegramChannel.DefaultApiUrl))
-            ?? throw new UsageError($"--url must be {WebAddress.Hint}");
+        var server = EndpointUrl.TryParse(values.GetValueOrDefault("url", TelegramChannel.DefaultApiUrl))
+            ?? throw new UsageError($"--url must be {EndpointUrl.FormatHint}");
         var redactor = new SecretRedactor(_dependencies.GetEnvironmentVariable);
-        var botUrl = new WebAddress(server, null).Resolve(redactor, $"bot{redactor.Resolve(new Secret(values["token"]))}/");
+        var botUrl = new EndpointUrl(server, null).Resolve(redactor, $"bot{redactor.Resolve(new Secret(values["token"]))}/");
         var error = _run.Context.Error;
         var chats = await TelegramChat
             .FindAsync(botUrl, redactor, GetEnvironmentVariable, () =>

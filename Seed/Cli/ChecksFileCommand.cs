@@ -35,7 +35,7 @@ internal static class ChecksFileCommand
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
     }
 
-    private static async Task<int> AddAsync(ProgramRun run, string address, string? requestedName)
+    private static async Task<int> AddAsync(CommandInvocation run, string address, string? requestedName)
     {
         var (parsedTarget, error) = CheckTarget.ParseAddress(address);
         var target = parsedTarget ?? throw new UsageError($"invalid address \"{address}\": {error}");
@@ -88,7 +88,7 @@ internal static class ChecksFileCommand
         return name.Replace(':', '-').Trim('-');
     }
 
-    private static async Task<int> RemoveAsync(ProgramRun run, string name)
+    private static async Task<int> RemoveAsync(CommandInvocation run, string name)
     {
         var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
@@ -100,7 +100,7 @@ internal static class ChecksFileCommand
         {
             if (!ChecksFile.Remove(path, name, run.Context.Environment.GetValueOrDefault, out var otherNames))
             {
-                throw new UserError($"check {name} not found in {path}{DidYouMean.FormatHint(name, otherNames)}");
+                throw new UserError($"check {name} not found in {path}{SpellingSuggester.FormatHint(name, otherNames)}");
             }
         }
         catch (HoconException e)
@@ -122,12 +122,12 @@ internal static class ChecksFileCommand
         : target.Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{target.Host}/; for TCP, use {target.Host}:PORT"
         : null;
 
-    private static void Append(ProgramRun run, DataFolder folder, string line)
+    private static void Append(CommandInvocation run, DataFolder folder, string line)
     {
         var path = folder.ChecksFile;
         try
         {
-            folder.Create(folder.Path);
+            folder.CreateSubdirectory(folder.Path);
             ConfigFileEditor.Append(
                 path, FileHeader, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
         }
@@ -142,7 +142,7 @@ internal static class ChecksFileCommand
         }
     }
 
-    private static async Task<int> ListAsync(ProgramRun run)
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
@@ -161,20 +161,20 @@ internal static class ChecksFileCommand
             c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
             $"{c.Quorum}",
         }).ToList();
-        ReportTables.Write(
+        ReportTableWriter.Write(
             run.Context, ["CHECK", "KIND", "TARGET", "INTERVAL", "LOCATIONS", "QUORUM"], rows, firstNumericColumn: 3, lastNumericColumn: 5);
         return ExitCodes.Success;
     }
 
-    private static async Task<int> TestAsync(ProgramRun run, string name)
+    private static async Task<int> TestAsync(CommandInvocation run, string name)
     {
         await using var link = run.OpenLink();
         var response = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, TestTimeout).ConfigureAwait(false);
-        CheckTables.WriteLocations(run.Context, response.Places);
+        CheckTableWriter.WriteLocations(run.Context, response.Places);
         return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
     }
 
-    private static IReadOnlyList<Check> LoadChecks(ProgramRun run, string path)
+    private static IReadOnlyList<Check> LoadChecks(CommandInvocation run, string path)
     {
         try
         {

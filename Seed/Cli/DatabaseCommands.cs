@@ -16,7 +16,8 @@ internal static class DatabaseCommands
     /// </param>
     public static void AddTo(ProgramCommand root, Func<DataFolder, MonitorSettings, MonitorSettings> withJoinSettings)
     {
-        ProgramRun ApplyJoinSettings(ProgramRun run) => run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
+        CommandInvocation ApplyJoinSettings(CommandInvocation run) =>
+            run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
 
         var backup = root.AddCommand(
             "backup", "Back up the history, keys and settings to a single file. Can run while the seed is running. "
@@ -43,13 +44,13 @@ internal static class DatabaseCommands
         forget.SetHandler(run => run.SendCommandAsync(user => new ForgetNode { Node = run.Arguments.GetValue(node), Who = user }));
     }
 
-    private static Task<int> RunBackupAsync(ProgramRun run, string file)
+    private static Task<int> RunBackupAsync(CommandInvocation run, string file)
     {
         // Without --config the store setting is unavailable, so use the marker file to detect an external database.
         var database = File.Exists(run.GetDataFolder().StoreMarkerFile) ? null : GetSqlitePath(run);
         var files = BackupFile.Write(run.GetDataFolder(), database, Path.GetFullPath(file), run.Context);
         var skipped = files.Skipped.ToList();
-        if (Path.GetFullPath(run.GetRulesFilePath()) is var rules && !FolderFiles.IsInside(run.GetDataFolder().Path, rules))
+        if (Path.GetFullPath(run.GetRulesFilePath()) is var rules && !BackupFileSet.IsInside(run.GetDataFolder().Path, rules))
         {
             skipped.Add($"{rules}: outside the data directory");
         }
@@ -71,10 +72,10 @@ internal static class DatabaseCommands
         return Task.FromResult(ExitCodes.Success);
     }
 
-    private static Task<int> RunRestoreAsync(ProgramRun run, string file)
+    private static Task<int> RunRestoreAsync(CommandInvocation run, string file)
     {
         var folder = run.GetDataFolder();
-        folder.Create(folder.SeedDirectory);
+        folder.CreateSubdirectory(folder.SeedDirectory);
         using var seedLock = SeedLock.TryAcquire(folder, out _)
             ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
         foreach (var line in BackupFile.Restore(folder, GetSqlitePath(run), Path.GetFullPath(file), run.Context))
@@ -85,10 +86,10 @@ internal static class DatabaseCommands
         return Task.FromResult(ExitCodes.Success);
     }
 
-    private static async Task<int> RunMoveAsync(ProgramRun run)
+    private static async Task<int> RunMoveAsync(CommandInvocation run)
     {
         var folder = run.GetDataFolder();
-        if (!SeedStorage.FromSettings(run.Settings).IsShared)
+        if (!SeedStorageOptions.FromSettings(run.Settings).IsShared)
         {
             throw new UserError("no target database configured; set monitor.seed.store (MONITOR_SEED_STORE) to a PostgreSQL database");
         }
@@ -111,21 +112,21 @@ internal static class DatabaseCommands
             target.ValidateAndInitialize(run.Context.WriteError);
             var system = ActorSystem.Create(
                 AkkaConfig.SystemName,
-                MonitorSystem.CreateSetup(ConfigurationFactory
+                ActorSystemFactory.CreateSetup(ConfigurationFactory
                     .ParseString("akka.stdout-loglevel = OFF\nakka.loggers = []\nakka.log-serializer-override-on-start = off")
                     .WithFallback(ConfigurationFactory.ParseString($"akka.persistence {{ {config.GetConfig("akka.persistence")} }}"))));
-            await JournalTables.EnsureCreatedAsync(system, target, run.Context.Time).ConfigureAwait(false);
+            await JournalTableInitializer.EnsureCreatedAsync(system, target, run.Context.Time).ConfigureAwait(false);
             await system.Terminate().ConfigureAwait(false);
-            var guard = new StoreGuard(run.Settings, folder, run.Context.Time);
+            var guard = new DatabaseOwnershipValidator(run.Settings, folder, run.Context.Time);
             guard.Validate(run.Settings.GetNodeName("monitor.name", Environment.MachineName));
-            using var progress = new ProgressLine(run.Context, "Migrate");
-            var rows = new HistoryMove(source, target).Run(progress.Report);
+            using var progress = new ConsoleProgressBar(run.Context, "Migrate");
+            var rows = new SqliteToPostgresMigrator(source, target).Run(progress.Report);
             guard.Register(target, run.Context.WriteError);
             SqliteConnection.ClearAllPools();
             File.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
             run.Context.Out.WriteLine(
                 $"Migrated {rows} row(s). The seed will use PostgreSQL on its next start. You can delete {folder.SeedDatabaseFile}.moved");
-            if (HistoryMove.GetStandbyInstructions(folder) is { } advice)
+            if (SqliteToPostgresMigrator.GetStandbyInstructions(folder) is { } advice)
             {
                 run.Context.Out.WriteLine(advice);
             }
@@ -138,7 +139,7 @@ internal static class DatabaseCommands
         }
     }
 
-    private static Task<int> RunCheckAsync(ProgramRun run)
+    private static Task<int> RunCheckAsync(CommandInvocation run)
     {
         var database = GetSqlitePath(run) ?? throw new UserError(
             "\"Seed check\" supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
@@ -147,15 +148,15 @@ internal static class DatabaseCommands
             throw new UserError($"database {database} not found; set --data to the seed's data directory");
         }
 
-        CheckReport report;
+        IntegrityCheckReport report;
         try
         {
-            using var progress = new ProgressLine(run.Context, "Check");
+            using var progress = new ConsoleProgressBar(run.Context, "Check");
             using var connection = BackupFile.Open(database, SqliteOpenMode.ReadWrite);
 
             // Use a single transaction to get a consistent snapshot while the seed is writing.
             using var transaction = connection.BeginTransaction(deferred: true);
-            report = new HistoryCheck(connection).Run(progress.Report);
+            report = new DatabaseIntegrityChecker(connection).Run(progress.Report);
         }
         catch (SqliteException e)
         {
@@ -168,16 +169,16 @@ internal static class DatabaseCommands
             [
                 .. report.Notes.Select(note => $"note: {ControlCharEscaper.Escape(note)}"),
                 .. report.Problems.Select(problem => $"problem: {ControlCharEscaper.Escape(problem)}"),
-                $"Checked {report.Events} event(s), {report.Rows} archived row(s), {report.Samples} sample(s): "
+                $"Checked {report.EventCount} event(s), {report.RowCount} archived row(s), {report.SampleCount} sample(s): "
                     + $"{Reports.ReportFormatter.FormatCount(report.Problems.Count, "problem")} found",
             ]));
         return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure);
     }
 
     /// <summary>Returns the path of the SQLite file, or null if the history is stored in PostgreSQL.</summary>
-    private static string? GetSqlitePath(ProgramRun run)
+    private static string? GetSqlitePath(CommandInvocation run)
     {
-        var storage = SeedStorage.FromSettings(run.Settings);
+        var storage = SeedStorageOptions.FromSettings(run.Settings);
         if (storage.IsPostgres)
         {
             return null;

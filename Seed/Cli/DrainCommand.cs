@@ -28,11 +28,11 @@ internal static class DrainCommand
         drain.SetHandler(run => RunAsync(run, run.Arguments.GetValue(name)));
     }
 
-    private static async Task<int> RunAsync(ProgramRun run, string? seed)
+    private static async Task<int> RunAsync(CommandInvocation run, string? seed)
     {
         var folder = run.GetDataFolder();
         var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
-        if (!SeedStorage.FromSettings(settings).IsShared)
+        if (!SeedStorageOptions.FromSettings(settings).IsShared)
         {
             throw new UserError(
                 "cannot drain a seed that does not use a shared database; stop it instead (agents buffer their samples until it restarts)");
@@ -57,7 +57,7 @@ internal static class DrainCommand
         }
         catch (DbException e)
         {
-            throw StoreGuard.CreateDatabaseError(settings, e);
+            throw DatabaseOwnershipValidator.CreateDatabaseError(settings, e);
         }
 
         return await run.PrintAsync($"Seed {name} is drained and can be stopped or upgraded. It will rejoin the cluster on restart.")

@@ -31,7 +31,7 @@ internal static class IncidentCommand
         var from = new Option<string>("--from")
         {
             HelpName = "TIME",
-            Description = $"Start time: {TimeParser.Hint}",
+            Description = $"Start time: {TimeParser.ExpectedFormat}",
             DefaultValueFactory = _ => "now",
         };
         var durationOption = new Option<string?>(
@@ -46,7 +46,7 @@ internal static class IncidentCommand
             var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
             if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
             {
-                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.Hint}");
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.ExpectedFormat}");
             }
 
             var duration = TimeSpan.Zero;
@@ -84,7 +84,7 @@ internal static class IncidentCommand
         });
     }
 
-    private static async Task<int> ListAsync(ProgramRun run)
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         var now = run.Context.Time.GetUtcNow();
         foreach (var incident in OpenStore(run).Read().Incidents)
@@ -100,14 +100,15 @@ internal static class IncidentCommand
     /// <summary>
     /// Returns the component names from the settings, falling back to the names that the running seed saved in its data directory.
     /// </summary>
-    private static ImmutableArray<string> GetComponentNames(ProgramRun run) =>
+    private static ImmutableArray<string> GetComponentNames(CommandInvocation run) =>
         StatusPageSettings.From(run.Settings)?.ComponentNames
         ?? OpenStore(run).Read().Page?.Services
         ?? throw new UserError(
             "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
                 + "the same option to this command");
 
-    private static JsonFileStore<StatusIncidents> OpenStore(ProgramRun run) => StatusIncidents.OpenStore(WebCommand.GetSeedDataFolder(run));
+    private static JsonFileStore<IncidentsDocument> OpenStore(CommandInvocation run) =>
+        IncidentsDocument.OpenStore(WebCommand.GetSeedDataFolder(run));
 
     /// <summary>Provides the time zone of the status page for parsing times.</summary>
     /// <param name="zone">The time zone ID of the seed. The local time zone is used if the ID is null or unknown.</param>

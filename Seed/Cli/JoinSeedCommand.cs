@@ -18,10 +18,11 @@ internal static class JoinSeedCommand
     /// <summary>The settings that are saved when joining so that they do not have to be specified on every start.</summary>
     private static readonly string[] PersistedKeys =
     [
-        "monitor.name", "monitor.seed.host", "monitor.seed.port", "monitor.seed.public-host", "monitor.seed.agent", SeedStorage.StoreKey,
+        "monitor.name", "monitor.seed.host", "monitor.seed.port", "monitor.seed.public-host", "monitor.seed.agent",
+        SeedStorageOptions.StoreKey,
     ];
 
-    public static void AddTo(ProgramCommand root, Action<ProgramCommand> addOptions, Func<ProgramRun, Task<int>> runSeed)
+    public static void AddTo(ProgramCommand root, Action<ProgramCommand> addOptions, Func<CommandInvocation, Task<int>> runSeed)
     {
         var command = root.AddCommand(
             "join",
@@ -80,7 +81,7 @@ internal static class JoinSeedCommand
         return settings;
     }
 
-    private static async Task JoinAsync(ProgramRun run, HostPort firstSeed, JoinToken token)
+    private static async Task JoinAsync(CommandInvocation run, HostPort firstSeed, JoinToken token)
     {
         var context = run.Context;
         var settings = run.Settings;
@@ -90,7 +91,7 @@ internal static class JoinSeedCommand
             throw new UserError($"{folder.Path} already contains a cluster CA; specify a different directory with --data");
         }
 
-        folder.Create(folder.SeedDirectory);
+        folder.CreateSubdirectory(folder.SeedDirectory);
         using var seedLock = SeedLock.TryAcquire(folder, out _)
             ?? throw new UserError($"a seed is already running in {folder.Path}; stop it or specify a different directory with --data");
         var name = settings.GetNodeName("monitor.name", Environment.MachineName);
@@ -114,7 +115,7 @@ internal static class JoinSeedCommand
         await using var link = SeedLink.Open(run, firstSeed, folder.SeedCertificate);
         var welcome = await link.AskAsync<DashboardWelcome>(new DashboardHello { Who = name, Version = ProgramContext.Version })
             .ConfigureAwait(false);
-        await LocalCertificates
+        await LocalCertificateManager
             .PrepareAsync(
                 folder,
                 name,
@@ -125,15 +126,15 @@ internal static class JoinSeedCommand
         var databaseAddress = await GetSharedDatabaseAddressAsync(link.System, firstSeed).ConfigureAwait(false);
 
         // Seeds that share a database all report the same name, so the new seed discovers them through the database instead.
-        var links = PeerLinks.Get(link.System);
+        var links = PeerLinkManager.Get(link.System);
         var peer = databaseAddress.Length > 0
             ? links.GetPeer(await links.ConnectAsync(firstSeed, CancellationToken.None).ConfigureAwait(false))
             : null;
         var firstName = peer?.Name ?? welcome.Seed.Name;
         var roster = SeedRoster.Empty.Merge(
             [(firstName, firstSeed), .. SeedRoster.ParseAddresses(databaseAddress.Length > 0 ? [] : welcome.Others)], []);
-        SeedList.Write(folder.SeedListFile, roster, FileModes.OwnerFile);
-        SaveSettings(folder, settings.WithDefault(SeedStorage.StoreKey, databaseAddress, firstSeed.ToString()), name);
+        SeedRosterStore.Write(folder.SeedListFile, roster, FileModes.OwnerFile);
+        SaveSettings(folder, settings.WithDefault(SeedStorageOptions.StoreKey, databaseAddress, firstSeed.ToString()), name);
         context.WriteError(
             $"joined {firstName} at {firstSeed} as seed {name}; to start this seed in the future, run Seed with the same --data");
     }

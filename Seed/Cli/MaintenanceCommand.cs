@@ -86,7 +86,7 @@ internal static class MaintenanceCommand
     private static Option<string> CreateStringOption(string name, string helpName, string description) =>
         new(name) { HelpName = helpName, Description = description, DefaultValueFactory = _ => "" };
 
-    private static Task<int> StartMaintenanceAsync(ProgramRun run, string node, string duration, string reason)
+    private static Task<int> StartMaintenanceAsync(CommandInvocation run, string node, string duration, string reason)
     {
         if (node.Contains('=', StringComparison.Ordinal))
         {
@@ -98,10 +98,10 @@ internal static class MaintenanceCommand
             user => new SetMaintenance { Node = node, ForMs = (long)time.TotalMilliseconds, Why = reason, Who = user });
     }
 
-    private static async Task<int> ScheduleAsync(ProgramRun run, KeepMaintenance saveCommand)
+    private static async Task<int> ScheduleAsync(CommandInvocation run, KeepMaintenance saveCommand)
     {
         await using var link = run.OpenLink();
-        var names = await UnmatchedNames.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
+        var names = await UnmatchedNameFinder.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
         saveCommand.Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
         var result = await link.AskAsync<OperatorDone>(saveCommand).ConfigureAwait(false);
         foreach (var warning in names.FindIn(
@@ -113,7 +113,7 @@ internal static class MaintenanceCommand
         return await run.PrintAsync(result.Text).ConfigureAwait(false);
     }
 
-    private static async Task<int> ListAsync(ProgramRun run)
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         await using var link = run.OpenLink();
         var response = await link.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false);

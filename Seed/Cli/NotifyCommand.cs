@@ -34,15 +34,16 @@ internal static class NotifyCommand
 
     /// <summary>Sends a test notification and prints its destination.</summary>
     /// <exception cref="UserError">Delivery failed.</exception>
-    public static Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies dependencies) => SendAsync(
+    public static Task SendAsync(CommandInvocation run, Receiver receiver, ChannelDependencies dependencies) => SendAsync(
         run,
         receiver,
         dependencies,
-        TestNotification.Create(receiver.Name, run.Context.Time, run.Context.Random, AlertSettings.GetExternalUrl(run.Settings)));
+        TestNotificationFactory.Create(receiver.Name, run.Context.Time, run.Context.Random, AlertSettings.GetExternalUrl(run.Settings)));
 
     /// <summary>Sends a notification without retries and prints its destination.</summary>
     /// <exception cref="UserError">Delivery failed.</exception>
-    public static async Task SendAsync(ProgramRun run, Receiver receiver, ChannelDependencies dependencies, Notification notification)
+    public static async Task SendAsync(
+        CommandInvocation run, Receiver receiver, ChannelDependencies dependencies, Notification notification)
     {
         var context = run.Context;
         var startTimestamp = context.Time.GetTimestamp();
@@ -61,14 +62,14 @@ internal static class NotifyCommand
     }
 
     /// <summary>A receiver named <c>heartbeat</c> takes precedence, because the name is not reserved.</summary>
-    private static bool IsHeartbeat(ProgramRun run, string name) => name == LegacyKeys.Heartbeat
+    private static bool IsHeartbeat(CommandInvocation run, string name) => name == LegacyKeyMap.LegacyHeartbeatKey
         || (name == DeadMansSwitchConfig.Key && ReadRulesFile(run).Find(["receivers", name]) is not HoconObject);
 
-    private static HoconObject ReadRulesFile(ProgramRun run) => run.GetRulesFilePath() is var path && File.Exists(path)
-        ? LegacyKeys.RulesFile.Upgrade(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault))
+    private static HoconObject ReadRulesFile(CommandInvocation run) => run.GetRulesFilePath() is var path && File.Exists(path)
+        ? LegacyKeyMap.RulesFile.Upgrade(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault))
         : HoconObject.Empty;
 
-    private static async Task<int> SendHeartbeatAsync(ProgramRun run, ChannelDependencies dependencies)
+    private static async Task<int> SendHeartbeatAsync(CommandInvocation run, ChannelDependencies dependencies)
     {
         var file = run.GetRulesFilePath();
         var config = DeadMansSwitchConfig.Read(ReadRulesFile(run).Find([DeadMansSwitchConfig.Key]), dependencies);
@@ -83,7 +84,7 @@ internal static class NotifyCommand
     }
 
     /// <exception cref="UserError">The receiver is not defined in the rules file.</exception>
-    public static Receiver GetReceiver(ProgramRun run, string name, ChannelDependencies dependencies)
+    public static Receiver GetReceiver(CommandInvocation run, string name, ChannelDependencies dependencies)
     {
         var path = run.GetRulesFilePath();
         if (!File.Exists(path))
@@ -95,6 +96,6 @@ internal static class NotifyCommand
         return receivers.GetValueOrDefault(name) ?? throw new UserError(receivers.IsEmpty
             ? $"no receivers configured in {path}; see docs/RECEIVERS.md"
             : $"receiver {name} not found in {path}; available receivers: "
-                + $"{string.Join(", ", receivers.Keys)}{DidYouMean.FormatHint(name, receivers.Keys)}");
+                + $"{string.Join(", ", receivers.Keys)}{SpellingSuggester.FormatHint(name, receivers.Keys)}");
     }
 }

@@ -20,7 +20,7 @@ internal static class OutputCommand
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
     }
 
-    private static async Task<int> ListAsync(ProgramRun run)
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         var checkpoints = OutputCheckpoints.CreateStore(run.GetDataFolder()).Read();
         foreach (var output in LoadOutputs(run))
@@ -36,7 +36,7 @@ internal static class OutputCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> TestAsync(ProgramRun run, string name)
+    private static async Task<int> TestAsync(CommandInvocation run, string name)
     {
         var outputs = LoadOutputs(run);
         var output = outputs.FirstOrDefault(o => o.Name == name)
@@ -63,7 +63,7 @@ internal static class OutputCommand
         return await run.PrintAsync($"OK: {output.Destination.Description} ({elapsedSeconds:0.0}s)").ConfigureAwait(false);
     }
 
-    private static ImmutableArray<Output> LoadOutputs(ProgramRun run)
+    private static ImmutableArray<Output> LoadOutputs(CommandInvocation run)
     {
         var outputs = Output.LoadAll(run.Settings, new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault));
         return outputs.IsEmpty

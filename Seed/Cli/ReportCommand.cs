@@ -48,7 +48,7 @@ internal static class ReportCommand
                 throw new UsageError("--month and --week cannot be used together");
             }
 
-            var table = isCsv ? arguments.GetValue(csv) ?? ReportCsvWriter.Nodes : null;
+            var table = isCsv ? arguments.GetValue(csv) ?? ReportCsvWriter.NodesTableName : null;
             if (table is not null && !ReportCsvWriter.TableNames.Contains(table))
             {
                 throw new UsageError(
@@ -56,7 +56,7 @@ internal static class ReportCommand
             }
 
             var schedule = GetDefaultSchedule(run, arguments.GetValue(to));
-            var length = isWeek ? ReportLength.Week : arguments.GetValue(month) is null ? schedule.Length : ReportLength.Month;
+            var length = isWeek ? ReportPeriodKind.Week : arguments.GetValue(month) is null ? schedule.PeriodKind : ReportPeriodKind.Month;
             var decimalComma = arguments.GetResult(decimalCommaOption) is { Implicit: false }
                 ? arguments.GetValue(decimalCommaOption)
                 : schedule.UseDecimalComma;
@@ -68,7 +68,7 @@ internal static class ReportCommand
     }
 
     /// <summary>Returns the option defaults, which come from the receiver's scheduled report settings if it has any.</summary>
-    private static ReportSchedule GetDefaultSchedule(ProgramRun run, string? receiver)
+    private static ReportSchedule GetDefaultSchedule(CommandInvocation run, string? receiver)
     {
         var fields = receiver is not null && File.Exists(run.GetRulesFilePath())
             && HoconFile.Read(run.GetRulesFilePath(), run.Context.Environment.GetValueOrDefault)
@@ -77,10 +77,11 @@ internal static class ReportCommand
             : null;
         return fields is not null && (fields.Contains("report") || fields.Contains("zone"))
             ? RuleSetReader.ReadReport(fields)
-            : new ReportSchedule(ReportLength.Month, run.Context.Time.LocalTimeZone, UseDecimalComma: false);
+            : new ReportSchedule(ReportPeriodKind.Month, run.Context.Time.LocalTimeZone, UseDecimalComma: false);
     }
 
-    private static ReportPeriod ResolvePeriod(ProgramRun run, ReportLength length, string? text, string zoneName, TimeZoneInfo defaultZone)
+    private static ReportPeriod ResolvePeriod(
+        CommandInvocation run, ReportPeriodKind length, string? text, string zoneName, TimeZoneInfo defaultZone)
     {
         var time = run.Context.Time;
         var zone = defaultZone;
@@ -90,13 +91,13 @@ internal static class ReportCommand
         }
 
         return text is null ? ReportPeriod.FromTimestamp(length, zone, time.GetUtcNow().ToUnixTimeMilliseconds()).Previous
-            : ReportPeriod.TryParse(text, zone, out var period) && period.Length == length ? period
-            : throw new UsageError(length == ReportLength.Week
+            : ReportPeriod.TryParse(text, zone, out var period) && period.Kind == length ? period
+            : throw new UsageError(length == ReportPeriodKind.Week
                 ? $"invalid value \"{text}\" for --week; expected a week such as 2026-W47"
                 : $"invalid value \"{text}\" for --month; expected a month such as 2026-11");
     }
 
-    private static async Task<int> RunAsync(ProgramRun run, ReportPeriod period, OutputOptions options)
+    private static async Task<int> RunAsync(CommandInvocation run, ReportPeriod period, OutputOptions options)
     {
         var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).WithSettings(run.Settings);
         var receiver = options.ReceiverName is { } name ? NotifyCommand.GetReceiver(run, name, dependencies) : null;
@@ -114,7 +115,7 @@ internal static class ReportCommand
 
         if (options.HtmlPath is { } file)
         {
-            await WriteAsync(file, ReportMail.RenderHtml(report, period.Zone)).ConfigureAwait(false);
+            await WriteAsync(file, ReportRenderer.RenderHtml(report, period.Zone)).ConfigureAwait(false);
             await run.PrintAsync($"Report written to {Path.GetFullPath(file)}").ConfigureAwait(false);
         }
 
@@ -149,10 +150,15 @@ internal static class ReportCommand
     }
 
     private static async Task SendAsync(
-        ProgramRun run, Receiver receiver, ChannelDependencies dependencies, ReportAnswer report, ReportPeriod period, bool decimalComma)
+        CommandInvocation run,
+        Receiver receiver,
+        ChannelDependencies dependencies,
+        ReportAnswer report,
+        ReportPeriod period,
+        bool decimalComma)
     {
         var now = run.Context.Time.GetUtcNow();
-        var rendered = ReportMail.RenderEmail(report, period.Zone, decimalComma);
+        var rendered = ReportRenderer.RenderEmail(report, period.Zone, decimalComma);
         var key = $"report-{period.Id}-{now.ToUnixTimeMilliseconds():x}/{receiver.Name}";
         var mail = new Notification(key, receiver.Name, NotificationKind.Report, Severity.Info, rendered.Subject, [], now)
         {

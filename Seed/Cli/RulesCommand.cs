@@ -46,7 +46,7 @@ internal static class RulesCommand
         });
     }
 
-    private static async Task<int> CheckAsync(ProgramRun run, string? path)
+    private static async Task<int> CheckAsync(CommandInvocation run, string? path)
     {
         var rules = LoadRules(run, path, out var resolvedPath);
         var line = $"{resolvedPath}: {Reports.ReportFormatter.FormatCount(rules.Rules.Length, "rule")}, "
@@ -54,7 +54,7 @@ internal static class RulesCommand
             + $"{Reports.ReportFormatter.FormatCount(rules.Routes.Length, "route")}";
         await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         var unmatched = await FindUnmatchedNamesAsync(run, rules).ConfigureAwait(false);
-        foreach (var warning in rules.Warnings.Concat(RouteCoverage.GetWarnings(rules)).Concat(unmatched))
+        foreach (var warning in rules.Warnings.Concat(RouteCoverageAnalyzer.GetWarnings(rules)).Concat(unmatched))
         {
             run.Context.WriteError(warning);
         }
@@ -72,17 +72,17 @@ internal static class RulesCommand
     /// <summary>
     /// Returns a warning for each node or check name that matches nothing. Returns no warnings if the seed is not running.
     /// </summary>
-    private static async Task<IEnumerable<string>> FindUnmatchedNamesAsync(ProgramRun run, RuleSet rules)
+    private static async Task<IEnumerable<string>> FindUnmatchedNamesAsync(CommandInvocation run, RuleSet rules)
     {
         try
         {
-            if (!new UnmatchedNames(rules, []).FindInRules().Any() || !IsSeedRunning(run.GetDataFolder()))
+            if (!new UnmatchedNameFinder(rules, []).FindInRules().Any() || !IsSeedRunning(run.GetDataFolder()))
             {
                 return [];
             }
 
             await using var link = run.OpenLink();
-            return (await UnmatchedNames.ReadAsync(link, rules).ConfigureAwait(false)).FindInRules();
+            return (await UnmatchedNameFinder.ReadAsync(link, rules).ConfigureAwait(false)).FindInRules();
         }
         catch (UserError e)
         {
@@ -101,7 +101,7 @@ internal static class RulesCommand
         return seedLock is null;
     }
 
-    private static RuleSet LoadRules(ProgramRun run, string? path, out string resolvedPath)
+    private static RuleSet LoadRules(CommandInvocation run, string? path, out string resolvedPath)
     {
         var defaultPath = run.GetRulesFilePath();
         var environment = (Func<string, string?>)run.Context.Environment.GetValueOrDefault;
@@ -110,12 +110,12 @@ internal static class RulesCommand
         return path is null && !File.Exists(defaultPath) ? file.Default : file.Read();
     }
 
-    private static async Task<int> TestAsync(ProgramRun run, string name, TimeSpan since, string? path)
+    private static async Task<int> TestAsync(CommandInvocation run, string name, TimeSpan since, string? path)
     {
         var rules = LoadRules(run, path, out var resolvedPath);
         var rule = rules.Find(name)
             ?? throw new UserError(
-                $"rule {name} not found in {resolvedPath}{DidYouMean.FormatHint(name, rules.Rules.Select(r => r.Name))}");
+                $"rule {name} not found in {resolvedPath}{SpellingSuggester.FormatHint(name, rules.Rules.Select(r => r.Name))}");
         await using var link = run.OpenLink();
         var now = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = now - (long)since.TotalMilliseconds, ToMs = now };

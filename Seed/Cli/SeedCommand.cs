@@ -9,8 +9,8 @@ internal static class SeedCommand
         root.AddOption(
             "--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionValidators.ValidatePort, recursive: true);
         AddRunOptions(root, "127.0.0.1");
-        root.SetHandler(SeedRun.RunAsync);
-        JoinSeedCommand.AddTo(root, command => AddRunOptions(command, "0.0.0.0"), SeedRun.RunAsync);
+        root.SetHandler(SeedRunCommand.RunAsync);
+        JoinSeedCommand.AddTo(root, command => AddRunOptions(command, "0.0.0.0"), SeedRunCommand.RunAsync);
         MaintenanceCommand.AddTo(root);
         TrustCommand.AddTo(root);
         WebCommand.AddTo(root);

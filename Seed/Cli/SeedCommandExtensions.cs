@@ -6,9 +6,9 @@ namespace ClusterMonitor.Seed.Cli;
 /// <summary>Provides helpers shared by the <c>Seed</c> commands.</summary>
 internal static class SeedCommandExtensions
 {
-    public static DataFolder GetDataFolder(this ProgramRun run) => new(run.Settings.GetString("monitor.data"));
+    public static DataFolder GetDataFolder(this CommandInvocation run) => new(run.Settings.GetString("monitor.data"));
 
-    public static string GetRulesFilePath(this ProgramRun run) =>
+    public static string GetRulesFilePath(this CommandInvocation run) =>
         run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;
 
     /// <param name="validate">Returns an error message such as "must be positive", or null if the value is valid.</param>
@@ -25,14 +25,14 @@ internal static class SeedCommandExtensions
     }
 
     /// <summary>Returns the address of the seed that uses the data directory.</summary>
-    public static HostPort GetSeedAddress(ProgramRun run) => SeedLock.ReadAddress(run.GetDataFolder())
+    public static HostPort GetSeedAddress(CommandInvocation run) => SeedLock.ReadAddress(run.GetDataFolder())
         ?? throw new UserError($"no seed data found in {run.GetDataFolder().Path}; set --data to the data directory of the running seed");
 
-    public static SeedLink OpenLink(this ProgramRun run) =>
+    public static SeedLink OpenLink(this CommandInvocation run) =>
         SeedLink.Open(run, GetSeedAddress(run), run.GetDataFolder().OperatorCertificate);
 
     /// <summary>Sends a command to the running seed and prints the response.</summary>
-    public static async Task<int> SendCommandAsync(this ProgramRun run, Func<string, object> createRequest)
+    public static async Task<int> SendCommandAsync(this CommandInvocation run, Func<string, object> createRequest)
     {
         await using var link = run.OpenLink();
         var response = await link.AskAsync<OperatorDone>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault)))
@@ -42,7 +42,7 @@ internal static class SeedCommandExtensions
 
     /// <summary>Prints a line with control characters escaped.</summary>
     /// <returns>The success exit code.</returns>
-    public static async Task<int> PrintAsync(this ProgramRun run, string line)
+    public static async Task<int> PrintAsync(this CommandInvocation run, string line)
     {
         await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
         return ExitCodes.Success;

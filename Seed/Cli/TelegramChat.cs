@@ -16,7 +16,7 @@ internal sealed record TelegramChat(string Id, string Name)
     public static async Task<IReadOnlyList<TelegramChat>> FindAsync(
         Uri botUrl, SecretRedactor redactor, Func<string, string?> environment, Func<Task> prompt)
     {
-        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, Proxy = new WebProxies(environment) };
+        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, Proxy = new EnvironmentWebProxy(environment) };
         using var client = new HttpClient(handler);
 
         // An offset of -1 returns only the newest queued update.
@@ -35,7 +35,8 @@ internal sealed record TelegramChat(string Id, string Name)
                     ? [.. JsonElement.Parse(body).GetProperty("result").EnumerateArray()]
                     : throw new UserError(
                         redactor.Scrub(
-                            $"Telegram returned HTTP {(int)response.StatusCode}: {HttpService.GetJsonValue(body, "description")}"));
+                            $"Telegram returned HTTP {(int)response.StatusCode}: "
+                                + $"{HttpServiceDescriptor.GetJsonValue(body, "description")}"));
             }
             catch (Exception e) when (e is HttpRequestException or JsonException or TaskCanceledException)
             {

@@ -64,14 +64,14 @@ internal static class TrustCommand
     }
 
     private static void ConfigureRevokeCommand(
-        ProgramCommand command, string name, string description, Func<ProgramRun, string, Task<int>> revoke)
+        ProgramCommand command, string name, string description, Func<CommandInvocation, string, Task<int>> revoke)
     {
         var argument = new Argument<string>(name) { Description = description };
         command.Command.Add(argument);
         command.SetHandler(run => revoke(run, run.Arguments.GetValue(argument)!));
     }
 
-    private static async Task<int> CreateAsync(ProgramRun run, string role, TimeSpan ttl, int uses, string pattern)
+    private static async Task<int> CreateAsync(CommandInvocation run, string role, TimeSpan ttl, int uses, string pattern)
     {
         var context = run.Context;
         var joinCommand = await JoinCommandFactory.CreateAsync(
@@ -81,7 +81,7 @@ internal static class TrustCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> ListTokensAsync(ProgramRun run)
+    private static async Task<int> ListTokensAsync(CommandInvocation run)
     {
         var now = run.Context.Time.GetUtcNow();
         var rows = OpenStore(run).Read().Tokens.Values.OrderBy(t => t.Created).Select(t => new[]
@@ -103,7 +103,7 @@ internal static class TrustCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> ListCertificatesAsync(ProgramRun run)
+    private static async Task<int> ListCertificatesAsync(CommandInvocation run)
     {
         var now = run.Context.Time.GetUtcNow();
         var rows = OpenStore(run).Read().Certificates.Values.OrderBy(c => c.Name, StringComparer.Ordinal).ThenBy(c => c.Issued)
@@ -120,7 +120,7 @@ internal static class TrustCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> RevokeTokenAsync(ProgramRun run, string id)
+    private static async Task<int> RevokeTokenAsync(CommandInvocation run, string id)
     {
         var found = await OpenStore(run).UpdateAsync(registry => registry.RevokeToken(id, run.Context.Time.GetUtcNow()))
             .ConfigureAwait(false);
@@ -134,7 +134,7 @@ internal static class TrustCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> RevokeCertificateAsync(ProgramRun run, string nameOrSerial)
+    private static async Task<int> RevokeCertificateAsync(CommandInvocation run, string nameOrSerial)
     {
         var revoked = await OpenStore(run).UpdateAsync(registry => registry.RevokeCertificates(nameOrSerial, run.Context.Time.GetUtcNow()))
             .ConfigureAwait(false);
@@ -151,18 +151,18 @@ internal static class TrustCommand
 
         var folder = run.GetDataFolder();
         var usesSharedDatabase = File.Exists(folder.StoreMarkerFile)
-            || JoinSeedCommand.ApplySavedSettings(folder, run.Settings).GetOptionalString(SeedStorage.StoreKey) is not null;
+            || JoinSeedCommand.ApplySavedSettings(folder, run.Settings).GetOptionalString(SeedStorageOptions.StoreKey) is not null;
         if (usesSharedDatabase && revoked.Any(c => c.Role == PeerRoles.Seed))
         {
             await run.Context.Out.WriteLineAsync(
-                $"A revoked seed still has the database password. Change it in PostgreSQL and update {SeedStorage.StoreKey} on each "
+                $"A revoked seed still has the database password. Change it in PostgreSQL and update {SeedStorageOptions.StoreKey} on each "
                     + "remaining seed (in DATA/seed/joined on joined seeds).").ConfigureAwait(false);
         }
 
         return ExitCodes.Success;
     }
 
-    private static async Task WriteTableAsync(ProgramRun run, string[] header, IEnumerable<string[]> rows)
+    private static async Task WriteTableAsync(CommandInvocation run, string[] header, IEnumerable<string[]> rows)
     {
         var tableRows = rows.Prepend(header).ToList();
         var widths = Enumerable.Range(0, header.Length).Select(i => tableRows.Max(r => r[i].Length)).ToList();
@@ -175,5 +175,5 @@ internal static class TrustCommand
 
     private static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
-    private static EnrollmentStore OpenStore(ProgramRun run) => new(run.GetDataFolder(), run.Context.Time);
+    private static EnrollmentStore OpenStore(CommandInvocation run) => new(run.GetDataFolder(), run.Context.Time);
 }

@@ -68,12 +68,12 @@ internal static class WebCommand
         });
     }
 
-    private static string GetSignInUrl(ProgramRun run, string secret) => WebSettings.GetBaseUrl(run.Settings) is { } address
+    private static string GetSignInUrl(CommandInvocation run, string secret) => WebSettings.GetBaseUrl(run.Settings) is { } address
         ? $"{address}signin?k={secret}"
         : throw new UserError(
             "cannot determine the web UI URL: monitor.seed.web.enabled must be on and monitor.seed.web.port must not be 0");
 
-    private static async Task<int> ListAsync(ProgramRun run)
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         foreach (var user in OpenUserStore(run).Read().Prune(run.Context.Time.GetUtcNow()).Guests)
         {
@@ -85,7 +85,7 @@ internal static class WebCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> RevokeAsync(ProgramRun run, string name)
+    private static async Task<int> RevokeAsync(CommandInvocation run, string name)
     {
         if (!OpenUserStore(run)
             .Update(users =>
@@ -98,7 +98,7 @@ internal static class WebCommand
     }
 
     /// <exception cref="UserError">The directory is not a seed data directory.</exception>
-    public static DataFolder GetSeedDataFolder(ProgramRun run)
+    public static DataFolder GetSeedDataFolder(CommandInvocation run)
     {
         var folder = run.GetDataFolder();
         return Directory.Exists(folder.SeedDirectory)
@@ -108,5 +108,5 @@ internal static class WebCommand
                     + $"specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
     }
 
-    private static WebUserStore OpenUserStore(ProgramRun run) => new(GetSeedDataFolder(run), run.Context.Time);
+    private static WebUserStore OpenUserStore(CommandInvocation run) => new(GetSeedDataFolder(run), run.Context.Time);
 }

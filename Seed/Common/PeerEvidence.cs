@@ -1,12 +1,12 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <summary>Provides link-level liveness information about remote peers.</summary>
-internal interface IPeerEvidence
+internal interface IPeerActivityProvider
 {
     /// <summary>
     /// Gets a value indicating whether agents need more time to reconnect because another seed was recently unresponsive.
     /// </summary>
-    bool AreAgentsDelayed => false;
+    bool AreAgentReconnectsDelayed => false;
 
     /// <summary>
     /// Returns the milliseconds since data was last received from the address, or null if there is no link. Data is expected every 500 ms.

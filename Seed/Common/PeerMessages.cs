@@ -3,13 +3,13 @@ namespace ClusterMonitor.Seed.Common;
 // These messages are local to the seed process and are never serialized.
 
 /// <summary>Sends a message to all connected seeds, or to a single seed if one is specified.</summary>
-internal sealed record ToPeers(IMessage Message, string? TargetSeed = null);
+internal sealed record SendToPeers(IMessage Message, string? TargetSeed = null);
 
 /// <summary>Indicates that a peer seed has connected. The peer has not received any earlier messages.</summary>
-internal sealed record PeerAppeared(string Name);
+internal sealed record PeerConnected(string Name);
 
 /// <summary>Indicates that a peer seed has disconnected and the state it reported must be discarded.</summary>
-internal sealed record PeerLost(string Name);
+internal sealed record PeerDisconnected(string Name);
 
 /// <summary>Wraps a message received from another seed.</summary>
 internal sealed record PeerMessage(string Name, IMessage Message);
@@ -18,7 +18,7 @@ internal sealed record PeerMessage(string Name, IMessage Message);
 internal sealed record ChecksHashReported(ulong Hash);
 
 /// <summary>Lists the seeds whose check configuration differs from the local one. Sent whenever the list changes.</summary>
-internal sealed record ChecksDiffer(IReadOnlyList<string> Seeds);
+internal sealed record CheckConfigMismatchChanged(IReadOnlyList<string> Seeds);
 
 /// <summary>Requests the revoked seeds from the trust actor. The response is <see cref="RevokedSeeds"/>.</summary>
 internal sealed record GetRevokedSeeds;

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Common;
 
 /// <summary>Immutable information about the seed process that is included in every frame.</summary>
-internal sealed record SeedIdentity(string Name, string Address, string Version, long StartedMs, ulong Incarnation)
+internal sealed record SeedIdentity(string Name, string Address, string Version, long StartedAtMs, ulong Incarnation)
 {
     /// <summary>The URL of the web UI, or empty if the web UI is disabled.</summary>
     public string WebUrl { get; init; } = "";
@@ -11,7 +11,7 @@ internal sealed record SeedIdentity(string Name, string Address, string Version,
         Name = Name,
         Address = Address,
         Version = Version,
-        StartedMs = StartedMs,
+        StartedMs = StartedAtMs,
         DashboardsConnected = dashboardCount,
     };
 }

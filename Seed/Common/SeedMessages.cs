@@ -2,28 +2,28 @@ namespace ClusterMonitor.Seed.Common;
 
 // These messages are local to the seed process and are never serialized.
 
-/// <summary>Requests admission of an agent. The response is <see cref="AgentAdmitted"/> or <see cref="AgentRefused"/>.</summary>
+/// <summary>Requests admission of an agent. The response is <see cref="AgentAdmitted"/> or <see cref="AgentRejected"/>.</summary>
 /// <param name="Agent">The sender of the hello message. Its actor path contains the node's address.</param>
 internal sealed record AdmitAgent(NodeHello Hello, IActorRef Agent);
 
 /// <summary>Indicates that the agent is allowed to stream samples.</summary>
 internal sealed record AgentAdmitted(NodeHello Hello, IActorRef Agent)
 {
-    public TimeSpan JoinAfter { get; init; }
+    public TimeSpan JoinDelay { get; init; }
 }
 
 /// <summary>Indicates that the agent was rejected. <paramref name="Refusal"/> is forwarded to the agent unchanged.</summary>
-internal sealed record AgentRefused(HelloRefused Refusal, IActorRef Agent);
+internal sealed record AgentRejected(HelloRefused Refusal, IActorRef Agent);
 
 /// <summary>Published to the fleet, membership and alerts actors when a live sample arrives. The sender is the agent.</summary>
 /// <param name="Sample">The sample. The instance is shared and must not be modified.</param>
-internal sealed record NodeSampled(string NodeId, ulong Incarnation, MetricSchema Schema, Sample Sample, NodeVitals Vitals)
+internal sealed record NodeSampleReceived(string NodeId, ulong Incarnation, MetricSchema Schema, Sample Sample, NodeVitals SummaryMetrics)
 {
     /// <summary>The arrival time according to the seed's clock, in Unix milliseconds.</summary>
     public long ReceivedAtMs { get; init; }
 
     /// <summary>The offset of the agent's clock from the seed's clock. Positive if the agent is ahead.</summary>
-    public long SkewMs { get; init; }
+    public long ClockSkewMs { get; init; }
 
     public IReadOnlyList<string> FailedCollectors { get; init; } = [];
 
@@ -38,7 +38,7 @@ internal sealed record NodeSampled(string NodeId, ulong Incarnation, MetricSchem
 internal sealed record ResendAdmission(string NodeId, ulong Incarnation);
 
 /// <summary>Lists known nodes so that an aggregate is started for each one. Sent after recovery and when a node is added.</summary>
-internal sealed record NodesKnown(IReadOnlyList<NodeHello> Nodes);
+internal sealed record EnsureNodesStarted(IReadOnlyList<NodeHello> Nodes);
 
 /// <summary>
 /// Indicates that an agent is down, has left or was replaced by a newer incarnation. The remaining live samples must be sealed.
@@ -52,13 +52,13 @@ internal sealed record AgentTerminated(string NodeId, ulong Incarnation);
 internal sealed record AgentDisconnected(string NodeId, ulong Incarnation);
 
 /// <summary>Indicates whether the membership journal is writable. Sent on every change so that nodes can retry failed writes.</summary>
-internal sealed record JournalWritable(bool IsWritable);
+internal sealed record JournalWritabilityChanged(bool IsWritable);
 
 /// <summary>
 /// Checks whether agents can be admitted and their data stored, using the same path as an agent's hello message. The response is
-/// <see cref="JournalWritable"/>.
+/// <see cref="JournalWritabilityChanged"/>.
 /// </summary>
-internal sealed record ReadyQuery;
+internal sealed record ReadinessQuery;
 
 /// <summary>Indicates that an operator has removed the node.</summary>
 internal sealed record NodeRemoved(string NodeId);
@@ -74,7 +74,7 @@ internal sealed record NodeStatusChanged(string NodeId, NodeIdentity? Identity, 
 }
 
 /// <summary>Indicates that the node's journal has been recovered and its history can be queried.</summary>
-internal sealed record HistoryReadable(string NodeId);
+internal sealed record NodeHistoryRecovered(string NodeId);
 
 /// <summary>Requests the availability history of a node. The response is <see cref="AvailabilityResponse"/>.</summary>
 internal sealed record AvailabilityQuery(string NodeId);
@@ -129,16 +129,16 @@ internal sealed record RepublishState;
 /// <param name="Name">The peer's name, if known.</param>
 /// <param name="Peer">The peer's role and address.</param>
 /// <param name="Reason">A user-facing reason, which must be identical for the same cause.</param>
-internal sealed record PeerRefused(string Name, string Peer, string Reason);
+internal sealed record PeerRejected(string Name, string Peer, string Reason);
 
 /// <summary>
 /// Specifies the processes and units that the rules require agents to monitor. Sent at startup and whenever the rules file changes.
 /// </summary>
 /// <param name="GetWatchList">Returns the watch list for a node. Can be called from any thread.</param>
-internal sealed record ProcessesWatched(Func<NodeHello, WatchProcesses> GetWatchList);
+internal sealed record ProcessWatchListChanged(Func<NodeHello, WatchProcesses> GetWatchList);
 
 /// <summary>Contains the check assignments, keyed by node ID. Nodes without an entry have no checks.</summary>
-internal sealed record ChecksPlanned(IReadOnlyDictionary<string, ChecksAssigned> Assignments);
+internal sealed record CheckAssignmentsChanged(IReadOnlyDictionary<string, ChecksAssigned> Assignments);
 
 /// <summary>
 /// Announces a scheduled maintenance window for the matching nodes and checks. The message is repeated during the window, and manual

@@ -39,8 +39,8 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         Receive<KeepReceiver>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
         Receive<KeepMaintenance>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
         Receive<PeerMessage>(peerMessage => ApplyPeerChange(peerMessage));
-        Receive<PeerAppeared>(peer => _reachablePeers.Add(peer.Name));
-        Receive<PeerLost>(peer => _reachablePeers.Remove(peer.Name));
+        Receive<PeerConnected>(peer => _reachablePeers.Add(peer.Name));
+        Receive<PeerDisconnected>(peer => _reachablePeers.Remove(peer.Name));
         Receive<SeedsKnown>(known => _knownPeers = [.. known.Others.Select(o => o.Name)]);
         Receive<TestReceiver>(request => Respond(() => TestReceiverAsync(request)));
         Receive<MakeToken>(request => Respond(() => CreateTokenAsync(request)));
@@ -66,7 +66,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
     /// <returns>A suffix for the response that lists the reachable and unreachable seeds.</returns>
     private string ReplicateToPeers(IMessage request)
     {
-        _dependencies.Peers.Tell(new ToPeers(request), Self);
+        _dependencies.Peers.Tell(new SendToPeers(request), Self);
         var unreachable = _knownPeers.Except(_reachablePeers).ToList();
         return (_reachablePeers.Count == 0 ? "" : $". Replicated to {string.Join(" and ", _reachablePeers)}")
             + (unreachable.Count == 0 ? "" : $". Cannot reach {string.Join(" and ", unreachable)}; copy the change manually");
@@ -126,7 +126,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
             request.Maintenance, request.Name), $"{FormatCurrentTime()}, added by {request.Who}");
         _log.Info("{User} added recurring maintenance {Name}", request.Who, request.Name);
         var nowMs = _dependencies.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var nextWindow = rules.Maintenance.Single(m => m.Name == request.Name).ToProto(nowMs);
+        var nextWindow = rules.MaintenanceSchedules.Single(m => m.Name == request.Name).ToProto(nowMs);
         return nextWindow.FromMs == 0
             ? $"Added maintenance {request.Name} to {_dependencies.RulesFile}, but the schedule has no upcoming window"
             : nextWindow.FromMs <= nowMs
@@ -144,14 +144,15 @@ internal sealed class ConfigCommandHandler : ReceiveActor
             : HoconFile.Read(_dependencies.RulesFile, _dependencies.GetEnvironmentVariable).Find(["receivers"]);
         var receiversByName = ReceiverSet.Read(receivers, _channelDependencies).ByName;
         var receiver = receiversByName.GetValueOrDefault(request.Name)
-            ?? throw new UserError($"receiver {request.Name} not found{DidYouMean.FormatHint(request.Name, receiversByName.Keys)}");
+            ?? throw new UserError($"receiver {request.Name} not found{SpellingSuggester.FormatHint(request.Name, receiversByName.Keys)}");
         var delivery = await receiver.TrySendAsync(
-            TestNotification.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies).ConfigureAwait(false);
+            TestNotificationFactory.Create(request.Name, _dependencies.Time, _dependencies.Random), _channelDependencies)
+            .ConfigureAwait(false);
         await receiver.Channel.DisconnectAsync().ConfigureAwait(false);
         return delivery.Outcome == DeliveryOutcome.Delivered
             ? $"Test notification delivered: {receiver.Channel.Destination}"
             : throw new UserError(
-                $"test notification failed ({receiver.Channel.Destination}): {delivery.RestrictedReason ?? delivery.Reason}");
+                $"test notification failed ({receiver.Channel.Destination}): {delivery.RedactedReason ?? delivery.Reason}");
     }
 
     private async Task<string> CreateTokenAsync(MakeToken request)

@@ -17,7 +17,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         string BuildText()
         {
             EnsureNameAvailable(section, name);
-            var fields = FormatIndented(LegacyKeys.RulesFile.Upgrade(block, [section, name]));
+            var fields = FormatIndented(LegacyKeyMap.RulesFile.Upgrade(block, [section, name]));
             return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} {{\n{fields}}}\n";
         }
     }
@@ -43,7 +43,8 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         {
             throw new UserError(names.Count == 0
                 ? $"no {section} defined in {path}"
-                : $"{section}.{name} not found in {path}; available: {string.Join(", ", names)}{DidYouMean.FormatHint(name, names)}");
+                : $"{section}.{name} not found in {path}; available: "
+                    + $"{string.Join(", ", names)}{SpellingSuggester.FormatHint(name, names)}");
         }
     }
 

@@ -5,37 +5,37 @@ internal sealed class DroppedSampleCounter
 {
     private const long WindowMs = 60_000;
 
-    private readonly Dictionary<string, long> _totals = new(StringComparer.Ordinal);
-    private readonly Queue<(long AtMs, long Count)> _recent = new();
-    private long _sum;
+    private readonly Dictionary<string, long> _totalsByNode = new(StringComparer.Ordinal);
+    private readonly Queue<(long AtMs, long Count)> _recentDrops = new();
+    private long _recentDropCount;
 
     /// <summary>Records a node's cumulative total. A decrease is treated as a counter reset.</summary>
     public void Record(string nodeId, long total, long nowMs)
     {
-        var previousTotal = _totals.GetValueOrDefault(nodeId);
+        var previousTotal = _totalsByNode.GetValueOrDefault(nodeId);
         if (total == previousTotal)
         {
             return;
         }
 
-        _totals[nodeId] = total;
+        _totalsByNode[nodeId] = total;
         var delta = total > previousTotal ? total - previousTotal : total;
-        _sum += delta;
-        _recent.Enqueue((nowMs, delta));
+        _recentDropCount += delta;
+        _recentDrops.Enqueue((nowMs, delta));
     }
 
-    public void RemoveNode(string nodeId) => _totals.Remove(nodeId);
+    public void RemoveNode(string nodeId) => _totalsByNode.Remove(nodeId);
 
     /// <summary>
     /// Returns the number of samples dropped in the last minute. If the clock moves backward, entries expire later, never earlier.
     /// </summary>
     public long GetLastMinuteCount(long nowMs)
     {
-        while (_recent.TryPeek(out var oldest) && nowMs - oldest.AtMs > WindowMs)
+        while (_recentDrops.TryPeek(out var oldest) && nowMs - oldest.AtMs > WindowMs)
         {
-            _sum -= _recent.Dequeue().Count;
+            _recentDropCount -= _recentDrops.Dequeue().Count;
         }
 
-        return _sum;
+        return _recentDropCount;
     }
 }

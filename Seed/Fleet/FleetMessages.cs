@@ -12,7 +12,7 @@ internal sealed record FleetNodeQuery(string NameOrId);
 internal sealed record NodeRequest(
     string NameOrId, Func<string, object> CreateRequest, IActorRef Target, object Original, ICanTell? Fallback);
 
-internal sealed record ViewersCounted(int Count);
+internal sealed record ViewerCountChanged(int Count);
 
 /// <summary>Requests the peers that would be affected if the seed stopped. The response is <see cref="ConnectedPeers"/>.</summary>
 internal sealed record GetConnectedPeers;

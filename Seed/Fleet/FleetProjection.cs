@@ -10,7 +10,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     /// <summary>
     /// The delay used to batch the CPU history reads of multiple nodes, whose journals are recovered sequentially at startup.
     /// </summary>
-    private static readonly TimeSpan TrailBatchDelay = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan CpuHistoryBatchDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly SeedIdentity _seed;
     private readonly ICanTell _membership;
@@ -19,8 +19,8 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     private readonly LongPollSubscribers<FleetFrame> _subscribers;
     private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
     private readonly DroppedSampleCounter _droppedSamples = new();
-    private readonly TrailReader? _trailReader;
-    private readonly List<string> _nodesPendingTrail = [];
+    private readonly CpuHistoryReader? _cpuHistoryReader;
+    private readonly List<string> _nodesPendingCpuHistory = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<IActorRef, FleetPull> _pendingPulls = [];
     private readonly Func<IEnumerable<ClusterMember>>? _getMembers;
@@ -41,13 +41,13 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         SeedIdentity seed, ICanTell membership, TimeProvider clock, INodeHistory? history, Func<IEnumerable<ClusterMember>>? getMembers)
     {
         _getMembers = getMembers;
-        _trailReader = history is null ? null : new TrailReader(history);
+        _cpuHistoryReader = history is null ? null : new CpuHistoryReader(history);
         _seed = seed;
         _membership = membership;
         _clock = clock;
         _subscribers = new LongPollSubscribers<FleetFrame>(seed.Incarnation, CreateFrame, this, AdaptFrame);
-        _maxPageBytes = FleetParts.GetMaxPageBytes(Context.System.Settings.Config);
-        Receive<NodeSampled>(sampled =>
+        _maxPageBytes = FleetFramePaginator.GetMaxPageBytes(Context.System.Settings.Config);
+        Receive<NodeSampleReceived>(sampled =>
         {
             _table.Apply(sampled);
             _droppedSamples.Record(sampled.NodeId, sampled.DroppedSamples, NowMs);
@@ -58,18 +58,18 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             _table.Apply(s);
             ScheduleFlush();
         });
-        Receive<HistoryReadable>(readable =>
+        Receive<NodeHistoryRecovered>(readable =>
         {
-            _nodesPendingTrail.Add(readable.NodeId);
-            if (_trailReader is not null && !Timers.IsTimerActive(nameof(ReadTrails)))
+            _nodesPendingCpuHistory.Add(readable.NodeId);
+            if (_cpuHistoryReader is not null && !Timers.IsTimerActive(nameof(LoadCpuHistory)))
             {
-                Timers.StartSingleTimer(nameof(ReadTrails), default(ReadTrails), TrailBatchDelay);
+                Timers.StartSingleTimer(nameof(LoadCpuHistory), default(LoadCpuHistory), CpuHistoryBatchDelay);
             }
         });
-        Receive<ReadTrails>(_ => StartTrailRead());
-        Receive<TrailsRead>(read =>
+        Receive<LoadCpuHistory>(_ => StartCpuHistoryRead());
+        Receive<CpuHistoryLoaded>(read =>
         {
-            foreach (var (nodeId, trail) in read.Trails)
+            foreach (var (nodeId, trail) in read.HistoryByNode)
             {
                 _table.Apply(nodeId, trail);
             }
@@ -88,10 +88,10 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.CreateUnknownNodeError(q.NameOrId)));
         Receive<NodeRequest>(ForwardNodeRequest);
         Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
-        Receive<ViewersCounted>(v => _viewerCount = v.Count);
+        Receive<ViewerCountChanged>(v => _viewerCount = v.Count);
         Receive<WarningRaised>(HandleWarning);
         Receive<HistorySizeReport>(report => _historySize = report);
-        Receive<Flush>(_ => _subscribers.RespondToAll());
+        Receive<FlushTick>(_ => _subscribers.RespondToAll());
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
     }
 
@@ -113,10 +113,10 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             var frame = CreateFrame(_subscribers.NormalizeVersion(pull.SeedIncarnation, pull.KnownVersion));
             if (pull.Members)
             {
-                frame.Members.Add(_getMembers?.Invoke() ?? ClusterMembers.From(AgentClusters.Get(Context.System)));
+                frame.Members.Add(_getMembers?.Invoke() ?? ClusterMemberMapper.From(AgentClusterManager.Get(Context.System)));
             }
 
-            Sender.Tell(pull.Parts ? FleetParts.GetPage(frame, after, _maxPageBytes) : frame);
+            Sender.Tell(pull.Parts ? FleetFramePaginator.GetPage(frame, after, _maxPageBytes) : frame);
         }
         else
         {
@@ -124,7 +124,8 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
 
             // A large fleet changes constantly, so batch the changes to limit the viewer's frame rate.
             var knownVersion = _subscribers.NormalizeVersion(pull.SeedIncarnation, pull.KnownVersion);
-            var shouldBatch = pull.Sight is not null && FleetWindow.IsLarge(_table) && knownVersion > 0 && knownVersion < _table.Version;
+            var shouldBatch = pull.Sight is not null && FleetViewportFilter.IsLarge(_table) && knownVersion > 0
+                && knownVersion < _table.Version;
             _subscribers.HandlePoll(
                 Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, shouldBatch ? knownVersion : _table.Version);
             if (shouldBatch)
@@ -151,21 +152,21 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
     }
 
     private FleetFrame AdaptFrame(IActorRef viewer, FleetFrame frame) => _pendingPulls.Remove(viewer, out var pull) && pull.Parts
-        ? FleetParts.GetPage(FleetWindow.Filter(frame, pull.Sight, _table), afterNodeId: "", _maxPageBytes)
+        ? FleetFramePaginator.GetPage(FleetViewportFilter.Filter(frame, pull.Sight, _table), afterNodeId: "", _maxPageBytes)
         : frame;
 
-    private void StartTrailRead()
+    private void StartCpuHistoryRead()
     {
-        string[] nodes = [.. _nodesPendingTrail];
-        _nodesPendingTrail.Clear();
-        _trailReader!.ReadAsync(nodes, NowMs).PipeTo(Self, Self, trails => new TrailsRead(trails), e => new Status.Failure(e));
+        string[] nodes = [.. _nodesPendingCpuHistory];
+        _nodesPendingCpuHistory.Clear();
+        _cpuHistoryReader!.ReadAsync(nodes, NowMs).PipeTo(Self, Self, trails => new CpuHistoryLoaded(trails), e => new Status.Failure(e));
     }
 
     private void ScheduleFlush()
     {
-        if (_subscribers.HasSubscribers && !Timers.IsTimerActive(Flush.Instance))
+        if (_subscribers.HasSubscribers && !Timers.IsTimerActive(FlushTick.Instance))
         {
-            Timers.StartSingleTimer(Flush.Instance, Flush.Instance, FleetWindow.GetBatchDelay(_table));
+            Timers.StartSingleTimer(FlushTick.Instance, FlushTick.Instance, FleetViewportFilter.GetBatchDelay(_table));
         }
     }
 
@@ -197,12 +198,12 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         return frame;
     }
 
-    private sealed class Flush
+    private sealed class FlushTick
     {
-        public static readonly Flush Instance = new();
+        public static readonly FlushTick Instance = new();
     }
 
-    private readonly record struct ReadTrails;
+    private readonly record struct LoadCpuHistory;
 
-    private sealed record TrailsRead(IReadOnlyDictionary<string, CpuTrail> Trails);
+    private sealed record CpuHistoryLoaded(IReadOnlyDictionary<string, CpuTrail> HistoryByNode);
 }

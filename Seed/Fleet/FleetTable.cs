@@ -37,12 +37,12 @@ internal sealed class FleetTable
         row.LatestVersion = Version;
     }
 
-    public void Apply(NodeSampled change)
+    public void Apply(NodeSampleReceived change)
     {
         var row = GetOrAddRow(change.NodeId);
-        row.Vitals = change.Vitals;
-        row.Trail.Add(change.Vitals.TimeMs, change.Vitals.Cpu);
-        row.VitalsVersion = row.LatestVersion = ++Version;
+        row.SummaryMetrics = change.SummaryMetrics;
+        row.CpuHistory.Add(change.SummaryMetrics.TimeMs, change.SummaryMetrics.Cpu);
+        row.SummaryMetricsVersion = row.LatestVersion = ++Version;
     }
 
     /// <summary>
@@ -52,8 +52,8 @@ internal sealed class FleetTable
     {
         if (_rows.TryGetValue(nodeId, out var row))
         {
-            history.GoOnWith(row.Trail);
-            row.Trail = history;
+            history.GoOnWith(row.CpuHistory);
+            row.CpuHistory = history;
             row.IdentityVersion = row.LatestVersion = ++Version;
         }
     }
@@ -73,7 +73,7 @@ internal sealed class FleetTable
         }
     }
 
-    public int ContainerCount => _rows.Values.Where(r => r.IsConnected).Sum(r => r.Vitals?.Containers ?? 0);
+    public int ContainerCount => _rows.Values.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Containers ?? 0);
 
     public int ConnectedCount => _rows.Values.Count(r => r.IsConnected);
 
@@ -83,9 +83,9 @@ internal sealed class FleetTable
     /// <summary>Resolves a node ID or case-insensitive name to a node ID. Returns null if the node is not found.</summary>
     public string? FindId(string nameOrId) => FindRow(nameOrId)?.NodeId;
 
-    public FleetNode? Find(string nameOrId) => FindRow(nameOrId)?.ToNode(0, includeTrail: true);
+    public FleetNode? Find(string nameOrId) => FindRow(nameOrId)?.ToNode(0, includeCpuHistory: true);
 
-    public ByteString GetTrail(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].Trail.ToArray());
+    public ByteString GetCpuHistory(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].CpuHistory.ToArray());
 
     /// <summary>
     /// Returns the changes since <paramref name="knownVersion"/>, or a full frame with CPU trails if the version is 0 or too old.
@@ -100,7 +100,7 @@ internal sealed class FleetTable
             // Vitals can arrive before the node's identity, so skip rows that have no identity yet.
             if (row.LatestVersion > sinceVersion && row.Identity is not null)
             {
-                frame.Nodes.Add(row.ToNode(sinceVersion, includeTrail: isFullFrame || row.IdentityVersion > sinceVersion));
+                frame.Nodes.Add(row.ToNode(sinceVersion, includeCpuHistory: isFullFrame || row.IdentityVersion > sinceVersion));
             }
         }
 
@@ -147,16 +147,16 @@ internal sealed class FleetTable
         public long IdentityVersion { get; set; }
         public NodeStanding? Status { get; set; }
         public long StatusVersion { get; set; }
-        public NodeVitals? Vitals { get; set; }
-        public long VitalsVersion { get; set; }
+        public NodeVitals? SummaryMetrics { get; set; }
+        public long SummaryMetricsVersion { get; set; }
         public long LatestVersion { get; set; }
-        public CpuTrail Trail { get; set; } = new();
+        public CpuTrail CpuHistory { get; set; } = new();
 
         public bool IsConnected => Identity is not null
             && Status?.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining
                 or AvailabilityState.AvailabilitySuspect;
 
-        public FleetNode ToNode(long sinceVersion, bool includeTrail)
+        public FleetNode ToNode(long sinceVersion, bool includeCpuHistory)
         {
             var node = new FleetNode { NodeId = nodeId };
             if (IdentityVersion > sinceVersion)
@@ -169,14 +169,14 @@ internal sealed class FleetTable
                 node.Standing = Status;
             }
 
-            if (VitalsVersion > sinceVersion)
+            if (SummaryMetricsVersion > sinceVersion)
             {
-                node.Vitals = Vitals;
+                node.Vitals = SummaryMetrics;
             }
 
-            if (includeTrail)
+            if (includeCpuHistory)
             {
-                node.CpuTrail = ByteString.CopyFrom(Trail.ToArray());
+                node.CpuTrail = ByteString.CopyFrom(CpuHistory.ToArray());
             }
 
             return node;

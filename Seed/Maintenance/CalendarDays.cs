@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Maintenance;
 /// <summary>A set of calendar days, parsed from expressions such as <c>sunday</c>, <c>first sunday</c> or <c>12-25</c>.</summary>
 internal sealed class CalendarDays
 {
-    public const string Hint =
+    public const string FormatHint =
         "a day such as sunday, \"monday to friday\", \"first sunday\", \"last friday\", \"last day\", 15 (of each month), "
             + "12-25 (of each year), 2026-12-24, or \"2026-12-24 to 2027-01-02\"";
 
@@ -91,13 +91,13 @@ internal sealed class CalendarDays
 /// <param name="To">
 /// The end time. A time earlier than <paramref name="From"/> falls on the next day, and an equal time means a full day.
 /// </param>
-internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly To, TimeZoneInfo Zone)
+internal sealed record RecurringTimeWindow(CalendarDays Days, TimeOnly From, TimeOnly To, TimeZoneInfo Zone)
 {
     /// <summary>Leap days can be up to eight years apart.</summary>
     private const int MaxLookaheadDays = 366 * 8;
 
     /// <summary>Bounds the merge for schedules whose windows follow each other without a gap.</summary>
-    private const long MaxMergeMs = 366L * 86_400_000;
+    private const long MaxWindowExtensionMs = 366L * 86_400_000;
 
     /// <summary>The window length in local time, or null to use <see cref="To"/>. The length can exceed one day.</summary>
     public TimeSpan? Length { get; init; }
@@ -141,12 +141,12 @@ internal sealed record CalendarHours(CalendarDays Days, TimeOnly From, TimeOnly 
     public (long FromMs, long ToMs) Merge((long FromMs, long ToMs) window)
     {
         var (fromMs, toMs) = window;
-        while (window.FromMs - fromMs < MaxMergeMs && GetWindowAt(fromMs - 1) is { } previous)
+        while (window.FromMs - fromMs < MaxWindowExtensionMs && GetWindowAt(fromMs - 1) is { } previous)
         {
             fromMs = previous.FromMs;
         }
 
-        while (toMs - window.ToMs < MaxMergeMs && GetWindowAt(toMs) is { } next)
+        while (toMs - window.ToMs < MaxWindowExtensionMs && GetWindowAt(toMs) is { } next)
         {
             toMs = next.ToMs;
         }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Maintenance;
 /// <param name="ScheduleText">The days, hours and time zone as written in the configuration.</param>
 /// <param name="Announcement">The text shown on the status page, or empty to hide the maintenance.</param>
 internal sealed record MaintenanceSchedule(
-    string Name, NodeSelector Nodes, string NodesText, CalendarHours Hours, string ScheduleText, string Reason, string Announcement)
+    string Name, NodeSelector Nodes, string NodesText, RecurringTimeWindow Hours, string ScheduleText, string Reason, string Announcement)
 {
     /// <summary>
     /// How far in advance the next window is announced. The schedule is polled once per second, but polling can be delayed under load.

@@ -97,7 +97,7 @@ internal static class AdmissionPolicy
 
         if (!NodeName.IsValid(hello.Name))
         {
-            return $"node name must be {NodeName.Hint}; start the agent with a different --name";
+            return $"node name must be {NodeName.ExpectedFormat}; start the agent with a different --name";
         }
 
         if (hello.Incarnation == 0)
@@ -105,6 +105,6 @@ internal static class AdmissionPolicy
             return "the hello message has no incarnation; the agent version is incompatible with this seed";
         }
 
-        return Labels.Validate(hello.Labels);
+        return LabelParser.Validate(hello.Labels);
     }
 }

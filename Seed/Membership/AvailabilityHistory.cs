@@ -1,15 +1,15 @@
 namespace ClusterMonitor.Seed.Membership;
 
 /// <summary>The time in milliseconds that a node spent in each uptime category during a window.</summary>
-/// <param name="Available">The time spent in the <c>Up</c> or <c>Suspect</c> state.</param>
-/// <param name="Unavailable">The time spent in outages.</param>
-/// <param name="Excluded">
+/// <param name="AvailableMs">The time spent in the <c>Up</c> or <c>Suspect</c> state.</param>
+/// <param name="UnavailableMs">The time spent in outages.</param>
+/// <param name="ExcludedMs">
 /// The time spent in the <c>Left</c>, <c>ExpectedOff</c> or <c>Unknown</c> state. This time does not count toward availability.
 /// </param>
-internal readonly record struct UptimeTotals(long Available, long Unavailable, long Excluded)
+internal readonly record struct UptimeTotals(long AvailableMs, long UnavailableMs, long ExcludedMs)
 {
     /// <summary>The availability from 0 to 1, or NaN if all time in the window is excluded.</summary>
-    public double Availability => Available + Unavailable == 0 ? double.NaN : (double)Available / (Available + Unavailable);
+    public double Availability => AvailableMs + UnavailableMs == 0 ? double.NaN : (double)AvailableMs / (AvailableMs + UnavailableMs);
 }
 
 /// <summary>
@@ -44,11 +44,11 @@ internal sealed class AvailabilityHistory
     public AvailabilityState State => _transitions.Count == 0 ? AvailabilityState.AvailabilityUnspecified : _transitions[^1].To;
 
     /// <summary>The announced maintenance windows, ordered from oldest to newest.</summary>
-    public List<MaintenanceSet> Maintenance { get; } = [];
+    public List<MaintenanceSet> MaintenanceWindows { get; } = [];
 
     /// <summary>Returns the active maintenance window, or null if there is none.</summary>
     public MaintenanceSet? GetMaintenanceAt(long nowMs) =>
-        Maintenance is [.., var last] && nowMs >= last.FromMs && nowMs < last.ToMs ? last : null;
+        MaintenanceWindows is [.., var last] && nowMs >= last.FromMs && nowMs < last.ToMs ? last : null;
 
     /// <summary>
     /// Returns the time at which the node left, or null if it has not left or has since returned. Returns 0 if the node left before the
@@ -121,8 +121,8 @@ internal sealed class AvailabilityHistory
         }
 
         // Always keep the last entry. A cancellation is stored as an expired window, and removing it would reactivate the previous window.
-        var last = Maintenance.LastOrDefault();
-        Maintenance.RemoveAll(m => m.ToMs < nowMs - RetentionMs && !ReferenceEquals(m, last));
+        var last = MaintenanceWindows.LastOrDefault();
+        MaintenanceWindows.RemoveAll(m => m.ToMs < nowMs - RetentionMs && !ReferenceEquals(m, last));
     }
 
     /// <summary>Returns the uptime totals for the <paramref name="windowMs"/> milliseconds before <paramref name="nowMs"/>.</summary>

@@ -36,7 +36,7 @@ internal sealed partial class AvailabilityTracker
     }
 
     /// <summary>Discards the observations of a disconnected peer seed.</summary>
-    public MembershipEffects HandlePeerLost(string seed, ClockReading now)
+    public MembershipEffects HandlePeerDisconnected(string seed, ClockReading now)
     {
         var effects = BeginUpdate(now);
         if (_peerObservations.Remove(seed, out var observations))
@@ -59,7 +59,7 @@ internal sealed partial class AvailabilityTracker
         foreach (var maintenance in commands.Maintenance)
         {
             if (state.Find(maintenance.NodeId) is { } node
-                && (node.History.Maintenance is not [.., var last] || last.FromMs < maintenance.FromMs))
+                && (node.History.MaintenanceWindows is not [.., var last] || last.FromMs < maintenance.FromMs))
             {
                 ApplyMaintenance(node, maintenance, now, effects);
             }
@@ -86,7 +86,7 @@ internal sealed partial class AvailabilityTracker
     public OperatorsSaid GetOperatorCommands()
     {
         var commands = new OperatorsSaid();
-        commands.Maintenance.Add(state.Nodes.Values.Select(n => n.History.Maintenance.LastOrDefault()).OfType<MaintenanceSet>());
+        commands.Maintenance.Add(state.Nodes.Values.Select(n => n.History.MaintenanceWindows.LastOrDefault()).OfType<MaintenanceSet>());
         commands.Forgotten.Add(state.RemovedNodes);
         return commands;
     }
@@ -102,7 +102,7 @@ internal sealed partial class AvailabilityTracker
         {
             var observation = node.Observations.HasLeft
                 ? NodeSight.Left
-                : node.Observations.IsConfirmed && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
+                : node.Observations.HasReceivedSample && IsAlive(node, now) ? NodeSight.Alive : NodeSight.None;
             if (includeAll ? observation != NodeSight.None : _publishedObservations.GetValueOrDefault(id) != observation)
             {
                 report.Nodes.Add(new NodeSeen { Hello = node.Hello, Sight = observation });
@@ -137,7 +137,7 @@ internal sealed partial class AvailabilityTracker
     private void ApplyMaintenance(NodeRecord node, MaintenanceSet maintenance, ClockReading now, MembershipEffects effects)
     {
         RaiseEvent(maintenance, effects);
-        ApplyInput(node, new NodeInput.Maintenance(maintenance.FromMs, maintenance.ToMs, maintenance.Why), now, effects);
+        ApplyInput(node, new NodeInput.MaintenanceScheduled(maintenance.FromMs, maintenance.ToMs, maintenance.Why), now, effects);
         effects.MarkIdentityChanged(node.Hello.NodeId);
     }
 

@@ -26,7 +26,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private readonly MemberTable _members = new();
     private readonly Dictionary<(string Id, string Name, string Reason), long> _lastRejectionMonotonicMs = [];
     private ClockReading _lastActivity;
-    private long _lastReconnectMonotonicMs = NodeObservations.Never;
+    private long _lastReconnectMonotonicMs = NodeObservations.UnsetTimestamp;
 
     public MembershipState State => state;
 
@@ -39,10 +39,10 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// </param>
     public MembershipEffects Start(ClockReading now, long? activeSinceMs = null)
     {
-        var isTakeover = activeSinceMs <= state.LastObservedMs && now.WallMs - state.LastObservedMs < MaxFailoverMs;
+        var isTakeover = activeSinceMs <= state.LastSeedActivityMs && now.WallMs - state.LastSeedActivityMs < MaxFailoverMs;
         NodeInput input = isTakeover
             ? new NodeInput.OwnershipTransferred()
-            : new NodeInput.SeedOffline(state.LastObservedMs, Math.Max(now.WallMs, state.LastObservedMs));
+            : new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
         _lastActivity = now;
         var effects = new MembershipEffects();
         foreach (var node in state.Nodes.Values)
@@ -93,20 +93,20 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         var node = state.Find(hello.NodeId)!;
         _members.Bind(address, hello.NodeId);
-        ApplyInput(node, new NodeInput.Hello(hello.Incarnation), now, effects);
+        ApplyInput(node, new NodeInput.HandshakeAccepted(hello.Incarnation), now, effects);
         return effects;
     }
 
     /// <summary>Returns true if the given incarnation is the node's currently registered agent process.</summary>
     public bool IsRegistered(string nodeId, ulong incarnation) => state.Find(nodeId)?.Observations.Incarnation == incarnation;
 
-    public MembershipEffects HandleSample(NodeSampled sample, ClockReading now)
+    public MembershipEffects HandleSample(NodeSampleReceived sample, ClockReading now)
     {
         var effects = BeginUpdate(now);
         if (state.Find(sample.NodeId) is { } node)
         {
-            node.ClockSkewMs = sample.SkewMs;
-            ApplyInput(node, new NodeInput.Sample(sample.Incarnation), now, effects);
+            node.ClockSkewMs = sample.ClockSkewMs;
+            ApplyInput(node, new NodeInput.SampleReceived(sample.Incarnation), now, effects);
         }
 
         return effects;
@@ -122,7 +122,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         ApplyInputByAddress(address, new NodeInput.LinkClosed(detail), now);
 
     /// <summary>Handles the graceful shutdown of the agent at the given address.</summary>
-    public MembershipEffects HandleGoodbye(Address address, ClockReading now) => ApplyInputByAddress(address, new NodeInput.Goodbye(), now);
+    public MembershipEffects HandleGracefulShutdown(Address address, ClockReading now) =>
+        ApplyInputByAddress(address, new NodeInput.ShutdownAnnounced(), now);
 
     /// <summary>
     /// True if all nodes were up with a recent sample at the last tick. In that case, no node can become suspect within half of the suspect
@@ -133,10 +134,10 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// <summary>
     /// Evaluates the timeouts of all nodes. <paramref name="evidence"/> provides the time of the last frame on each link.
     /// </summary>
-    public MembershipEffects Tick(IPeerEvidence evidence, ClockReading now)
+    public MembershipEffects Tick(IPeerActivityProvider evidence, ClockReading now)
     {
         var effects = BeginUpdate(now);
-        if (evidence.AreAgentsDelayed)
+        if (evidence.AreAgentReconnectsDelayed)
         {
             _lastReconnectMonotonicMs = now.MonotonicMs;
         }
@@ -146,7 +147,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         {
             // A recent sample proves liveness, so the link does not need to be checked.
             var hasRecentSample = now.MonotonicMs - node.Observations.LastSampleMonotonicMs <= stateMachine.Timing.SuspectAfterMs / 2;
-            if (hasRecentSample && node.Observations is { State: AvailabilityState.AvailabilityUp, IsSameProcess: true })
+            if (hasRecentSample && node.Observations is { State: AvailabilityState.AvailabilityUp, IsSameAgentProcess: true })
             {
                 continue;
             }
@@ -157,7 +158,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                     IsAwaitingContact: true, EvaluatedState: AvailabilityState.AvailabilityUp
                 or AvailabilityState.AvailabilityUnknown
                 }
-                && AvailabilityTiming.AreAgentsReconnecting(
+                && FailureDetectionTimeouts.AreAgentsReconnecting(
                     now.MonotonicMs - node.Observations.MonitoredSinceMonotonicMs, now.MonotonicMs - _lastReconnectMonotonicMs))
             {
                 continue;
@@ -211,7 +212,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var effects = BeginUpdate(now);
         foreach (var node in state.Nodes.Values)
         {
-            if (due.Matches(node.Hello.Name, node.Hello.Labels.AsReadOnly()) && due.ShouldApply(node.History.Maintenance.LastOrDefault()))
+            if (due.Matches(node.Hello.Name, node.Hello.Labels.AsReadOnly())
+                && due.ShouldApply(node.History.MaintenanceWindows.LastOrDefault()))
             {
                 ApplyMaintenance(node, due.CreateEvent(node.Hello.NodeId, now.WallMs), now, effects);
             }
@@ -232,7 +234,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     public bool IsAlive(NodeRecord node, ClockReading now) => node.Observations.IsAlive(now.MonotonicMs, stateMachine.Timing);
 
     /// <summary>Returns the current liveness evidence for a node, including its cluster member status.</summary>
-    public Evidence GetEvidence(NodeRecord node, ClockReading now)
+    public Evidence GetLivenessEvidence(NodeRecord node, ClockReading now)
     {
         var evidence = stateMachine.GetEvidence(node.Observations, now.MonotonicMs);
         evidence.MemberStatus = _members.GetStatus(node.Address);
@@ -339,7 +341,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     }
 
     /// <summary>Records that a peer was rejected because its certificate does not permit the operation.</summary>
-    public MembershipEffects HandlePeerRefused(PeerRefused refused, ClockReading now)
+    public MembershipEffects HandlePeerRejected(PeerRejected refused, ClockReading now)
     {
         var effects = BeginUpdate(now);
         RecordRejection((refused.Peer, refused.Name, refused.Reason), refused.Peer, now, effects);
@@ -351,13 +353,13 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     private void RecordRejection((string Id, string Name, string Text) key, string requester, ClockReading now, MembershipEffects effects)
     {
-        if (now.MonotonicMs - _lastRejectionMonotonicMs.GetValueOrDefault(key, NodeObservations.Never) < RejectionLogIntervalMs)
+        if (now.MonotonicMs - _lastRejectionMonotonicMs.GetValueOrDefault(key, NodeObservations.UnsetTimestamp) < RejectionLogIntervalMs)
         {
             return;
         }
 
         // Any peer with a certificate can trigger a rejection, so bound the size of this cache.
-        if (_lastRejectionMonotonicMs.Count >= MembershipState.MaxRejections)
+        if (_lastRejectionMonotonicMs.Count >= MembershipState.MaxRejectedAdmissions)
         {
             _lastRejectionMonotonicMs.Clear();
         }

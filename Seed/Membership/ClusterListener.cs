@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Membership;
 /// </summary>
 internal sealed class ClusterListener : ReceiveActor
 {
-    private readonly AgentClusters _clusters = AgentClusters.Get(Context.System);
+    private readonly AgentClusterManager _clusters = AgentClusterManager.Get(Context.System);
     private readonly List<IActorRef> _pendingAgents = [];
     private readonly string _seedRole;
 
@@ -27,7 +27,7 @@ internal sealed class ClusterListener : ReceiveActor
         {
             if (e.PreviousStatus == MemberStatus.Down)
             {
-                AkkaCluster.Quarantine(Context.System, e.Member.UniqueAddress);
+                AkkaClusterInternals.Quarantine(Context.System, e.Member.UniqueAddress);
             }
 
             Observe(e.Member);
@@ -36,7 +36,7 @@ internal sealed class ClusterListener : ReceiveActor
         Receive<ClusterEvent.UnreachableMember>(e => NotifyParent(new ReachabilityChanged(e.Member.Address, IsReachable: false)));
         Receive<ClusterEvent.ReachableMember>(e => NotifyParent(new ReachabilityChanged(e.Member.Address, IsReachable: true)));
         Receive<LinkEstablished>(e => NotifyParent(new LinkStateChanged(e.Address, IsOpen: true, "")));
-        Receive<LinkEnded>(e => NotifyParent(
+        Receive<LinkTerminated>(e => NotifyParent(
             new LinkStateChanged(e.Address, IsOpen: false, e.End.Reason, IsGraceful: e is { End.HasLeft: true, Peer.Role: PeerRoles.Agent })
             {
                 WillReconnect = e.End.IsRestarting,
@@ -54,9 +54,9 @@ internal sealed class ClusterListener : ReceiveActor
             Observe(cluster);
         }
 
-        PeerLinks.Get(Context.System).JoinHandler = Self;
+        PeerLinkManager.Get(Context.System).JoinHandler = Self;
         Context.System.EventStream.Subscribe(Self, typeof(LinkEstablished));
-        Context.System.EventStream.Subscribe(Self, typeof(LinkEnded));
+        Context.System.EventStream.Subscribe(Self, typeof(LinkTerminated));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
     }
 
@@ -91,7 +91,7 @@ internal sealed class ClusterListener : ReceiveActor
     {
         if (_pendingAgents.Count == 0 && _clusters.AssignCluster(agent.Path.Address) is { } cluster)
         {
-            AkkaCluster.ForwardInitJoin(cluster, agent);
+            AkkaClusterInternals.ForwardInitJoin(cluster, agent);
             return;
         }
 

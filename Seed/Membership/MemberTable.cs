@@ -19,7 +19,7 @@ internal sealed class MemberTable
         MemberStatus Status,
         bool IsSeed,
         long? UnreachableSinceMonotonicMs = null,
-        long RemovalRequestedMonotonicMs = NodeObservations.Never);
+        long RemovalRequestedMonotonicMs = NodeObservations.UnsetTimestamp);
 
     /// <summary>Returns the ID of the node bound to the address, or null if there is none.</summary>
     public string? GetNodeId(Address address) => _nodeIdByAddress.GetValueOrDefault(address);
@@ -77,7 +77,7 @@ internal sealed class MemberTable
     /// Determines whether the member should be removed from the cluster. Repeated requests for the same member are rate limited.
     /// </summary>
     /// <param name="node">The node bound to the address, or null if there is none.</param>
-    public bool ShouldRequestRemoval(Address address, NodeObservations? node, long monotonicMs, AvailabilityTiming timing)
+    public bool ShouldRequestRemoval(Address address, NodeObservations? node, long monotonicMs, FailureDetectionTimeouts timing)
     {
         // A downed member remains in the cluster until gossip converges, which can take minutes.
         if (!_members.TryGetValue(address, out var member) || member.IsSeed || member.Status == MemberStatus.Down
@@ -91,7 +91,7 @@ internal sealed class MemberTable
             AvailabilityState.AvailabilityDown => !node.IsReconnecting(monotonicMs, timing),
 
             // The agent closed its link after a graceful shutdown, so there is no need to wait for the failure detector.
-            AvailabilityState.AvailabilityLeft when node.DisconnectedMonotonicMs != NodeObservations.Never =>
+            AvailabilityState.AvailabilityLeft when node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp =>
                 monotonicMs - node.EvaluatedSinceMonotonicMs >= timing.ReconnectTimeoutMs,
             _ => monotonicMs - member.UnreachableSinceMonotonicMs >= timing.DownAfterMs && node?.IsAlive(monotonicMs, timing) != true,
         };

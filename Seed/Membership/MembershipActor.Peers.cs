@@ -7,16 +7,16 @@ internal sealed partial class MembershipActor
 
     private void RegisterPeerHandlers()
     {
-        Receive<PeerAppeared>(peer =>
+        Receive<PeerConnected>(peer =>
         {
             _peers.Add(peer.Name);
-            _dependencies.Peers?.Tell(new ToPeers(_tracker.GetLocalObservations(includeAll: true, Now), peer.Name), Self);
-            _dependencies.Peers?.Tell(new ToPeers(_tracker.GetOperatorCommands(), peer.Name), Self);
+            _dependencies.Peers?.Tell(new SendToPeers(_tracker.GetLocalObservations(includeAll: true, Now), peer.Name), Self);
+            _dependencies.Peers?.Tell(new SendToPeers(_tracker.GetOperatorCommands(), peer.Name), Self);
         });
-        Receive<PeerLost>(peer =>
+        Receive<PeerDisconnected>(peer =>
         {
             _peers.Remove(peer.Name);
-            ApplyEffects(_tracker.HandlePeerLost(peer.Name, Now));
+            ApplyEffects(_tracker.HandlePeerDisconnected(peer.Name, Now));
         });
         Receive<PeerMessage>(message =>
         {
@@ -41,7 +41,7 @@ internal sealed partial class MembershipActor
     {
         if (_peers.Count > 0 && _tracker.GetLocalObservations(includeAll: false, Now) is { Nodes.Count: > 0 } observations)
         {
-            _dependencies.Peers?.Tell(new ToPeers(observations), Self);
+            _dependencies.Peers?.Tell(new SendToPeers(observations), Self);
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed partial class MembershipActor
             var message = new OperatorsSaid();
             message.Maintenance.Add(effects.Events.OfType<MaintenanceSet>());
             message.Forgotten.Add(effects.Events.OfType<NodeForgotten>());
-            _dependencies.Peers?.Tell(new ToPeers(message), Self);
+            _dependencies.Peers?.Tell(new SendToPeers(message), Self);
         }
     }
 }

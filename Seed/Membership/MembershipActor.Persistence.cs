@@ -2,12 +2,13 @@ namespace ClusterMonitor.Seed.Membership;
 
 internal sealed partial class MembershipActor
 {
-    private bool _hadWriteError;
+    private bool _lastWriteFailed;
 
     private static QueryRefused CreateUnavailableError() =>
         new() { Text = "the availability journal is unavailable and the seed is retrying; see the seed log for details" };
 
-    private void HandleReadyQuery(ReadyQuery query) => Sender.Tell(new JournalWritable(JournalError is null && HasWriter), Self);
+    private void HandleReadyQuery(ReadinessQuery query) =>
+        Sender.Tell(new JournalWritabilityChanged(JournalError is null && HasWriter), Self);
 
     /// <inheritdoc/>
     protected override void OnWriterRestarted() => RecordSeedHeartbeat(isStartup: false, onCommitted: null);
@@ -19,17 +20,17 @@ internal sealed partial class MembershipActor
         {
             _log.Error("Failed to persist availability history: {Error}", error);
         }
-        else if (_hadWriteError)
+        else if (_lastWriteFailed)
         {
             _log.Info("Resumed persisting availability history");
         }
 
-        if (error is not null || _hadWriteError)
+        if (error is not null || _lastWriteFailed)
         {
-            _dependencies.Nodes.Tell(new JournalWritable(error is null), Self);
+            _dependencies.Nodes.Tell(new JournalWritabilityChanged(error is null), Self);
         }
 
-        _hadWriteError = error is not null;
+        _lastWriteFailed = error is not null;
         _dependencies.Fleet.Tell(
             new WarningRaised(SeedPaths.Membership, error is null ? "" : "failed to persist availability history: " + error), Self);
         _onWriteStatusChanged(error);

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Membership;
 /// <param name="SeedName">The observer name recorded in evidence.</param>
 /// <param name="SeedIncarnation">The ID of the current seed process.</param>
 /// <param name="Timing">The timeouts for state transitions.</param>
-internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation, AvailabilityTiming Timing)
+internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation, FailureDetectionTimeouts Timing)
 {
     /// <summary>The interval between checks for overdue nodes. The interval is five times longer while all nodes are healthy.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
@@ -54,7 +54,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         _dependencies = dependencies;
         _onWriteStatusChanged = onWriteStatusChanged;
         (_tracker, _queries) = CreateTracker(State);
-        Receive<ReadyQuery>(HandleReadyQuery);
+        Receive<ReadinessQuery>(HandleReadyQuery);
         AwaitRecovery(message =>
         {
             if (JournalError is not null
@@ -102,7 +102,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         // Report healthy only after the seed outage has been persisted. A successful read is not sufficient, because a full disk is still
         // readable.
         var effects = _tracker.Start(Now, _settings.SharedDatabaseSinceMs);
-        _dependencies.Nodes.Tell(new NodesKnown([.. State.Nodes.Values.Select(n => n.Hello)]), Self);
+        _dependencies.Nodes.Tell(new EnsureNodesStarted([.. State.Nodes.Values.Select(n => n.Hello)]), Self);
         ApplyEffects(effects);
         RefreshStatuses(Now.WallMs);
 
@@ -133,7 +133,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     private void RegisterMonitoringHandlers()
     {
-        Receive<NodeSampled>(sample =>
+        Receive<NodeSampleReceived>(sample =>
         {
             if (!_tracker.IsRegistered(sample.NodeId, sample.Incarnation))
             {
@@ -145,8 +145,8 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             PublishClockSkew(sample);
         });
         Receive<AdmitAgent>(HandleAdmission);
-        Receive<ReadyQuery>(HandleReadyQuery);
-        Receive<PeerRefused>(r => ApplyEffects(_tracker.HandlePeerRefused(r, Now)));
+        Receive<ReadinessQuery>(HandleReadyQuery);
+        Receive<PeerRejected>(r => ApplyEffects(_tracker.HandlePeerRejected(r, Now)));
         Receive<MemberStatusChanged>(n => _tracker.Members.SetStatus(n.Address, n.Status, n.IsSeed));
         Receive<ReachabilityChanged>(n => _tracker.Members.SetReachability(n.Address, n.IsReachable ? null : Now.MonotonicMs));
         Receive<LinkStateChanged>(OnLinkStateChanged);
@@ -171,7 +171,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     {
         if (change.IsGraceful)
         {
-            ApplyEffects(_tracker.HandleGoodbye(change.Address, Now));
+            ApplyEffects(_tracker.HandleGracefulShutdown(change.Address, Now));
         }
 
         ApplyEffects(
@@ -236,7 +236,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
         // Do not wait for the commit. The agent repeats the handshake after a crash, and the node's events are written after this event.
         ApplyEffects(effects, announceNodes: true);
-        Sender.Tell(rejection is null ? new AgentAdmitted(request.Hello, request.Agent) : new AgentRefused(rejection, request.Agent));
+        Sender.Tell(rejection is null ? new AgentAdmitted(request.Hello, request.Agent) : new AgentRejected(rejection, request.Agent));
     }
 
     /// <summary>Returns the sender's address, or the address from the handshake if the agent is in-process or behind a proxy.</summary>
@@ -285,9 +285,9 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }
 
         Commit(effects.Events, onCommitted);
-        if (announceNodes && effects.IdentityChanges.Count > 0)
+        if (announceNodes && effects.IdentityChangedNodeIds.Count > 0)
         {
-            _dependencies.Nodes.Tell(new NodesKnown([.. effects.IdentityChanges.Select(id => State.Find(id)!.Hello)]), Self);
+            _dependencies.Nodes.Tell(new EnsureNodesStarted([.. effects.IdentityChangedNodeIds.Select(id => State.Find(id)!.Hello)]), Self);
         }
     }
 
@@ -301,11 +301,11 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
     private void Publish(MembershipEffects effects)
     {
         var now = Now.WallMs;
-        foreach (var id in effects.IdentityChanges.Union(effects.StatusChanges, StringComparer.Ordinal))
+        foreach (var id in effects.IdentityChangedNodeIds.Union(effects.StatusChangedNodeIds, StringComparer.Ordinal))
         {
             if (State.Find(id) is { } node)
             {
-                Publish(node, node.GetStatus(now), effects.IdentityChanges.Contains(id) ? node.ToIdentity() : null);
+                Publish(node, node.GetStatus(now), effects.IdentityChangedNodeIds.Contains(id) ? node.ToIdentity() : null);
             }
         }
 
@@ -352,10 +352,10 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
         }
     }
 
-    private void PublishClockSkew(NodeSampled sample)
+    private void PublishClockSkew(NodeSampleReceived sample)
     {
         if (_publishedStatuses.TryGetValue(sample.NodeId, out var published)
-            && Math.Abs(published.ClockSkewMs - sample.SkewMs) >= 250
+            && Math.Abs(published.ClockSkewMs - sample.ClockSkewMs) >= 250
             && State.Find(sample.NodeId) is { } node)
         {
             Publish(node, node.GetStatus(Now.WallMs), null);

@@ -7,8 +7,8 @@ internal sealed class MembershipEffects
     private readonly List<Address> _membersToDown = [];
     private readonly List<AgentTerminated> _terminatedAgents = [];
     private readonly List<AgentDisconnected> _disconnectedAgents = [];
-    private readonly HashSet<string> _statusChanges = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _identityChanges = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _statusChangedNodeIds = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _identityChangedNodeIds = new(StringComparer.Ordinal);
 
     /// <summary>The events to persist, in order. They have already been applied to the in-memory state.</summary>
     public IReadOnlyList<IMessage> Events => _events;
@@ -23,21 +23,21 @@ internal sealed class MembershipEffects
     public IReadOnlyList<AgentDisconnected> DisconnectedAgents => _disconnectedAgents;
 
     /// <summary>The IDs of the nodes whose state changed.</summary>
-    public IReadOnlyCollection<string> StatusChanges => _statusChanges;
+    public IReadOnlyCollection<string> StatusChangedNodeIds => _statusChangedNodeIds;
 
     /// <summary>The IDs of the nodes whose name, address, labels or other metadata changed.</summary>
-    public IReadOnlyCollection<string> IdentityChanges => _identityChanges;
+    public IReadOnlyCollection<string> IdentityChangedNodeIds => _identityChangedNodeIds;
 
     public bool IsEmpty =>
         _events.Count == 0 && _membersToDown.Count == 0 && _terminatedAgents.Count == 0 && _disconnectedAgents.Count == 0
-            && _statusChanges.Count == 0 && _identityChanges.Count == 0;
+            && _statusChangedNodeIds.Count == 0 && _identityChangedNodeIds.Count == 0;
 
     public void AddEvent(IMessage e)
     {
         _events.Add(e);
         if (e is StateChanged change)
         {
-            _statusChanges.Add(change.NodeId);
+            _statusChangedNodeIds.Add(change.NodeId);
         }
     }
 
@@ -54,5 +54,5 @@ internal sealed class MembershipEffects
     public void AddDisconnectedAgent(string nodeId, ulong incarnation) =>
         _disconnectedAgents.Add(new AgentDisconnected(nodeId, incarnation));
 
-    public void MarkIdentityChanged(string nodeId) => _identityChanges.Add(nodeId);
+    public void MarkIdentityChanged(string nodeId) => _identityChangedNodeIds.Add(nodeId);
 }

@@ -29,7 +29,7 @@ internal sealed record SeedStopping;
 internal sealed record MembershipDependencies(
     ICanTell Nodes,
     ICanTell Fleet,
-    IPeerEvidence Evidence,
+    IPeerActivityProvider Evidence,
     Action<Address> DownMember,
     Props? Listener,
     TimeProvider Clock)

@@ -17,9 +17,9 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
 
         var transitions = node.History.Transitions;
         return new AvailabilityResponse(
-            tracker.GetEvidence(node, now),
+            tracker.GetLivenessEvidence(node, now),
             [.. transitions.Skip(transitions.Count - MaxTransitions).Reverse()],
-            [.. node.History.Maintenance],
+            [.. node.History.MaintenanceWindows],
             node.FirstSeenMs,
             [.. node.History.GetOutages(Membership.AvailabilityHistory.WindowsMs[^1], now.WallMs).Reverse().Take(MaxOutages)]);
     }
@@ -41,12 +41,12 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         var response = new EventsAnswer();
         response.Transitions.Add(Membership.AvailabilityHistory.Find(query, nodes.Select(n => n.History)));
         response.Maintenance.Add(nodes
-            .SelectMany(n => n.History.Maintenance)
+            .SelectMany(n => n.History.MaintenanceWindows)
             .Where(m => m.FromMs >= query.FromMs && m.FromMs < query.ToMs)
             .OrderBy(m => m.FromMs));
         if (query.Node.Length == 0)
         {
-            response.Refusals.Add(tracker.State.Rejections.Where(r => r.TimeMs >= query.FromMs && r.TimeMs < query.ToMs));
+            response.Refusals.Add(tracker.State.RejectedAdmissions.Where(r => r.TimeMs >= query.FromMs && r.TimeMs < query.ToMs));
         }
 
         return response;

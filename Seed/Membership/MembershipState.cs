@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Membership;
 /// </summary>
 internal sealed class MembershipState : IEventSourcedState
 {
-    public const int MaxRejections = 500;
+    public const int MaxRejectedAdmissions = 500;
 
     private const int MaxRemovedNodes = 1000;
 
@@ -22,7 +22,7 @@ internal sealed class MembershipState : IEventSourcedState
 
     private readonly Dictionary<string, NodeRecord> _nodes = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _nodeIdByName = new(StringComparer.Ordinal);
-    private readonly List<ClaimRefused> _rejections = [];
+    private readonly List<ClaimRefused> _rejectedAdmissions = [];
     private readonly List<NodeForgotten> _removedNodes = [];
 
     /// <summary>
@@ -37,13 +37,13 @@ internal sealed class MembershipState : IEventSourcedState
     public IReadOnlyDictionary<string, NodeRecord> Nodes => _nodes;
 
     /// <summary>The most recent rejected admissions, oldest first.</summary>
-    public IReadOnlyList<ClaimRefused> Rejections => _rejections;
+    public IReadOnlyList<ClaimRefused> RejectedAdmissions => _rejectedAdmissions;
 
     /// <summary>The nodes removed by operators, oldest first. Retained so that seeds that were offline can catch up.</summary>
     public IReadOnlyList<NodeForgotten> RemovedNodes => _removedNodes;
 
     /// <summary>The last time at which a seed is known to have been running, or 0 if no seed has run yet.</summary>
-    public long LastObservedMs { get; private set; }
+    public long LastSeedActivityMs { get; private set; }
 
     /// <summary>
     /// Returns the time before which node departures do not raise alerts. Earlier releases did not alert on departures, so nodes that left
@@ -94,24 +94,24 @@ internal sealed class MembershipState : IEventSourcedState
                 Register(registered);
                 break;
             case StateChanged change:
-                UpdateLastObserved(change.TimeMs);
+                UpdateLastSeedActivity(change.TimeMs);
                 _nodes.GetValueOrDefault(change.NodeId)?.History.Add(change);
                 break;
             case ClaimRefused rejection:
-                UpdateLastObserved(rejection.TimeMs);
-                _rejections.Add(rejection);
-                if (_rejections.Count > MaxRejections)
+                UpdateLastSeedActivity(rejection.TimeMs);
+                _rejectedAdmissions.Add(rejection);
+                if (_rejectedAdmissions.Count > MaxRejectedAdmissions)
                 {
-                    _rejections.RemoveRange(0, _rejections.Count - MaxRejections);
+                    _rejectedAdmissions.RemoveRange(0, _rejectedAdmissions.Count - MaxRejectedAdmissions);
                 }
 
                 break;
             case SeedWatched heartbeat:
-                UpdateLastObserved(heartbeat.TimeMs);
+                UpdateLastSeedActivity(heartbeat.TimeMs);
                 _departureCutoffMs = heartbeat.DepartureCutoffMs == 0 ? _departureCutoffMs : heartbeat.DepartureCutoffMs;
                 break;
             case MaintenanceSet maintenance:
-                _nodes.GetValueOrDefault(maintenance.NodeId)?.History.Maintenance.Add(maintenance);
+                _nodes.GetValueOrDefault(maintenance.NodeId)?.History.MaintenanceWindows.Add(maintenance);
                 break;
             case NodeForgotten removal:
                 RemoveNode(removal);
@@ -125,11 +125,11 @@ internal sealed class MembershipState : IEventSourcedState
     /// <summary>Creates a snapshot of the state, discarding history that is past the retention period.</summary>
     public MembershipSnapshot ToSnapshot(long nowMs)
     {
-        var snapshot = new MembershipSnapshot { LastWatchedMs = LastObservedMs, DepartureCutoffMs = _departureCutoffMs };
+        var snapshot = new MembershipSnapshot { LastWatchedMs = LastSeedActivityMs, DepartureCutoffMs = _departureCutoffMs };
         _retiredRecords.RemoveAll(node => node.RetiredAtMs < nowMs - AvailabilityHistory.RetentionMs);
         snapshot.Nodes.Add(_nodes.Values.Select(Compact));
         snapshot.Former.Add(_retiredRecords.Select(Compact));
-        snapshot.Refusals.Add(_rejections);
+        snapshot.Refusals.Add(_rejectedAdmissions);
         snapshot.Forgotten.Add(_removedNodes);
         return snapshot;
 
@@ -142,7 +142,7 @@ internal sealed class MembershipState : IEventSourcedState
 
     public void Load(MembershipSnapshot snapshot)
     {
-        LastObservedMs = snapshot.LastWatchedMs;
+        LastSeedActivityMs = snapshot.LastWatchedMs;
         _departureCutoffMs = snapshot.DepartureCutoffMs;
         foreach (var savedNode in snapshot.Nodes)
         {
@@ -150,12 +150,12 @@ internal sealed class MembershipState : IEventSourcedState
             _nodeIdByName[savedNode.Hello.Name] = savedNode.Hello.NodeId;
         }
 
-        _rejections.AddRange(snapshot.Refusals);
+        _rejectedAdmissions.AddRange(snapshot.Refusals);
         _removedNodes.AddRange(snapshot.Forgotten);
         _retiredRecords.AddRange(snapshot.Former.Select(savedNode => new NodeRecord(savedNode)));
     }
 
-    private void UpdateLastObserved(long timeMs) => LastObservedMs = Math.Max(LastObservedMs, timeMs);
+    private void UpdateLastSeedActivity(long timeMs) => LastSeedActivityMs = Math.Max(LastSeedActivityMs, timeMs);
 
     private static NodeHello RequireHello(NodeHello? hello) =>
         hello ?? throw new InvalidDataException("corrupt availability record: the node identity is missing");
@@ -163,7 +163,7 @@ internal sealed class MembershipState : IEventSourcedState
     private void Register(NodeRegistered registered)
     {
         var hello = RequireHello(registered.Hello);
-        UpdateLastObserved(registered.TimeMs);
+        UpdateLastSeedActivity(registered.TimeMs);
         if (FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId)
         {
             Retire(owner, registered.TimeMs);

@@ -8,10 +8,10 @@ internal abstract record NodeInput
     }
 
     /// <summary>Indicates that the agent's handshake was accepted.</summary>
-    internal sealed record Hello(ulong Incarnation) : NodeInput;
+    internal sealed record HandshakeAccepted(ulong Incarnation) : NodeInput;
 
     /// <summary>Indicates that this seed received a live sample from the agent.</summary>
-    internal sealed record Sample(ulong Incarnation) : NodeInput;
+    internal sealed record SampleReceived(ulong Incarnation) : NodeInput;
 
     /// <summary>Indicates that the last frame on the node's link arrived at <paramref name="AtMonotonicMs"/>.</summary>
     internal sealed record FrameReceived(long AtMonotonicMs) : NodeInput;
@@ -22,10 +22,10 @@ internal abstract record NodeInput
     internal sealed record LinkClosed(string Detail) : NodeInput;
 
     /// <summary>Indicates that the agent is shutting down gracefully.</summary>
-    internal sealed record Goodbye : NodeInput;
+    internal sealed record ShutdownAnnounced : NodeInput;
 
     /// <summary>Sets a maintenance window in wall-clock time. An end time in the past ends the maintenance.</summary>
-    internal sealed record Maintenance(long FromMs, long ToMs, string Reason) : NodeInput;
+    internal sealed record MaintenanceScheduled(long FromMs, long ToMs, string Reason) : NodeInput;
 
     /// <summary>
     /// Indicates that the seed process was briefly suspended or starved of CPU. The pause does not count toward node timeouts.

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Membership;
 internal sealed record NodeObservations
 {
     /// <summary>The sentinel monotonic timestamp for an event that has not occurred.</summary>
-    public const long Never = long.MinValue / 4;
+    public const long UnsetTimestamp = long.MinValue / 4;
 
     public required string NodeId { get; init; }
 
@@ -17,7 +17,7 @@ internal sealed record NodeObservations
     public AvailabilityState State { get; init; }
 
     /// <summary>The Unix time in milliseconds at which the node entered the displayed state.</summary>
-    public long SinceMs { get; init; }
+    public long StateSinceMs { get; init; }
 
     public string Reason { get; init; } = "";
 
@@ -27,10 +27,10 @@ internal sealed record NodeObservations
     public string EvaluatedReason { get; init; } = "";
 
     /// <summary>The monotonic time at which the node entered <see cref="EvaluatedState"/>.</summary>
-    public long EvaluatedSinceMonotonicMs { get; init; } = Never;
+    public long EvaluatedSinceMonotonicMs { get; init; } = UnsetTimestamp;
 
     /// <summary>The monotonic time at which the node last became suspect.</summary>
-    public long SuspectSinceMonotonicMs { get; init; } = Never;
+    public long SuspectSinceMonotonicMs { get; init; } = UnsetTimestamp;
 
     /// <summary>Whether the agent shut down gracefully and has not reconnected since.</summary>
     public bool HasLeft { get; init; }
@@ -45,15 +45,16 @@ internal sealed record NodeObservations
     public LinkState Link { get; init; }
 
     /// <summary>
-    /// The monotonic time at which the link closed or the node timed out. Reset to <see cref="Never"/> when contact is re-established.
+    /// The monotonic time at which the link closed or the node timed out. Reset to <see cref="UnsetTimestamp"/> when contact is
+    /// re-established.
     /// </summary>
-    public long DisconnectedMonotonicMs { get; init; } = Never;
+    public long DisconnectedMonotonicMs { get; init; } = UnsetTimestamp;
 
     /// <summary>The reason the link closed.</summary>
-    public string LinkDetail { get; init; } = "";
+    public string LinkCloseReason { get; init; } = "";
 
     /// <summary>The monotonic time of the last contact of any kind.</summary>
-    public long LastContactMonotonicMs { get; init; } = Never;
+    public long LastContactMonotonicMs { get; init; } = UnsetTimestamp;
 
     /// <summary>
     /// The Unix time in milliseconds of the last contact, or 0 if there was none. Stored separately because the wall clock and the
@@ -62,7 +63,7 @@ internal sealed record NodeObservations
     public long LastContactMs { get; init; }
 
     /// <summary>The monotonic time of the last live sample.</summary>
-    public long LastSampleMonotonicMs { get; init; } = Never;
+    public long LastSampleMonotonicMs { get; init; } = UnsetTimestamp;
 
     /// <summary>The Unix time in milliseconds of the last live sample, or 0 if there was none.</summary>
     public long LastSampleMs { get; init; }
@@ -71,7 +72,7 @@ internal sealed record NodeObservations
     public string? ObservingSeed { get; init; }
 
     /// <summary>Whether a sample has been received since the agent connected. Distinguishes <c>Up</c> from <c>Joining</c>.</summary>
-    public bool IsConfirmed { get; init; }
+    public bool HasReceivedSample { get; init; }
 
     /// <summary>Whether the next transition to <c>Up</c> or <c>Joining</c> should report an agent restart as its reason.</summary>
     public bool HasRestarted { get; init; }
@@ -80,13 +81,13 @@ internal sealed record NodeObservations
     /// The monotonic time of a handshake that followed a node or seed outage. The previous state is retained until the first sample
     /// arrives, which resets this value.
     /// </summary>
-    public long ReconnectedMonotonicMs { get; init; } = Never;
+    public long ReconnectedMonotonicMs { get; init; } = UnsetTimestamp;
 
     /// <summary>Whether the node was known before a seed outage or failover and has not made contact since.</summary>
     public bool IsAwaitingContact { get; init; }
 
     /// <summary>The monotonic time since which the node has been monitored without interruption.</summary>
-    public long MonitoredSinceMonotonicMs { get; init; } = Never;
+    public long MonitoredSinceMonotonicMs { get; init; } = UnsetTimestamp;
 
     /// <summary>The start of the maintenance window, as Unix time in milliseconds.</summary>
     public long MaintenanceFromMs { get; init; }
@@ -105,18 +106,19 @@ internal sealed record NodeObservations
     /// Whether traffic from the node's address is known to come from the process that completed the handshake. This holds as long as
     /// contact is uninterrupted. After a disconnect or a seed outage, only a handshake or a sample identifies the process.
     /// </summary>
-    public bool IsSameProcess => !IsAwaitingContact && LastContactMonotonicMs != Never && DisconnectedMonotonicMs == Never;
+    public bool IsSameAgentProcess =>
+        !IsAwaitingContact && LastContactMonotonicMs != UnsetTimestamp && DisconnectedMonotonicMs == UnsetTimestamp;
 
     /// <summary>
     /// Returns true if the agent has reconnected but has not sent its first sample yet. A known node keeps its previous state during this
     /// period; only new nodes are shown as joining.
     /// </summary>
-    public bool IsReconnecting(long monotonicMs, AvailabilityTiming timing) =>
-        ReconnectedMonotonicMs != Never && (EvaluatedState == AvailabilityState.AvailabilityUnknown
+    public bool IsReconnecting(long monotonicMs, FailureDetectionTimeouts timing) =>
+        ReconnectedMonotonicMs != UnsetTimestamp && (EvaluatedState == AvailabilityState.AvailabilityUnknown
             ? monotonicMs - MonitoredSinceMonotonicMs < timing.ReturnGraceMs
             : monotonicMs - ReconnectedMonotonicMs <= timing.SuspectAfterMs);
 
     /// <summary>Returns true if this seed has had recent direct contact with the agent.</summary>
-    public bool IsAlive(long monotonicMs, AvailabilityTiming timing) =>
-        IsSameProcess && monotonicMs - InactiveSinceMonotonicMs <= timing.SuspectAfterMs;
+    public bool IsAlive(long monotonicMs, FailureDetectionTimeouts timing) =>
+        IsSameAgentProcess && monotonicMs - InactiveSinceMonotonicMs <= timing.SuspectAfterMs;
 }

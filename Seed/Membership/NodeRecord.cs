@@ -24,7 +24,7 @@ internal sealed class NodeRecord
             History.Add(change);
         }
 
-        History.Maintenance.AddRange(snapshot.Maintenance);
+        History.MaintenanceWindows.AddRange(snapshot.Maintenance);
     }
 
     /// <summary>The agent's last handshake message, excluding the schema, which is stored by the node aggregate.</summary>
@@ -75,16 +75,16 @@ internal sealed class NodeRecord
     public void RestoreObservations()
     {
         var last = History.Transitions.Count == 0 ? null : History.Transitions[^1];
-        var maintenance = History.Maintenance.LastOrDefault();
+        var maintenance = History.MaintenanceWindows.LastOrDefault();
         var hasLeft = History.GetLeftAtMs() is not null;
         Observations = Observations with
         {
             Incarnation = Hello.Incarnation,
             State = History.State,
-            SinceMs = last?.TimeMs ?? FirstSeenMs,
+            StateSinceMs = last?.TimeMs ?? FirstSeenMs,
             Reason = last?.Reason ?? "",
             EvaluatedState = hasLeft ? AvailabilityState.AvailabilityLeft : History.State,
-            EvaluatedReason = hasLeft ? StateRules.ShutdownReason : last?.Reason ?? "",
+            EvaluatedReason = hasLeft ? AvailabilityEvaluator.ShutdownReason : last?.Reason ?? "",
             HasLeft = hasLeft,
             LastContactMs = last?.Evidence?.LastHeartbeatMs ?? 0,
             LastSampleMs = last?.Evidence?.LastSampleMs ?? 0,
@@ -99,7 +99,7 @@ internal sealed class NodeRecord
         Hello = Hello,
         FirstSeenMs = FirstSeenMs,
         Transitions = { History.Transitions },
-        Maintenance = { History.Maintenance },
+        Maintenance = { History.MaintenanceWindows },
         UntilMs = RetiredAtMs,
     };
 
@@ -127,7 +127,7 @@ internal sealed class NodeRecord
     public NodeStanding GetStatus(long nowMs) => new()
     {
         State = Observations.State,
-        SinceMs = Observations.SinceMs,
+        SinceMs = Observations.StateSinceMs,
         Reason = Observations.Reason,
         Availability1H = History.GetAvailability(0, nowMs),
         Availability24H = History.GetAvailability(1, nowMs),

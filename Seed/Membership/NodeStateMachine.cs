@@ -5,11 +5,12 @@ namespace ClusterMonitor.Seed.Membership;
 internal readonly record struct NodeTransition(NodeObservations Observations, StateChanged? Change);
 
 /// <summary>
-/// Computes the availability of a single node. Each input updates the observations, <see cref="StateRules"/> derives the state from them,
-/// and a state change produces a transition with a reason and evidence. The class has no side effects and does not read the clock.
+/// Computes the availability of a single node. Each input updates the observations, <see cref="AvailabilityEvaluator"/> derives the state
+/// from them, and a state change produces a transition with a reason and evidence. The class has no side effects and does not read the
+/// clock.
 /// </summary>
 /// <param name="seedName">The observer name recorded in evidence.</param>
-internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timing)
+internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts timing)
 {
     /// <summary>
     /// The period after a disconnect during which samples do not count as contact. A sample may still be queued in a mailbox when its link
@@ -17,7 +18,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     /// </summary>
     private const long StaleSampleWindowMs = 500;
 
-    public AvailabilityTiming Timing => timing;
+    public FailureDetectionTimeouts Timing => timing;
 
     public NodeTransition Apply(NodeObservations observations, NodeInput input, ClockReading now)
     {
@@ -37,7 +38,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             return new NodeTransition(updated, null);
         }
 
-        var (evaluatedState, reason) = StateRules.Evaluate(updated, now, timing);
+        var (evaluatedState, reason) = AvailabilityEvaluator.Evaluate(updated, now, timing);
         if (evaluatedState != updated.EvaluatedState)
         {
             updated = updated with
@@ -49,7 +50,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
                 EvaluatedState = evaluatedState,
                 EvaluatedReason = reason,
             };
-            if (evaluatedState == AvailabilityState.AvailabilityDown && updated.IsSameProcess)
+            if (evaluatedState == AvailabilityState.AvailabilityDown && updated.IsSameAgentProcess)
             {
                 // After a timeout, traffic from the same address may come from a different process.
                 updated = updated with { DisconnectedMonotonicMs = now.MonotonicMs, Link = LinkState.LinkSilent };
@@ -57,8 +58,9 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         }
 
         updated = ClearObsoleteFlags(updated);
-        var (displayState, displayReason) = StateRules.GetDisplayState(updated, now);
-        if (input is NodeInput.Maintenance && displayState == updated.State && displayState == AvailabilityState.AvailabilityExpectedOff)
+        var (displayState, displayReason) = AvailabilityEvaluator.GetDisplayState(updated, now);
+        if (input is NodeInput.MaintenanceScheduled && displayState == updated.State
+            && displayState == AvailabilityState.AvailabilityExpectedOff)
         {
             // Update the reason because it includes the maintenance end time, which has changed.
             updated = updated with { Reason = displayReason };
@@ -75,17 +77,17 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         LastHeartbeatMs = observations.LastContactMs,
         LastSampleMs = observations.LastSampleMs,
         Link = GetLinkState(observations, monotonicMs),
-        Detail = observations.DisconnectedMonotonicMs != NodeObservations.Never ? observations.LinkDetail : "",
+        Detail = observations.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp ? observations.LinkCloseReason : "",
     };
 
     private LinkState GetLinkState(NodeObservations observations, long monotonicMs)
     {
-        if (observations.DisconnectedMonotonicMs != NodeObservations.Never)
+        if (observations.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp)
         {
             return observations.Link;
         }
 
-        if (observations.LastContactMonotonicMs == NodeObservations.Never || observations.IsAwaitingContact)
+        if (observations.LastContactMonotonicMs == NodeObservations.UnsetTimestamp || observations.IsAwaitingContact)
         {
             return LinkState.LinkUnknown;
         }
@@ -97,15 +99,15 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     {
         AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining when current.HasRestarted =>
             current with { HasRestarted = false },
-        AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when current.IsConfirmed =>
-            current with { IsConfirmed = false },
+        AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft when current.HasReceivedSample =>
+            current with { HasReceivedSample = false },
         _ => current,
     };
 
     private NodeTransition TransitionTo(NodeObservations observations, AvailabilityState to, string reason, ClockReading now, long atMs)
     {
         // Keep transitions in order even if the wall clock was set back.
-        var transitionMs = Math.Max(atMs, observations.SinceMs);
+        var transitionMs = Math.Max(atMs, observations.StateSinceMs);
         var change = new StateChanged
         {
             NodeId = observations.NodeId,
@@ -116,7 +118,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
             Reason = reason,
             Evidence = GetEvidence(observations, now.MonotonicMs),
         };
-        return new NodeTransition(observations with { State = to, SinceMs = transitionMs, Reason = reason }, change);
+        return new NodeTransition(observations with { State = to, StateSinceMs = transitionMs, Reason = reason }, change);
     }
 
     /// <summary>
@@ -147,7 +149,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     /// <summary>Retains the current state after a failover until the node makes contact or the grace period expires.</summary>
     private static NodeObservations ApplyFailover(NodeObservations observations, ClockReading now)
     {
-        var sinceMonotonicMs = now.MonotonicMs - Math.Max(0, now.WallMs - observations.SinceMs);
+        var sinceMonotonicMs = now.MonotonicMs - Math.Max(0, now.WallMs - observations.StateSinceMs);
         return ResetContact(observations, now) with
         {
             EvaluatedState = observations.EvaluatedState == AvailabilityState.AvailabilityExpectedOff
@@ -155,7 +157,7 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
                 : observations.EvaluatedState,
             EvaluatedSinceMonotonicMs = sinceMonotonicMs,
             SuspectSinceMonotonicMs = sinceMonotonicMs,
-            IsConfirmed = observations.EvaluatedState == AvailabilityState.AvailabilityUp,
+            HasReceivedSample = observations.EvaluatedState == AvailabilityState.AvailabilityUp,
         };
     }
 
@@ -164,26 +166,27 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
     {
         IsAwaitingContact = current.EvaluatedState != AvailabilityState.AvailabilityLeft,
         MonitoredSinceMonotonicMs = now.MonotonicMs,
-        LastContactMonotonicMs = NodeObservations.Never,
-        LastSampleMonotonicMs = NodeObservations.Never,
+        LastContactMonotonicMs = NodeObservations.UnsetTimestamp,
+        LastSampleMonotonicMs = NodeObservations.UnsetTimestamp,
         Link = LinkState.LinkUnknown,
-        DisconnectedMonotonicMs = NodeObservations.Never,
-        IsConfirmed = false,
-        ReconnectedMonotonicMs = NodeObservations.Never,
+        DisconnectedMonotonicMs = NodeObservations.UnsetTimestamp,
+        HasReceivedSample = false,
+        ReconnectedMonotonicMs = NodeObservations.UnsetTimestamp,
         HasRestarted = false,
     };
 
     private NodeObservations UpdateObservations(NodeObservations current, NodeInput input, ClockReading now) => input switch
     {
-        NodeInput.Sample s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
-        NodeInput.FrameReceived s when s.AtMonotonicMs > current.LastContactMonotonicMs && current.IsSameProcess =>
+        NodeInput.SampleReceived s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
+        NodeInput.FrameReceived s when s.AtMonotonicMs > current.LastContactMonotonicMs && current.IsSameAgentProcess =>
             RecordContact(current, s.AtMonotonicMs, now),
-        NodeInput.Hello h => ApplyHello(current, h.Incarnation, now, timing),
+        NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, timing),
         NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
         NodeInput.LinkClosed c =>
-            current with { DisconnectedMonotonicMs = now.MonotonicMs, LinkDetail = c.Detail, Link = LinkState.LinkBroken },
-        NodeInput.Goodbye => current with { HasLeft = true, ReconnectedMonotonicMs = NodeObservations.Never },
-        NodeInput.Maintenance m => current with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceReason = m.Reason },
+            current with { DisconnectedMonotonicMs = now.MonotonicMs, LinkCloseReason = c.Detail, Link = LinkState.LinkBroken },
+        NodeInput.ShutdownAnnounced => current with { HasLeft = true, ReconnectedMonotonicMs = NodeObservations.UnsetTimestamp },
+        NodeInput.MaintenanceScheduled m =>
+            current with { MaintenanceFromMs = m.FromMs, MaintenanceToMs = m.ToMs, MaintenanceReason = m.Reason },
         NodeInput.MonitoringResumed r => ApplyPause(current, r.PauseDurationMs, now),
         NodeInput.PeerObservation e => ApplyPeerObservation(current, e, now),
         _ => current,
@@ -224,13 +227,13 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         LastContactMs = now.ToWallMs(monotonicMs),
         IsAwaitingContact = false,
         Link = LinkState.LinkAlive,
-        DisconnectedMonotonicMs = NodeObservations.Never,
-        LinkDetail = "",
+        DisconnectedMonotonicMs = NodeObservations.UnsetTimestamp,
+        LinkCloseReason = "",
     };
 
     private static NodeObservations ApplySample(NodeObservations current, ClockReading now)
     {
-        if (current.DisconnectedMonotonicMs != NodeObservations.Never
+        if (current.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
             && now.MonotonicMs - current.DisconnectedMonotonicMs < StaleSampleWindowMs)
         {
             return current with { LastSampleMs = now.WallMs };
@@ -240,12 +243,13 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         {
             LastSampleMonotonicMs = now.MonotonicMs,
             LastSampleMs = now.WallMs,
-            IsConfirmed = true,
-            ReconnectedMonotonicMs = NodeObservations.Never,
+            HasReceivedSample = true,
+            ReconnectedMonotonicMs = NodeObservations.UnsetTimestamp,
         };
     }
 
-    private static NodeObservations ApplyHello(NodeObservations current, ulong incarnation, ClockReading now, AvailabilityTiming timing)
+    private static NodeObservations ApplyHandshake(
+        NodeObservations current, ulong incarnation, ClockReading now, FailureDetectionTimeouts timing)
     {
         var isSameIncarnation = incarnation == current.Incarnation;
         var isRejoining = current.EvaluatedState is AvailabilityState.AvailabilityDown or AvailabilityState.AvailabilityLeft
@@ -255,9 +259,9 @@ internal sealed class NodeStateMachine(string seedName, AvailabilityTiming timin
         return RecordContact(current, now.MonotonicMs, now) with
         {
             Incarnation = incarnation,
-            IsConfirmed = current.IsConfirmed && isSameIncarnation && !isRejoining,
+            HasReceivedSample = current.HasReceivedSample && isSameIncarnation && !isRejoining,
             ReconnectedMonotonicMs = !wasUnavailable
-                ? NodeObservations.Never
+                ? NodeObservations.UnsetTimestamp
                 : current.IsReconnecting(now.MonotonicMs, timing) ? current.ReconnectedMonotonicMs : now.MonotonicMs,
             HasRestarted = current.HasRestarted || (!isSameIncarnation && current.Incarnation != 0),
             HasLeft = false,

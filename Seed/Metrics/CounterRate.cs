@@ -8,7 +8,7 @@ internal static class CounterRate
     /// <summary>
     /// Returns the per-second rate between two readings. Returns NaN across a gap, counter reset or overflow to avoid false spikes.
     /// </summary>
-    public static double PerSecond(MetricDescriptor metric, long previousValue, long currentValue, long elapsedMs)
+    public static double CalculatePerSecond(MetricDescriptor metric, long previousValue, long currentValue, long elapsedMs)
     {
         if (previousValue == MetricValue.Missing || currentValue == MetricValue.Missing || elapsedMs is <= 0 or > MaxGapMs
             || currentValue < previousValue)
@@ -28,7 +28,7 @@ internal static class CounterRate
         return metric.Kind == MetricKind.Gauge ? metric.ToDouble(sample.Values[column])
             : schema.Rates.Of(column) is >= 0 and var rate ? schema.Descriptors[rate].ToDouble(sample.Values[rate])
             : previous is null ? double.NaN
-            : PerSecond(metric, previous.Values[column], sample.Values[column], sample.TimeMs - previous.TimeMs);
+            : CalculatePerSecond(metric, previous.Values[column], sample.Values[column], sample.TimeMs - previous.TimeMs);
     }
 }
 
@@ -54,8 +54,8 @@ internal struct RateSum
 /// </summary>
 internal struct GaugeSum
 {
-    private long _rawSum;
-    private double _otherScalesSum;
+    private long _rawValueSum;
+    private double _convertedValueSum;
     private int _scale;
     private int _count;
     private MetricDescriptor? _firstMetric;
@@ -70,7 +70,7 @@ internal struct GaugeSum
                 return double.NaN;
             }
 
-            var sum = MetricValue.ToDouble(_rawSum, _scale) + _otherScalesSum;
+            var sum = MetricValue.ToDouble(_rawValueSum, _scale) + _convertedValueSum;
             return _count > 1 && _firstMetric.Unit == "1" ? Math.Min(sum, 1) : sum;
         }
     }
@@ -90,11 +90,11 @@ internal struct GaugeSum
 
         if (metric.Scale == _scale)
         {
-            _rawSum = unchecked(_rawSum + rawValue);
+            _rawValueSum = unchecked(_rawValueSum + rawValue);
         }
         else
         {
-            _otherScalesSum += metric.ToDouble(rawValue);
+            _convertedValueSum += metric.ToDouble(rawValue);
         }
 
         _count++;

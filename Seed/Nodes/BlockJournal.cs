@@ -5,16 +5,17 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>The time range covered by a block.</summary>
-internal readonly record struct BlockSpan(ulong Incarnation, long FirstMs, long LastMs)
+internal readonly record struct BlockTimeRange(ulong Incarnation, long FirstTimestampMs, long LastTimestampMs)
 {
-    public static BlockSpan FromBlock(BlockOffered block) => new(block.Incarnation, block.FirstMs, block.LastMs);
+    public static BlockTimeRange FromBlock(BlockOffered block) => new(block.Incarnation, block.FirstMs, block.LastMs);
 }
 
 /// <summary>Sent to the aggregate when recovery completes. The receiver takes ownership of the state.</summary>
 /// <param name="SequenceNr">The sequence number of the latest event.</param>
 /// <param name="SnapshotSequenceNr">The last sequence number covered by the snapshot, or 0 if there is no snapshot.</param>
 /// <param name="ReplayedBlocks">The blocks written after the snapshot.</param>
-internal sealed record NodeRecovered(NodeState State, long SequenceNr, long SnapshotSequenceNr, IReadOnlyList<BlockSpan> ReplayedBlocks);
+internal sealed record NodeRecovered(
+    NodeState State, long SequenceNr, long SnapshotSequenceNr, IReadOnlyList<BlockTimeRange> ReplayedBlocks);
 
 /// <summary>Sent to the aggregate when a read or write fails, before the journal actor stops.</summary>
 /// <param name="IsWriteFailure">True if a write failed; false if a read failed.</param>
@@ -27,10 +28,10 @@ internal sealed record WriteEvent(IMessage Event);
 
 /// <summary>Requests an <see cref="EventWritten"/> reply after all preceding events have been committed. Nothing is persisted.</summary>
 /// <param name="Message">The message to echo in the reply.</param>
-internal sealed record Barrier(IMessage Message);
+internal sealed record WriteBarrier(IMessage Message);
 
 /// <summary>Confirms that an event and all preceding events have been committed.</summary>
-/// <param name="Event">The event from <see cref="WriteEvent"/> or the message from <see cref="Barrier"/>.</param>
+/// <param name="Event">The event from <see cref="WriteEvent"/> or the message from <see cref="WriteBarrier"/>.</param>
 /// <param name="SequenceNr">The sequence number of the latest event in the journal.</param>
 internal sealed record EventWritten(IMessage Event, long SequenceNr);
 
@@ -59,7 +60,7 @@ internal sealed class BlockJournal : ReceivePersistentActor
         Recovery = recovery;
         RegisterRecoveryHandlers(new NodeState(window, schemas), clock);
         Command<WriteEvent>(write => PersistAsync(write.Event, e => Context.Parent.Tell(new EventWritten(e, LastSequenceNr), Self)));
-        Command<Barrier>(barrier => DeferAsync(barrier.Message, m => Context.Parent.Tell(new EventWritten(m, LastSequenceNr), Self)));
+        Command<WriteBarrier>(barrier => DeferAsync(barrier.Message, m => Context.Parent.Tell(new EventWritten(m, LastSequenceNr), Self)));
         Command<SaveNodeSnapshot>(save => SaveSnapshot(save.State));
         Command<SaveSnapshotSuccess>(saved =>
         {
@@ -105,7 +106,7 @@ internal sealed class BlockJournal : ReceivePersistentActor
 
     private void RegisterRecoveryHandlers(NodeState state, TimeProvider clock)
     {
-        List<BlockSpan>? replayedBlocks = [];
+        List<BlockTimeRange>? replayedBlocks = [];
         var snapshotSequenceNr = 0L;
         Recover<SnapshotOffer>(offer =>
         {
@@ -116,7 +117,7 @@ internal sealed class BlockJournal : ReceivePersistentActor
         Recover<BlockStored>(stored =>
         {
             state.Apply(stored, LastSequenceNr);
-            replayedBlocks!.Add(BlockSpan.FromBlock(stored.Offered));
+            replayedBlocks!.Add(BlockTimeRange.FromBlock(stored.Offered));
         });
         Recover<RecoveryCompleted>(_ =>
         {

@@ -47,7 +47,7 @@ internal static class BlockValidator
             return $"block has too many values ({reader.Count} samples, {reader.Columns} series)";
         }
 
-        return ArchiveTimes.IsValidTimestamp(block.FirstMs) && ArchiveTimes.IsValidTimestamp(block.LastMs)
+        return ArchiveIntervals.IsValidTimestamp(block.FirstMs) && ArchiveIntervals.IsValidTimestamp(block.LastMs)
             ? null
             : "block timestamps are out of range";
     }

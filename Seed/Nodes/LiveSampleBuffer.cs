@@ -17,13 +17,13 @@ internal sealed class LiveSampleBuffer
 
     private double _tokens = BurstSize;
     private long _lastRefillMs = long.MinValue;
-    private Sample? _previous;
+    private Sample? _previousSample;
     private MetricSchema? _previousSchema;
 
     /// <summary>The samples that are not yet covered by a stored block.</summary>
-    public LiveTail Tail { get; } = new();
+    public LiveSampleTail Tail { get; } = new();
 
-    public Sample? Latest { get; private set; }
+    public Sample? LatestSample { get; private set; }
 
     /// <summary>The schema of the latest sample, or null if there is no sample.</summary>
     public MetricSchema? Schema { get; private set; }
@@ -37,7 +37,7 @@ internal sealed class LiveSampleBuffer
     /// <summary>
     /// The earliest time at which the next sample is allowed, in milliseconds on the clock passed to <see cref="TryAcquire"/>.
     /// </summary>
-    public long NextPermitMs => _lastRefillMs + (long)Math.Ceiling((1 - _tokens) * 1000 / MaxSamplesPerSecond);
+    public long NextTokenAvailableAtMs => _lastRefillMs + (long)Math.Ceiling((1 - _tokens) * 1000 / MaxSamplesPerSecond);
 
     /// <summary>Attempts to take a token from the bucket. Returns false if the rate limit is exceeded.</summary>
     public bool TryAcquire(long nowMs)
@@ -63,7 +63,7 @@ internal sealed class LiveSampleBuffer
     /// <summary>
     /// Adds a sample and returns its summary, or null if the sample is malformed or has the same timestamp as the latest sample.
     /// </summary>
-    public NodeVitals? Add(LiveSample live, MetricSchema schema, VitalsReader vitalsReader)
+    public NodeVitals? Add(LiveSample live, MetricSchema schema, NodeSummaryReader vitalsReader)
     {
         if (live.Values.Count != schema.Count)
         {
@@ -71,15 +71,15 @@ internal sealed class LiveSampleBuffer
         }
 
         var sample = new Sample(live.TimeMs, [.. live.Values], ConvertProcesses(live), (SampleFlags)live.Flags);
-        Tail.Add(new LiveEntry(live.Incarnation, schema, sample));
-        if (Latest is { } latest && sample.TimeMs == latest.TimeMs)
+        Tail.Add(new LiveSampleEntry(live.Incarnation, schema, sample));
+        if (LatestSample is { } latest && sample.TimeMs == latest.TimeMs)
         {
             return null;
         }
 
-        _previous = Latest;
+        _previousSample = LatestSample;
         _previousSchema = Schema;
-        Latest = sample;
+        LatestSample = sample;
         Schema = schema;
         Counters = live.Counters;
         return vitalsReader.Read(sample, GetPreviousSample());
@@ -88,15 +88,15 @@ internal sealed class LiveSampleBuffer
     /// <summary>Clears the previous samples after an agent restart, because counters are not comparable across processes.</summary>
     public void BeginIncarnation()
     {
-        Latest = null;
+        LatestSample = null;
         Schema = null;
-        _previous = null;
+        _previousSample = null;
     }
 
     /// <summary>Adds the current value of each gauge, and the per-second rate and total of each counter, to the node detail.</summary>
     public void PopulateDetail(NodeDetail detail)
     {
-        if (Latest is not { } latest || Schema is not { } schema)
+        if (LatestSample is not { } latest || Schema is not { } schema)
         {
             return;
         }
@@ -135,7 +135,7 @@ internal sealed class LiveSampleBuffer
         {
             var p = live.Processes[i];
             var name = live.Processes[i].Name;
-            foreach (var previousProcess in Latest?.Processes ?? [])
+            foreach (var previousProcess in LatestSample?.Processes ?? [])
             {
                 name = previousProcess.Name == name ? previousProcess.Name : name;
             }
@@ -149,13 +149,13 @@ internal sealed class LiveSampleBuffer
     /// <summary>Returns the previous sample, converted to the schema of the latest sample.</summary>
     private Sample? GetPreviousSample()
     {
-        if (_previous is null || _previousSchema is null || Schema is null || _previousSchema.Hash == Schema.Hash)
+        if (_previousSample is null || _previousSchema is null || Schema is null || _previousSchema.Hash == Schema.Hash)
         {
-            return _previous;
+            return _previousSample;
         }
 
-        _previous = Schema.Convert(_previous, _previousSchema);
+        _previousSample = Schema.Convert(_previousSample, _previousSchema);
         _previousSchema = Schema;
-        return _previous;
+        return _previousSample;
     }
 }

@@ -5,30 +5,30 @@ using ClusterMonitor.Seed.Metrics.Query;
 namespace ClusterMonitor.Seed.Nodes;
 
 /// <summary>
-/// The actor for a single node. Dispatches messages to <see cref="NodeStream"/> and <see cref="NodeStore"/> and handles queries about the
-/// node. The journal is a child actor, so live samples continue to flow during journal recovery or failure. History queries run on other
-/// threads so that they never delay samples.
+/// The actor for a single node. Dispatches messages to <see cref="AgentProtocolHandler"/> and <see cref="NodeStore"/> and handles queries
+/// about the node. The journal is a child actor, so live samples continue to flow during journal recovery or failure. History queries run
+/// on other threads so that they never delay samples.
 /// </summary>
 internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
     private readonly string _nodeId;
     private readonly NodeAggregateDependencies _dependencies;
-    private readonly HistoryReader _history;
+    private readonly HistoryReader _historyReader;
     private readonly NodeStore _store;
     private readonly PendingAgentRequests _pendingRequests = new();
-    private readonly NodeStream _stream;
+    private readonly AgentProtocolHandler _protocolHandler;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     /// <param name="schemas">The pool that deduplicates schemas across nodes.</param>
     public NodeAggregate(
-        string nodeId, NodesSettings settings, NodeAggregateDependencies dependencies, HistoryReader history, SchemaPool schemas)
+        string nodeId, NodeRegistrySettings settings, NodeAggregateDependencies dependencies, HistoryReader history, SchemaPool schemas)
     {
         _nodeId = nodeId;
         _dependencies = dependencies;
-        _history = history;
+        _historyReader = history;
         _store = new NodeStore(nodeId, settings, dependencies, schemas, Context, this) { Name = nodeId };
-        _stream = new NodeStream(nodeId, settings, dependencies, _store, Context, this);
-        RegisterStreamHandlers();
+        _protocolHandler = new AgentProtocolHandler(nodeId, settings, dependencies, _store, Context, this);
+        RegisterProtocolHandlers();
         RegisterStorageHandlers();
         RegisterQueryHandlers();
     }
@@ -52,16 +52,16 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     /// <inheritdoc/>
     protected override void PreStart() => _store.Open();
 
-    private void RegisterStreamHandlers()
+    private void RegisterProtocolHandlers()
     {
-        Receive<AgentAdmitted>(_stream.Admit);
-        Receive<NodeStream.HandshakeTimerElapsed>(_ => _stream.SendHelloAccepted());
+        Receive<AgentAdmitted>(_protocolHandler.Admit);
+        Receive<AgentProtocolHandler.HandshakeTimerElapsed>(_ => _protocolHandler.SendHelloAccepted());
         Receive<SchemaAnnounced>(_store.AddSchema);
-        Receive<LiveSample>(_stream.HandleLiveSample);
-        Receive<NodeStream.DelayedSampleDue>(_ => _stream.PublishDelayedSample());
-        Receive<BlockOffered>(_stream.HandleBlock);
-        Receive<BlocksAbandoned>(_stream.HandleAbandonedBlocks);
-        Receive<AgentRequest>(request => _pendingRequests.Send(request, _stream.Agent, _stream.Hello, Sender, Self));
+        Receive<LiveSample>(_protocolHandler.HandleLiveSample);
+        Receive<AgentProtocolHandler.DelayedSampleDue>(_ => _protocolHandler.PublishDelayedSample());
+        Receive<BlockOffered>(_protocolHandler.HandleBlock);
+        Receive<BlocksAbandoned>(_protocolHandler.HandleAbandonedBlocks);
+        Receive<AgentRequest>(request => _pendingRequests.Send(request, _protocolHandler.Agent, _protocolHandler.Hello, Sender, Self));
         Receive<ProcessesSeen>(response => _pendingRequests.Complete(response.Ask, response.List ?? new ProcessList(), Self));
         Receive<WorkloadsSeen>(response => _pendingRequests.Complete(response.Ask, response.List ?? new WorkloadList(), Self));
         Receive<JobTaken>(response => _pendingRequests.Complete(
@@ -72,9 +72,9 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             response.Ask,
             response.Allowed ?? response.Output ?? (IMessage)new QueryRefused { Text = response.Refused },
             Self));
-        Receive<ChecksSeen>(_stream.ForwardCheckResults);
-        Receive<AgentTerminated>(gone => _stream.OnAgentTerminated(gone.Incarnation));
-        Receive<AgentDisconnected>(cutOff => _stream.SealTail(cutOff.Incarnation));
+        Receive<ChecksSeen>(_protocolHandler.ForwardCheckResults);
+        Receive<AgentTerminated>(gone => _protocolHandler.OnAgentTerminated(gone.Incarnation));
+        Receive<AgentDisconnected>(cutOff => _protocolHandler.SealTail(cutOff.Incarnation));
     }
 
     private void RegisterStorageHandlers()
@@ -84,7 +84,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             recovered =>
             {
                 _store.OnRecovered(recovered);
-                _stream.MarkBlocksStored(recovered.ReplayedBlocks);
+                _protocolHandler.MarkBlocksStored(recovered.ReplayedBlocks);
                 OnJournalChanged();
             },
             _ => _store.IsCurrentJournal(Sender));
@@ -92,7 +92,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             written =>
             {
                 _store.OnEventWritten(written);
-                _stream.OnEventWritten(written.Event);
+                _protocolHandler.OnEventWritten(written.Event);
             },
             _ => _store.IsCurrentJournal(Sender));
         Receive<BlockJournalFailed>(_store.OnJournalFailed, _ => _store.IsCurrentJournal(Sender));
@@ -100,7 +100,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             _ =>
             {
                 _store.OnJournalTerminated();
-                if (_store.Phase == StorePhase.Removed)
+                if (_store.State == NodeStoreState.Removed)
                 {
                     Context.Stop(Self);
                 }
@@ -111,7 +111,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             },
             terminated => _store.IsCurrentJournal(terminated.ActorRef));
         Receive<NodeStore.ReopenTimerElapsed>(_ => _store.Open());
-        Receive<JournalWritable>(writable => _store.SetStorageWritable(writable.IsWritable));
+        Receive<JournalWritabilityChanged>(writable => _store.SetStorageWritable(writable.IsWritable));
         Receive<NodeRemoved>(_ => _store.Remove());
         Receive<GetCompactionLimit>(request => _store.RequestCompaction(request.BoundaryMs, Sender));
         Receive<CompactionCompleted>(_store.OnCompacted);
@@ -124,7 +124,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     /// </summary>
     private void OnJournalChanged()
     {
-        _stream.SendHelloAccepted();
+        _protocolHandler.SendHelloAccepted();
         Stash.UnstashAll();
     }
     private void RegisterQueryHandlers()
@@ -133,12 +133,12 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         {
             var detail = new NodeDetail
             {
-                SeedShedSamples = _stream.DroppedCount,
+                SeedShedSamples = _protocolHandler.DroppedCount,
                 TimeMs = NowMs,
                 BlocksStored = _store.Index.BlockCount,
                 BytesStored = _store.Index.TotalBytes,
             };
-            _stream.Live.PopulateDetail(detail);
+            _protocolHandler.SampleBuffer.PopulateDetail(detail);
             Sender.Tell(detail, Self);
         });
         Receive<HistoryQuery>(query => RunWhenHistoryLoaded(() => HandleHistoryQuery(query)));
@@ -153,7 +153,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
         {
             action();
         }
-        else if (_store.Phase == StorePhase.Recovering)
+        else if (_store.State == NodeStoreState.Recovering)
         {
             Stash.Stash();
         }
@@ -171,7 +171,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private void HandleHistoryQuery(HistoryQuery query)
     {
         var name = _store.Name;
-        _history.QueryAsync(query, CreateHistoryContext(query.FromMs, query.ToMs))
+        _historyReader.QueryAsync(query, CreateHistoryContext(query.FromMs, query.ToMs))
             .PipeTo(Sender, Self, null, e => new QueryRefused { Text = $"cannot read history for {name}: {e.Message}" });
     }
 
@@ -179,14 +179,14 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private HistoryContext CreateHistoryContext(long fromMs, long toMs)
     {
         var index = _store.Index;
-        var live = _stream.Live;
+        var live = _protocolHandler.SampleBuffer;
         var tail = live.Tail.Entries;
         var lookbackStartMs = fromMs < long.MinValue + CounterRate.MaxGapMs ? fromMs : fromMs - CounterRate.MaxGapMs;
         return new HistoryContext(
             _nodeId, _store.Name, _store.Schemas.All, live.Schema, index.Find(lookbackStartMs, toMs, _store.LastSequenceNr), [.. tail])
         {
-            OldestMs = Math.Min(index.FirstMs, tail.Count == 0 ? long.MaxValue : tail.Min(e => e.Sample.TimeMs)),
-            NewestMs = Math.Max(index.LastMs, tail.Count == 0 ? long.MinValue : tail.Max(e => e.Sample.TimeMs)),
+            OldestTimestampMs = Math.Min(index.FirstTimestampMs, tail.Count == 0 ? long.MaxValue : tail.Min(e => e.Sample.TimeMs)),
+            NewestTimestampMs = Math.Max(index.LastTimestampMs, tail.Count == 0 ? long.MinValue : tail.Max(e => e.Sample.TimeMs)),
             NowMs = NowMs,
         };
     }

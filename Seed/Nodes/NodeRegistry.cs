@@ -9,23 +9,23 @@ namespace ClusterMonitor.Seed.Nodes;
 /// </summary>
 internal sealed class NodeRegistry : ReceiveActor
 {
-    private readonly NodesSettings _settings;
-    private readonly NodesDependencies _dependencies;
+    private readonly NodeRegistrySettings _settings;
+    private readonly NodeRegistryDependencies _dependencies;
     private readonly NodeAggregateDependencies _aggregateDependencies;
-    private readonly HistoryReader _history;
-    private readonly SchemaPool _schemas = new();
+    private readonly HistoryReader _historyReader;
+    private readonly SchemaPool _schemaPool = new();
     private readonly Dictionary<string, NodeEntry> _nodes = new(StringComparer.Ordinal);
     private readonly HashSet<NodeEntry> _failedNodes = [];
     private readonly PendingHandshakes _handshakes;
     private readonly JoinRateLimiter _joinLimiter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _warning = "";
-    private ProcessesWatched _processWatches = new(_ => new WatchProcesses());
-    private JournalWritable _storageStatus = new(true);
-    private SeedsKnown? _seeds;
-    private ChecksPlanned? _checks;
+    private ProcessWatchListChanged _processWatches = new(_ => new WatchProcesses());
+    private JournalWritabilityChanged _storageStatus = new(true);
+    private SeedsKnown? _seedList;
+    private CheckAssignmentsChanged? _checkAssignments;
 
-    public NodeRegistry(NodesSettings settings, NodesDependencies dependencies)
+    public NodeRegistry(NodeRegistrySettings settings, NodeRegistryDependencies dependencies)
     {
         _settings = settings;
         _dependencies = dependencies;
@@ -36,7 +36,7 @@ internal sealed class NodeRegistry : ReceiveActor
             dependencies.Clock);
         _handshakes = new PendingHandshakes(dependencies.Clock);
         var log = _log;
-        _history = new HistoryReader(dependencies.Journal, text => log.Warning("{Text}", text));
+        _historyReader = new HistoryReader(dependencies.Journal, text => log.Warning("{Text}", text));
         RegisterHandshakeHandlers();
         RegisterRequestHandlers();
         RegisterLifecycleHandlers();
@@ -58,7 +58,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 return;
             }
 
-            if (HelloValidator.Validate(hello) is { } error)
+            if (HandshakeValidator.Validate(hello) is { } error)
             {
                 _log.Warning("Rejected handshake from {Sender}: {Error}", Sender.Path, error);
                 _handshakes.Complete(Sender);
@@ -68,11 +68,11 @@ internal sealed class NodeRegistry : ReceiveActor
 
             _dependencies.Membership.Tell(new AdmitAgent(hello, Sender), Self);
         });
-        Receive<ReadyQuery>(q => _dependencies.Membership.Tell(q, Sender));
+        Receive<ReadinessQuery>(q => _dependencies.Membership.Tell(q, Sender));
         Receive<AgentAdmitted>(admission =>
         {
             var node = GetOrAddNode(admission.Hello);
-            node.Admission = admission with { JoinAfter = _joinLimiter.GetNextDelay(_dependencies.Clock.GetElapsedTime(0)) };
+            node.Admission = admission with { JoinDelay = _joinLimiter.GetNextDelay(_dependencies.Clock.GetElapsedTime(0)) };
             node.Aggregate?.Tell(node.Admission, Self);
             SendProcessWatches(node);
             SendCheckAssignments(admission.Hello.NodeId, node, isNewConnection: true);
@@ -80,13 +80,13 @@ internal sealed class NodeRegistry : ReceiveActor
         });
         Receive<SeedsKnown>(message =>
         {
-            _seeds = message;
+            _seedList = message;
             foreach (var node in _nodes.Values)
             {
                 SendSeedList(node);
             }
         });
-        Receive<ProcessesWatched>(watches =>
+        Receive<ProcessWatchListChanged>(watches =>
         {
             _processWatches = watches;
             foreach (var node in _nodes.Values)
@@ -94,9 +94,9 @@ internal sealed class NodeRegistry : ReceiveActor
                 SendProcessWatches(node);
             }
         });
-        Receive<ChecksPlanned>(assignments =>
+        Receive<CheckAssignmentsChanged>(assignments =>
         {
-            _checks = assignments;
+            _checkAssignments = assignments;
             foreach (var (id, node) in _nodes)
             {
                 SendCheckAssignments(id, node, isNewConnection: false);
@@ -111,14 +111,14 @@ internal sealed class NodeRegistry : ReceiveActor
             }
         });
         Receive<AgentHandshakeCompleted>(completed => _handshakes.Complete(completed.Agent));
-        Receive<AgentRefused>(refused =>
+        Receive<AgentRejected>(refused =>
         {
             _handshakes.Complete(refused.Agent);
             refused.Agent.Tell(refused.Refusal, Self);
         });
-        Receive<NodesKnown>(message =>
+        Receive<EnsureNodesStarted>(message =>
         {
-            foreach (var hello in message.Nodes.Where(h => HelloValidator.IsValidNodeId(h.NodeId)))
+            foreach (var hello in message.Nodes.Where(h => HandshakeValidator.IsValidNodeId(h.NodeId)))
             {
                 GetOrAddNode(hello);
             }
@@ -132,7 +132,7 @@ internal sealed class NodeRegistry : ReceiveActor
         Receive<AgentRequest>(q => Forward(q.NodeId, q));
         Receive<GetHistoryContext>(request => Forward(request.NodeId, request));
         Receive<GetNodeIds>(_ => Sender.Tell(
-            new NodeIds([.. _nodes.Where(n => n.Value.Aggregate is not null).Select(n => n.Key)]), Self));
+            new NodeIdsResponse([.. _nodes.Where(n => n.Value.Aggregate is not null).Select(n => n.Key)]), Self));
         Receive<GetCompactionLimit>(request => FindAggregate(request.NodeId)?.Forward(request));
         Receive<CompactionCompleted>(c => FindAggregate(c.NodeId)?.Forward(c));
         Receive<AgentTerminated>(gone =>
@@ -164,7 +164,7 @@ internal sealed class NodeRegistry : ReceiveActor
 
     private void RegisterLifecycleHandlers()
     {
-        Receive<NodeReady>(ready =>
+        Receive<NodeStorageReady>(ready =>
         {
             // After a write failure, only a successful write clears the error; a successful read does not.
             if (_nodes.TryGetValue(ready.NodeId, out var node) && node.StorageError is not null
@@ -179,7 +179,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 }
             }
         });
-        Receive<NodeFailed>(failure =>
+        Receive<NodeStorageFailed>(failure =>
         {
             if (_nodes.TryGetValue(failure.NodeId, out var node))
             {
@@ -206,7 +206,7 @@ internal sealed class NodeRegistry : ReceiveActor
                 StartAggregate(terminated.ActorRef.Path.Name, node);
             }
         });
-        Receive<JournalWritable>(writable =>
+        Receive<JournalWritabilityChanged>(writable =>
         {
             _storageStatus = writable;
             foreach (var node in _nodes.Values)
@@ -262,7 +262,7 @@ internal sealed class NodeRegistry : ReceiveActor
     /// </summary>
     private void SendCheckAssignments(string nodeId, NodeEntry node, bool isNewConnection)
     {
-        if (_checks is { } assignments && node.Admission is { } admission)
+        if (_checkAssignments is { } assignments && node.Admission is { } admission)
         {
             var checks = assignments.Assignments.GetValueOrDefault(nodeId) ?? new ChecksAssigned();
             if (isNewConnection || !checks.Equals(node.Checks))
@@ -276,7 +276,7 @@ internal sealed class NodeRegistry : ReceiveActor
     /// <summary>Sends the seed list so that the agent can report to every seed. Does nothing in single-seed deployments.</summary>
     private void SendSeedList(NodeEntry node)
     {
-        if (_seeds is { } message)
+        if (_seedList is { } message)
         {
             node.Admission?.Agent.Tell(message, Self);
         }
@@ -305,7 +305,7 @@ internal sealed class NodeRegistry : ReceiveActor
     private void StartAggregate(string nodeId, NodeEntry node)
     {
         var aggregate = _dependencies.ProxyFactory?.Invoke(nodeId)
-            ?? Props.Create(() => new NodeAggregate(nodeId, _settings, _aggregateDependencies, _history, _schemas));
+            ?? Props.Create(() => new NodeAggregate(nodeId, _settings, _aggregateDependencies, _historyReader, _schemaPool));
         node.Aggregate = Context.ActorOf(aggregate, nodeId);
         Context.Watch(node.Aggregate);
         node.Aggregate.Tell(new SetNodeName(node.Name), Self);

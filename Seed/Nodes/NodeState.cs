@@ -10,7 +10,7 @@ internal sealed class NodeState(int window, SchemaPool pool)
 
     public SequenceWatermarks Watermarks { get; } = new(window);
 
-    public HotIndex Index { get; } = new();
+    public JournalBlockIndex Index { get; } = new();
 
     /// <summary>The sequence number up to which journal events are considered deleted.</summary>
     public long DeletedToSequenceNr { get; private set; }

@@ -11,19 +11,19 @@ namespace ClusterMonitor.Seed.Nodes;
 /// <param name="timers">The timers of the owning aggregate.</param>
 internal sealed class NodeStore(
     string nodeId,
-    NodesSettings settings,
+    NodeRegistrySettings settings,
     NodeAggregateDependencies dependencies,
     SchemaPool pool,
     IActorContext context,
     IWithTimers timers)
 {
-    private const int MaxPendingTails = 64;
+    private const int MaxPendingTailBlocks = 64;
 
     private readonly ExponentialBackoff _backoff = new(settings.MinRetryDelay, settings.MaxRetryDelay);
     private readonly SnapshotPolicy _snapshotPolicy = new(settings.BlocksPerSnapshot);
-    private readonly List<BlockStored> _pendingTails = [];
+    private readonly List<BlockStored> _pendingTailBlocks = [];
     private readonly ILoggingAdapter _log = context.GetLogger();
-    private NodeState _state = new(settings.Window, pool);
+    private NodeState _nodeState = new(settings.MaxUnacknowledgedBlocks, pool);
     private IActorRef? _journal;
     private BlockJournalFailed? _lastFailure;
     private int _failureCount;
@@ -34,20 +34,20 @@ internal sealed class NodeStore(
 
     public required string Name { get; set; }
 
-    public StorePhase Phase { get; private set; } = StorePhase.Failed;
+    public NodeStoreState State { get; private set; } = NodeStoreState.Failed;
 
     /// <summary>Whether the store accepts blocks.</summary>
-    public bool IsOpen => Phase is StorePhase.Ready or StorePhase.Writing;
+    public bool IsOpen => State is NodeStoreState.Ready or NodeStoreState.Writing;
 
     /// <summary>Whether the journal has been recovered at least once, so that <see cref="Index"/> is complete.</summary>
     public bool HasRecovered => _recoveredTimestamp is not null;
 
     /// <summary>The schemas referenced by samples and blocks.</summary>
-    public SchemaRegistry Schemas => _state.Schemas;
+    public SchemaRegistry Schemas => _nodeState.Schemas;
 
-    public SequenceWatermarks Watermarks => _state.Watermarks;
+    public SequenceWatermarks Watermarks => _nodeState.Watermarks;
 
-    public HotIndex Index => _state.Index;
+    public JournalBlockIndex Index => _nodeState.Index;
 
     /// <summary>The sequence number of the latest event in the journal.</summary>
     public long LastSequenceNr => _snapshotPolicy.LastSequenceNr;
@@ -62,7 +62,7 @@ internal sealed class NodeStore(
     {
         if (_journal is null)
         {
-            Phase = StorePhase.Recovering;
+            State = NodeStoreState.Recovering;
 
             // Skip a corrupt snapshot. The agent resends any data that was only in the snapshot.
             StartJournal(_lastFailure is { IsCorrupt: true } ? new Recovery(SnapshotSelectionCriteria.None) : Recovery.Default);
@@ -71,44 +71,44 @@ internal sealed class NodeStore(
 
     public void OnRecovered(NodeRecovered recovered)
     {
-        if (Phase != StorePhase.Recovering)
+        if (State != NodeStoreState.Recovering)
         {
             return;
         }
 
-        var previousState = _state;
-        _state = recovered.State;
+        var previousState = _nodeState;
+        _nodeState = recovered.State;
         _snapshotPolicy.OnRecovered(recovered.SequenceNr, recovered.SnapshotSequenceNr, recovered.ReplayedBlocks.Count);
         _lastFailure = null;
-        Phase = StorePhase.Ready;
+        State = NodeStoreState.Ready;
         if (!HasRecovered)
         {
-            dependencies.Fleet.Tell(new HistoryReadable(nodeId), context.Self);
+            dependencies.Fleet.Tell(new NodeHistoryRecovered(nodeId), context.Self);
         }
 
         _recoveredTimestamp = dependencies.Clock.GetTimestamp();
 
         // The outcome of a failed write is only known after recovery, so rewrite anything that was not persisted.
-        foreach (var schema in previousState.Schemas.All.Values.Where(s => _state.Schemas.Find(s.Hash) is null))
+        foreach (var schema in previousState.Schemas.All.Values.Where(s => _nodeState.Schemas.Find(s.Hash) is null))
         {
             AddSchema(schema.ToProto());
         }
 
-        _pendingTails.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockSpan.FromBlock(t.Offered)));
-        _pendingTails.ForEach(Write);
-        context.Parent.Tell(new NodeReady(nodeId, HasWritten: false), context.Self);
+        _pendingTailBlocks.RemoveAll(t => recovered.ReplayedBlocks.Contains(BlockTimeRange.FromBlock(t.Offered)));
+        _pendingTailBlocks.ForEach(Write);
+        context.Parent.Tell(new NodeStorageReady(nodeId, HasWritten: false), context.Self);
     }
 
     /// <summary>Handles a read or write failure. The journal actor stops afterward.</summary>
     public void OnJournalFailed(BlockJournalFailed failure)
     {
         _lastFailure = failure;
-        if (Phase is not (StorePhase.Removing or StorePhase.Clearing))
+        if (State is not (NodeStoreState.Removing or NodeStoreState.Clearing))
         {
-            Phase = StorePhase.Failed;
+            State = NodeStoreState.Failed;
         }
 
-        context.Parent.Tell(new NodeFailed(nodeId, failure.IsWriteFailure, failure.Reason), context.Self);
+        context.Parent.Tell(new NodeStorageFailed(nodeId, failure.IsWriteFailure, failure.Reason), context.Self);
     }
 
     /// <summary>Handles termination of the journal actor after a failure or after its data has been deleted.</summary>
@@ -117,16 +117,16 @@ internal sealed class NodeStore(
         _journal = null;
         _pendingWrites = 0;
         _snapshotPolicy.OnSnapshotFailed();
-        switch (Phase)
+        switch (State)
         {
-            case StorePhase.Removing:
+            case NodeStoreState.Removing:
                 Clear();
                 break;
-            case StorePhase.Clearing:
-                Phase = StorePhase.Removed;
+            case NodeStoreState.Clearing:
+                State = NodeStoreState.Removed;
                 break;
             default:
-                Phase = StorePhase.Failed;
+                State = NodeStoreState.Failed;
                 SendCompactionLimit(0);
 
                 // After a write failure, do not retry until the storage is reported writable.
@@ -152,7 +152,7 @@ internal sealed class NodeStore(
         else if (isWritable && IsOpen)
         {
             // The journal was already reopened and may have nothing to write, so report the recovery explicitly.
-            context.Parent.Tell(new NodeReady(nodeId, HasWritten: false), context.Self);
+            context.Parent.Tell(new NodeStorageReady(nodeId, HasWritten: false), context.Self);
         }
     }
 
@@ -161,7 +161,7 @@ internal sealed class NodeStore(
     {
         if (_journal is { } journal)
         {
-            Phase = StorePhase.Removing;
+            State = NodeStoreState.Removing;
             journal.Tell(new NodeRemoved(nodeId), context.Self);
         }
         else
@@ -173,17 +173,17 @@ internal sealed class NodeStore(
     /// <summary>Registers and persists a new schema. Invalid schemas are logged and ignored.</summary>
     public void AddSchema(SchemaAnnounced announced)
     {
-        if (_state.Schemas.Find(announced.Hash) is not null)
+        if (_nodeState.Schemas.Find(announced.Hash) is not null)
         {
             return;
         }
 
-        var error = HelloValidator.ValidateSchema(announced);
+        var error = HandshakeValidator.ValidateSchema(announced);
         try
         {
             if (error is null)
             {
-                _state.AddSchema(announced, NowMs);
+                _nodeState.AddSchema(announced, NowMs);
                 if (IsOpen)
                 {
                     Write(new SchemaStored { Schema = announced, TimeMs = NowMs });
@@ -204,7 +204,7 @@ internal sealed class NodeStore(
     /// <summary>Writes the block if it is the next in sequence.</summary>
     public BlockDecision Offer(BlockOffered block, MetricSchema schema)
     {
-        var decision = _state.Watermarks.Offer(block.Incarnation, block.Sequence);
+        var decision = _nodeState.Watermarks.Offer(block.Incarnation, block.Sequence);
         if (decision != BlockDecision.Store)
         {
             return decision;
@@ -225,9 +225,9 @@ internal sealed class NodeStore(
     }
 
     /// <summary>Skips blocks that the agent has discarded. Returns false if an earlier block is still missing.</summary>
-    public bool TrySkipAbandoned(BlocksAbandoned abandoned)
+    public bool TrySkipAbandonedBlocks(BlocksAbandoned abandoned)
     {
-        if (!_state.Watermarks.TrySkip(abandoned.Incarnation, abandoned.AfterSequence, abandoned.UpToSequence))
+        if (!_nodeState.Watermarks.TrySkip(abandoned.Incarnation, abandoned.AfterSequence, abandoned.UpToSequence))
         {
             return false;
         }
@@ -237,19 +237,19 @@ internal sealed class NodeStore(
     }
 
     /// <summary>Stores blocks that the seed built from live samples. The write is deferred if the journal is unavailable.</summary>
-    public void StoreTail(IReadOnlyList<BlockOffered> blocks)
+    public void StoreTailBlocks(IReadOnlyList<BlockOffered> blocks)
     {
         foreach (var block in blocks)
         {
             var tail = new BlockStored { Offered = block, ReceivedMs = NowMs, SealedBySeed = true };
-            _pendingTails.Add(tail);
+            _pendingTailBlocks.Add(tail);
             if (IsOpen)
             {
                 Write(tail);
             }
         }
 
-        _pendingTails.RemoveRange(0, Math.Max(0, _pendingTails.Count - MaxPendingTails));
+        _pendingTailBlocks.RemoveRange(0, Math.Max(0, _pendingTailBlocks.Count - MaxPendingTailBlocks));
     }
 
     public void OnEventWritten(EventWritten written)
@@ -259,16 +259,16 @@ internal sealed class NodeStore(
         switch (written.Event)
         {
             case BlockStored stored:
-                _state.Apply(stored, written.SequenceNr);
+                _nodeState.Apply(stored, written.SequenceNr);
                 _snapshotPolicy.OnBlockStored(stored.Offered.FirstMs);
-                _pendingTails.Remove(stored);
+                _pendingTailBlocks.Remove(stored);
                 OnWriteSucceeded();
                 break;
             case BlockOffered invalidBlock:
-                _state.Watermarks.Abandon(invalidBlock.Incarnation, invalidBlock.Sequence);
+                _nodeState.Watermarks.Abandon(invalidBlock.Incarnation, invalidBlock.Sequence);
                 break;
             case BlocksAbandoned abandoned:
-                _state.Watermarks.Abandon(abandoned.Incarnation, abandoned.UpToSequence);
+                _nodeState.Watermarks.Abandon(abandoned.Incarnation, abandoned.UpToSequence);
                 break;
             default:
                 break;
@@ -285,7 +285,8 @@ internal sealed class NodeStore(
         _compactor = compactor;
 
         // A block with a timestamp far in the future is caused by an incorrect clock and does not belong to the current hour.
-        var hasOnlyCurrentHour = Index.FirstMs >= boundaryMs && (Index.BlockCount == 0 || Index.FirstMs < NowMs + ArchiveTimes.HourMs);
+        var hasOnlyCurrentHour = Index.FirstTimestampMs >= boundaryMs
+            && (Index.BlockCount == 0 || Index.FirstTimestampMs < NowMs + ArchiveIntervals.HourMs);
         if (!IsOpen || hasOnlyCurrentHour || _snapshotPolicy.IsArchived(boundaryMs))
         {
             SendCompactionLimit(0);
@@ -306,7 +307,7 @@ internal sealed class NodeStore(
     /// <summary>Deletes blocks from the journal after they have been archived.</summary>
     public void OnCompacted(CompactionCompleted compacted)
     {
-        _state.MarkCompacted(compacted.ToSequenceNr);
+        _nodeState.MarkCompacted(compacted.ToSequenceNr);
         _snapshotPolicy.OnArchived(compacted.BoundaryMs);
         TruncateJournal();
     }
@@ -334,7 +335,7 @@ internal sealed class NodeStore(
     {
         timers.Timers.Cancel(nameof(ReopenTimerElapsed));
         var id = nodeId;
-        var window = settings.Window;
+        var window = settings.MaxUnacknowledgedBlocks;
         var schemas = pool;
         var clock = dependencies.Clock;
         _journal = context.ActorOf(Props.Create(() => new BlockJournal(id, window, schemas, clock, recovery)), "journal");
@@ -343,7 +344,7 @@ internal sealed class NodeStore(
 
     private void Clear()
     {
-        Phase = StorePhase.Clearing;
+        State = NodeStoreState.Clearing;
         StartJournal(Recovery.None);
         _journal!.Tell(new NodeRemoved(nodeId), context.Self);
     }
@@ -360,16 +361,16 @@ internal sealed class NodeStore(
     private void EnqueueBarrier(IMessage message)
     {
         _pendingWrites++;
-        _journal!.Tell(new Barrier(message), context.Self);
+        _journal!.Tell(new WriteBarrier(message), context.Self);
     }
 
     private void OnWriteSucceeded()
     {
-        if (Phase == StorePhase.Ready)
+        if (State == NodeStoreState.Ready)
         {
-            Phase = StorePhase.Writing;
+            State = NodeStoreState.Writing;
             _failureCount = 0;
-            context.Parent.Tell(new NodeReady(nodeId, HasWritten: true), context.Self);
+            context.Parent.Tell(new NodeStorageReady(nodeId, HasWritten: true), context.Self);
         }
     }
 
@@ -387,24 +388,25 @@ internal sealed class NodeStore(
         if (dependencies.Clock.GetElapsedTime(_recoveredTimestamp!.Value) >= settings.MaxArchiveLag)
         {
             // Expiration is delayed after startup so that blocks buffered during a seed outage are archived first.
-            _state.Expire(
+            _nodeState.Expire(
                 NowMs
-                    - (long)((settings.SharedRawRetention?.Invoke() ?? settings.RawRetention) + settings.MaxArchiveLag).TotalMilliseconds);
+                    - (long)((settings.SharedRawRetentionProvider?.Invoke() ?? settings.RawRetention)
+                        + settings.MaxArchiveLag).TotalMilliseconds);
         }
 
-        _journal!.Tell(new SaveNodeSnapshot(_state.ToSnapshot()), context.Self);
+        _journal!.Tell(new SaveNodeSnapshot(_nodeState.ToSnapshot()), context.Self);
     }
 
     private void SendCompactionLimit(long toSequenceNr)
     {
-        _compactor?.Tell(new CompactionLimit(nodeId, toSequenceNr, _state.Schemas.All), context.Self);
+        _compactor?.Tell(new CompactionLimit(nodeId, toSequenceNr, _nodeState.Schemas.All), context.Self);
         _compactor = null;
     }
 
     /// <summary>Deletes archived or expired events that are covered by a snapshot.</summary>
     private void TruncateJournal()
     {
-        var toSequenceNr = Math.Min(_state.DeletedToSequenceNr, _snapshotPolicy.SnapshotSequenceNr);
+        var toSequenceNr = Math.Min(_nodeState.DeletedToSequenceNr, _snapshotPolicy.SnapshotSequenceNr);
         if (toSequenceNr > 0 && IsOpen)
         {
             _journal!.Tell(new DeleteJournalEvents(toSequenceNr), context.Self);

@@ -20,7 +20,7 @@ internal sealed class SchemaRegistry
     public MetricSchema? Find(ulong hash) => _entries.GetValueOrDefault(hash)?.Schema;
 
     /// <summary>Returns the summary reader for a schema, or null if the hash is unknown.</summary>
-    public VitalsReader? GetVitalsReader(ulong hash) => _entries.GetValueOrDefault(hash)?.Vitals;
+    public NodeSummaryReader? GetSummaryReader(ulong hash) => _entries.GetValueOrDefault(hash)?.SummaryReader;
 
     /// <summary>Adds a schema. Returns false if the schema is already registered.</summary>
     public bool TryAdd(MetricSchema schema, long nowMs)
@@ -57,11 +57,11 @@ internal sealed class SchemaRegistry
 
     private sealed class Entry(MetricSchema schema)
     {
-        private VitalsReader? _vitals;
+        private NodeSummaryReader? _summaryReader;
 
         public MetricSchema Schema { get; } = schema;
 
-        public VitalsReader Vitals => _vitals ??= VitalsReader.ForSchema(Schema);
+        public NodeSummaryReader SummaryReader => _summaryReader ??= NodeSummaryReader.ForSchema(Schema);
 
         public long LastUsedMs { get; set; }
     }

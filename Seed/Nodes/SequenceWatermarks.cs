@@ -30,10 +30,16 @@ internal sealed class SequenceWatermarks(int window)
     /// <summary>The watermark of each incarnation, oldest first.</summary>
     public IEnumerable<SequenceMark> All =>
         _incarnationOrder.Select(
-            i => new SequenceMark { Incarnation = i, AckedSequence = _watermarks[i].Acked, LastSampleMs = _watermarks[i].LastSampleMs });
+            i => new SequenceMark
+            {
+                Incarnation = i,
+                AckedSequence = _watermarks[i].AckedSequence,
+                LastSampleMs = _watermarks[i].LastSampleMs,
+            });
 
     /// <summary>Returns the highest acknowledged sequence number, or 0 if the incarnation has none.</summary>
-    public long GetAckedSequence(ulong incarnation) => _watermarks.TryGetValue(incarnation, out var watermark) ? watermark.Acked : 0;
+    public long GetAckedSequence(ulong incarnation) =>
+        _watermarks.TryGetValue(incarnation, out var watermark) ? watermark.AckedSequence : 0;
 
     public void Restore(IEnumerable<SequenceMark> watermarks)
     {
@@ -53,15 +59,15 @@ internal sealed class SequenceWatermarks(int window)
     public bool TrySkip(ulong incarnation, long afterSequence, long upToSequence)
     {
         var watermark = GetOrAdd(incarnation);
-        if (afterSequence > watermark.Accepted)
+        if (afterSequence > watermark.AcceptedSequence)
         {
             return false;
         }
 
-        if (upToSequence > watermark.Accepted)
+        if (upToSequence > watermark.AcceptedSequence)
         {
-            watermark.SkippedCount += upToSequence - watermark.Accepted;
-            watermark.Accepted = upToSequence;
+            watermark.SkippedCount += upToSequence - watermark.AcceptedSequence;
+            watermark.AcceptedSequence = upToSequence;
             watermark.SkippedToSequence = upToSequence;
         }
 
@@ -74,8 +80,8 @@ internal sealed class SequenceWatermarks(int window)
     public void Abandon(ulong incarnation, long upToSequence)
     {
         var watermark = GetOrAdd(incarnation);
-        watermark.Acked = Math.Max(watermark.Acked, upToSequence);
-        watermark.Accepted = Math.Max(watermark.Accepted, upToSequence);
+        watermark.AckedSequence = Math.Max(watermark.AckedSequence, upToSequence);
+        watermark.AcceptedSequence = Math.Max(watermark.AcceptedSequence, upToSequence);
         watermark.ResetSkippedIfAcked();
     }
 
@@ -83,22 +89,23 @@ internal sealed class SequenceWatermarks(int window)
     public BlockDecision Offer(ulong incarnation, long sequence)
     {
         var watermark = GetOrAdd(incarnation);
-        if (sequence <= watermark.Acked)
+        if (sequence <= watermark.AckedSequence)
         {
             return BlockDecision.Acked;
         }
 
-        if (sequence <= watermark.Accepted)
+        if (sequence <= watermark.AcceptedSequence)
         {
             return BlockDecision.InFlight;
         }
 
-        if (sequence != watermark.Accepted + 1 || watermark.Accepted - watermark.Acked - watermark.SkippedCount >= window)
+        if (sequence != watermark.AcceptedSequence + 1
+            || watermark.AcceptedSequence - watermark.AckedSequence - watermark.SkippedCount >= window)
         {
             return BlockDecision.OutOfOrder;
         }
 
-        watermark.Accepted = sequence;
+        watermark.AcceptedSequence = sequence;
         return BlockDecision.Store;
     }
 
@@ -125,12 +132,13 @@ internal sealed class SequenceWatermarks(int window)
 
     private sealed class Watermark
     {
-        public long Acked { get; set; }
+        public long AckedSequence { get; set; }
 
-        public long Accepted { get; set; }
+        public long AcceptedSequence { get; set; }
 
         /// <summary>
-        /// The number of skipped blocks between <see cref="Acked"/> and <see cref="Accepted"/>. They do not count toward the window.
+        /// The number of skipped blocks between <see cref="AckedSequence"/> and <see cref="AcceptedSequence"/>. They do not count toward
+        /// the window.
         /// </summary>
         public long SkippedCount { get; set; }
 
@@ -140,12 +148,12 @@ internal sealed class SequenceWatermarks(int window)
 
         public void MarkStored(long sequence, long lastSampleMs)
         {
-            Acked = Math.Max(Acked, sequence);
-            Accepted = Math.Max(Accepted, sequence);
+            AckedSequence = Math.Max(AckedSequence, sequence);
+            AcceptedSequence = Math.Max(AcceptedSequence, sequence);
             ResetSkippedIfAcked();
             LastSampleMs = Math.Max(LastSampleMs, lastSampleMs);
         }
 
-        public void ResetSkippedIfAcked() => SkippedCount = Acked >= SkippedToSequence ? 0 : SkippedCount;
+        public void ResetSkippedIfAcked() => SkippedCount = AckedSequence >= SkippedToSequence ? 0 : SkippedCount;
     }
 }

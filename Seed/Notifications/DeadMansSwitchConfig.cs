@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Outbound;
 namespace ClusterMonitor.Seed.Notifications;
 
 /// <summary>Configures the heartbeat sent to an external monitoring service, which raises an alert when the heartbeats stop.</summary>
-internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, TlsTrust Tls, ChannelDependencies Dependencies)
+internal sealed record DeadMansSwitchConfig(EndpointUrl Url, TimeSpan Interval, TlsTrustOptions Tls, ChannelDependencies Dependencies)
 {
     public const string Key = "heartbeat";
 
@@ -24,7 +24,7 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
             throw new HoconException(block.Origin, $"{Key} must be an object, not {block.Kind}; use {Key} {{ url = \"https://…\" }}");
         }
 
-        var fields = new ReceiverFields(Key, keys, Key);
+        var fields = new ReceiverConfigReader(Key, keys, Key);
         var config = new DeadMansSwitchConfig(
             fields.GetUrl("url"),
             fields.GetDuration("every", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(5), TimeSpan.FromDays(1)),
@@ -43,8 +43,9 @@ internal sealed record DeadMansSwitchConfig(WebAddress Url, TimeSpan Interval, T
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, Url.Resolve(redactor));
             request.Headers.UserAgent.ParseAdd("ClusterMonitor");
-            var delivery = await HttpPost.SendAsync(request, HttpService.Generic, Tls, Dependencies, redactor, timeout.Token)
-                .ConfigureAwait(false);
+            var delivery =
+                await HttpNotificationSender.SendAsync(request, HttpServiceDescriptor.Generic, Tls, Dependencies, redactor, timeout.Token)
+                    .ConfigureAwait(false);
             return delivery.Outcome == DeliveryOutcome.Delivered
                 ? null
                 : Formatting.TextSanitizer.ToSingleLine(redactor.Scrub(delivery.Reason), 300);

@@ -10,7 +10,7 @@ internal sealed record DeliveryResult(DeliveryOutcome Outcome, string Reason)
     /// A variant of <see cref="Reason"/> without the server's response text, for restricted receivers. Null if the reason contains no such
     /// text.
     /// </summary>
-    public string? RestrictedReason { get; init; }
+    public string? RedactedReason { get; init; }
 
     /// <summary>The message ID assigned by the service, used to thread replies. Empty if the service returns none.</summary>
     public string MessageId { get; init; } = "";

@@ -43,7 +43,7 @@ internal sealed record ChannelDependencies(TimeProvider Clock, Func<string, stri
     /// The labels of secrets that a user has entered but that are not saved yet. Each label is a valid secret reference and is resolved by
     /// <see cref="GetEnvironmentVariable"/>.
     /// </summary>
-    public IReadOnlyCollection<string> UnsavedSecrets { get; init; } = [];
+    public IReadOnlyCollection<string> UnsavedSecretLabels { get; init; } = [];
 
     /// <exception cref="UserError">The egress settings are invalid.</exception>
     public ChannelDependencies WithSettings(MonitorSettings settings) =>

@@ -39,7 +39,7 @@ internal sealed record Notification(
     /// </summary>
     public const int MaxAlerts = 500;
 
-    public int TruncatedAlerts { get; init; }
+    public int TruncatedAlertCount { get; init; }
 
     /// <summary>The alert group ID, which can be used to acknowledge all alerts at once.</summary>
     public string GroupId { get; init; } = "";
@@ -57,7 +57,7 @@ internal sealed record Notification(
     public RenderedReport? Report { get; init; }
 
     /// <summary>Whether delivery was delayed. If true, the arrival time does not reflect the time of the event.</summary>
-    public bool IsLate { get; init; }
+    public bool IsDelayed { get; init; }
 
     /// <summary>A URL-safe ID shared by all notifications to this receiver about the same alert group.</summary>
     public string ThreadId => GetThreadId(Key);

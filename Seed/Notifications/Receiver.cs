@@ -12,7 +12,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
 {
     private const int MaxReasonLength = 300;
     private const string MessageIdSeparator = ": ";
-    private static readonly TimeSpan LateThreshold = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan DelayThreshold = TimeSpan.FromMinutes(5);
 
     public ImmutableArray<string> SecretFiles { get; init; } = [];
 
@@ -30,7 +30,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
         // A message ID is only valid at the destination that issued it, and the receiver may have been reconfigured since.
         var outgoing = notification with
         {
-            IsLate = dependencies.Clock.GetUtcNow() - notification.Timestamp > LateThreshold,
+            IsDelayed = dependencies.Clock.GetUtcNow() - notification.Timestamp > DelayThreshold,
             FirstMessageId = ParseMessageId(notification.FirstMessageId, Channel.Destination)
                 ?? ParseMessageId(notification.FirstMessageId, Channel.LegacyDestination)
                 ?? "",
@@ -50,7 +50,7 @@ internal sealed record Receiver(string Name, string Definition, IChannel Channel
             delivery = DeliveryResult.Retry(GetErrorMessage(e));
         }
 
-        var reason = (IsRestricted ? delivery.RestrictedReason : null) ?? delivery.Reason;
+        var reason = (IsRestricted ? delivery.RedactedReason : null) ?? delivery.Reason;
         return delivery with
         {
             Reason = TextSanitizer.ToSingleLine(redactor.Scrub(reason), MaxReasonLength),

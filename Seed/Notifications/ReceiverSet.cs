@@ -12,12 +12,12 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
     /// <summary>
     /// The key of the quiet hours block. The rule reader parses this block because quiet hours apply before a notification is created.
     /// </summary>
-    public const string QuietKey = "quiet";
+    public const string QuietHoursKey = "quiet";
 
     /// <summary>The key of the report schedule block, which is parsed by the rule reader.</summary>
     public const string ReportKey = "report";
 
-    public const string ZoneKey = "zone";
+    public const string TimeZoneKey = "zone";
 
     /// <summary>
     /// Marks a receiver that was created remotely. Such a receiver is subject to the check egress policy and its server responses are
@@ -39,25 +39,25 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
                 value.Origin, $"receivers.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = email … }}");
         if (!NodeName.IsValid(name))
         {
-            throw new HoconException(block.Origin, $"invalid receiver name \"{name}\": must be {NodeName.Hint}");
+            throw new HoconException(block.Origin, $"invalid receiver name \"{name}\": must be {NodeName.ExpectedFormat}");
         }
 
-        block = LegacyKeys.RulesFile.Upgrade(block, ["receivers", name]);
-        var fields = new ReceiverFields(name, block) { UnsavedSecrets = dependencies.UnsavedSecrets };
+        block = LegacyKeyMap.RulesFile.Upgrade(block, ["receivers", name]);
+        var fields = new ReceiverConfigReader(name, block) { UnsavedSecretLabels = dependencies.UnsavedSecretLabels };
         var type = fields.GetString(TypeKey);
         if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))
         {
             throw fields.CreateError(
                 TypeKey,
                 $"has invalid value \"{type}\": must be one of {string.Join(", ", ChannelCatalog.Types.Keys)}"
-                    + DidYouMean.FormatHint(type, ChannelCatalog.Types.Keys));
+                    + SpellingSuggester.FormatHint(type, ChannelCatalog.Types.Keys));
         }
 
         var timeout = fields.GetDuration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         var isRestricted = fields.GetBoolean(RestrictedKey, defaultValue: false);
         var channel = channelType.Read(
             fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
-        _ = fields.Contains(QuietKey) | fields.Contains(ZoneKey); // Mark these keys as used. They are parsed by RuleSetReader.
+        _ = fields.Contains(QuietHoursKey) | fields.Contains(TimeZoneKey); // Mark these keys as used. They are parsed by RuleSetReader.
         if (fields.Contains(ReportKey) && channel is not EmailChannel)
         {
             throw fields.CreateError(ReportKey, "is only supported for email receivers");

@@ -48,7 +48,7 @@ internal sealed partial class SecretRedactor(Func<string, string?> getEnvironmen
                 }
             }
 
-            // URLs are split by WebAddress instead, so that the host name is not redacted.
+            // URLs are split by EndpointUrl instead, so that the host name is not redacted.
             if (!line.Contains("://", StringComparison.Ordinal))
             {
                 _secrets.UnionWith(line.Split([' ', '\t', ':', '=', ',', ';', '"']).Where(part => part.Length >= MinPartLength));
@@ -57,12 +57,12 @@ internal sealed partial class SecretRedactor(Func<string, string?> getEnvironmen
     }
 
     /// <summary>Removes all registered secrets and any proxy credentials from the text.</summary>
-    public string Scrub(string text) => HiddenLogin.In(_secrets.OrderByDescending(s => s.Length).Aggregate(text, Redact));
+    public string Scrub(string text) => HiddenLogin.In(_secrets.OrderByDescending(s => s.Length).Aggregate(text, RedactSecret));
 
     /// <summary>
     /// Masks a secret in the text, including its encoded forms. The decoded text is returned only if decoding reveals the secret.
     /// </summary>
-    private static string Redact(string text, string secret) => Decoders.Aggregate(
+    private static string RedactSecret(string text, string secret) => Decoders.Aggregate(
         text.Replace(secret, Mask, StringComparison.Ordinal),
         (current, decode) => decode(current) is var decoded && decoded.Contains(secret, StringComparison.Ordinal)
             ? decoded.Replace(secret, Mask, StringComparison.Ordinal)

@@ -9,7 +9,7 @@ internal sealed record OutputEventSources(ICanTell Membership, ICanTell Checks, 
 /// Reads unconfirmed events from the seed's history. The history acts as the buffer while a destination is unavailable, so each output only
 /// needs to store checkpoints.
 /// </summary>
-internal sealed class EventFeed(OutputSource source, OutputEventSources eventSources, OutputProgress progress, TimeProvider time)
+internal sealed class EventFeed(OutputStateCache source, OutputEventSources eventSources, OutputProgress progress, TimeProvider time)
 {
     private const string NodeSubjectPrefix = "node:";
     private const string CheckSubjectPrefix = "service:";

@@ -15,7 +15,7 @@ internal interface IOutput
     /// <summary>
     /// Sends data until canceled. If an exception is thrown, the runner reports it and calls this method again after a delay.
     /// </summary>
-    Task RunAsync(OutputRun run, CancellationToken cancellationToken);
+    Task RunAsync(OutputRunContext run, CancellationToken cancellationToken);
 
     /// <summary>Sends a test message to verify the configuration.</summary>
     Task TestAsync(SecretRedactor redactor, CancellationToken cancellationToken);

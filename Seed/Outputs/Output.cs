@@ -31,17 +31,17 @@ internal sealed record Output(string Name, IOutput Destination)
                 value.Origin, $"{ConfigPath}.{name} must be an object, not {value.Kind}; use {name} {{ {TypeKey} = rabbitmq … }}");
         if (!NodeName.IsValid(name))
         {
-            throw new HoconException(block.Origin, $"invalid output name \"{name}\": must be {NodeName.Hint}");
+            throw new HoconException(block.Origin, $"invalid output name \"{name}\": must be {NodeName.ExpectedFormat}");
         }
 
-        var fields = new ReceiverFields(name, block, $"{ConfigPath}.{name}");
+        var fields = new ReceiverConfigReader(name, block, $"{ConfigPath}.{name}");
         var type = fields.GetString(TypeKey);
         if (!OutputCatalog.Factories.TryGetValue(type, out var factory))
         {
             throw fields.CreateError(
                 TypeKey,
                 $"has invalid value \"{type}\": must be one of {string.Join(", ", OutputCatalog.Factories.Keys)}"
-                    + DidYouMean.FormatHint(type, OutputCatalog.Factories.Keys));
+                    + SpellingSuggester.FormatHint(type, OutputCatalog.Factories.Keys));
         }
 
         var output = new Output(name, factory(fields, dependencies));

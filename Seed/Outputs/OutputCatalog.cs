@@ -7,8 +7,8 @@ namespace ClusterMonitor.Seed.Outputs;
 /// <summary>Maps each value of the <c>type</c> setting to a factory that reads the remaining settings of the output.</summary>
 internal static class OutputCatalog
 {
-    public static FrozenDictionary<string, Func<ReceiverFields, ChannelDependencies, IOutput>> Factories { get; } =
-        new Dictionary<string, Func<ReceiverFields, ChannelDependencies, IOutput>>
+    public static FrozenDictionary<string, Func<ReceiverConfigReader, ChannelDependencies, IOutput>> Factories { get; } =
+        new Dictionary<string, Func<ReceiverConfigReader, ChannelDependencies, IOutput>>
         {
             ["rabbitmq"] = RabbitMqOutput.FromConfig,
             ["otlp"] = OtlpOutput.FromConfig,

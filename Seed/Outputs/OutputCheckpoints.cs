@@ -36,12 +36,12 @@ internal sealed record OutputCheckpoints(ImmutableSortedDictionary<string, Outpu
 
     public static JsonFileStore<OutputCheckpoints> CreateStore(DataFolder folder) => new(
         Path.Combine(folder.SeedDirectory, "outputs.json"),
-        OutputJson.Default.OutputCheckpoints,
+        OutputJsonContext.Default.OutputCheckpoints,
         Empty,
         "move the file aside and restart the seed; outputs will then send only new events");
 
     public static SqlDocumentStore<OutputCheckpoints> CreateStore(Func<DbConnection> openConnection) =>
-        new(openConnection, "outputs", OutputJson.Default.OutputCheckpoints, Empty);
+        new(openConnection, "outputs", OutputJsonContext.Default.OutputCheckpoints, Empty);
 }
 
 [JsonSourceGenerationOptions(
@@ -49,4 +49,4 @@ internal sealed record OutputCheckpoints(ImmutableSortedDictionary<string, Outpu
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(OutputCheckpoints))]
-internal sealed partial class OutputJson : JsonSerializerContext;
+internal sealed partial class OutputJsonContext : JsonSerializerContext;

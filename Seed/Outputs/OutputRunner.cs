@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Outputs;
 /// <param name="QueryRouter">The actor that handles API queries.</param>
 /// <param name="Fleet">The actor that displays warnings to operators.</param>
 internal sealed record OutputDependencies(
-    OutputSource Source,
+    OutputStateCache Source,
     OutputEventSources EventSources,
     IActorRef QueryRouter,
     ICanTell Fleet,
@@ -24,14 +24,14 @@ internal sealed record OutputDependencies(
 }
 
 /// <summary>The context for a single connection attempt of an output.</summary>
-internal sealed class OutputRun(OutputRunner runner, SecretRedactor redactor)
+internal sealed class OutputRunContext(OutputRunner runner, SecretRedactor redactor)
 {
     private volatile string _degradedError = "";
 
     public SecretRedactor Redactor => redactor;
     public SampleFeed Samples => runner.Samples;
     public EventFeed Events => runner.Events;
-    public TimeProvider Time => runner.Time;
+    public TimeProvider Clock => runner.Clock;
 
     /// <summary>Sends a query to the same router that serves dashboards.</summary>
     public Task<object> QueryAsync(object request, CancellationToken cancellationToken) => runner.QueryAsync(request, cancellationToken);
@@ -54,7 +54,7 @@ internal sealed class OutputRunner
 {
     private const int MaxErrorLength = 300;
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan DroppedSaveInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DroppedCountSaveInterval = TimeSpan.FromSeconds(2);
     private readonly Lock _lock = new();
     private readonly Output _output;
     private readonly OutputDependencies _dependencies;
@@ -68,16 +68,16 @@ internal sealed class OutputRunner
         _output = output;
         _dependencies = dependencies;
         var savedProgress = dependencies.CheckpointStore.Read().Outputs.GetValueOrDefault(output.Name) ?? OutputProgress.StartingAt(NowMs);
-        Events = new EventFeed(dependencies.Source, dependencies.EventSources, savedProgress, Time);
-        Samples = new SampleFeed(dependencies.Source, output.Destination.SampleInterval ?? TimeSpan.FromMinutes(1), Time);
+        Events = new EventFeed(dependencies.Source, dependencies.EventSources, savedProgress, Clock);
+        Samples = new SampleFeed(dependencies.Source, output.Destination.SampleInterval ?? TimeSpan.FromMinutes(1), Clock);
         SaveProgress();
     }
 
     public SampleFeed Samples { get; }
     public EventFeed Events { get; }
-    public TimeProvider Time => _dependencies.Channels.Clock;
+    public TimeProvider Clock => _dependencies.Channels.Clock;
 
-    private long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowMs => Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Runs the output until cancellation is requested.</summary>
     public async Task RunAsync(CancellationToken stoppingToken)
@@ -88,7 +88,7 @@ internal sealed class OutputRunner
         while (!stoppingToken.IsCancellationRequested)
         {
             await RunAttemptAsync(stoppingToken).ConfigureAwait(false);
-            await Task.Delay(_dependencies.RetryBackoff.GetDelay(_failureCount), Time, stoppingToken)
+            await Task.Delay(_dependencies.RetryBackoff.GetDelay(_failureCount), Clock, stoppingToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -152,7 +152,7 @@ internal sealed class OutputRunner
     /// <summary>Periodically saves the dropped sample count so that <c>Seed output list</c> stays current during an outage.</summary>
     private async Task SaveDroppedCountAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(DroppedSaveInterval, Time);
+        using var timer = new PeriodicTimer(DroppedCountSaveInterval, Clock);
         while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
         {
             if (Samples.DroppedCount != Interlocked.Read(ref _savedDroppedCount))
@@ -169,7 +169,7 @@ internal sealed class OutputRunner
         Events.Reset();
         try
         {
-            await _output.Destination.RunAsync(new OutputRun(this, redactor), stoppingToken).ConfigureAwait(false);
+            await _output.Destination.RunAsync(new OutputRunContext(this, redactor), stoppingToken).ConfigureAwait(false);
         }
         catch (Exception e) when (!stoppingToken.IsCancellationRequested)
         {

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Outputs;
 
 /// <summary>The latest sample of a node, paired with the sample from the previous batch.</summary>
 /// <param name="Previous">The previous sample, or null if there is none from the same agent process.</param>
-internal sealed record OutputSample(NodeIdentity Node, NodeSampled Latest, NodeSampled? Previous)
+internal sealed record OutputSample(NodeIdentity Node, NodeSampleReceived Latest, NodeSampleReceived? Previous)
 {
     /// <summary>
     /// Returns the value of a gauge or the average per-second rate of a counter since the previous sample, or NaN if unknown. For an
@@ -44,15 +44,15 @@ internal sealed class SampleFeed
 {
     private static readonly TimeSpan BufferDuration = TimeSpan.FromMinutes(1);
 
-    private readonly OutputSource _source;
+    private readonly OutputStateCache _source;
     private readonly TimeSpan _interval;
     private readonly TimeProvider _time;
     private readonly Channel<IReadOnlyList<OutputSample>> _pendingBatches;
-    private readonly Dictionary<string, NodeSampled> _lastCollected = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NodeSampleReceived> _lastCollected = new(StringComparer.Ordinal);
     private IReadOnlyList<OutputSample>? _currentBatch;
     private long _droppedCount;
 
-    public SampleFeed(OutputSource source, TimeSpan interval, TimeProvider time)
+    public SampleFeed(OutputStateCache source, TimeSpan interval, TimeProvider time)
     {
         _source = source;
         _interval = interval;

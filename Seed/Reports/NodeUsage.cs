@@ -13,10 +13,10 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     private const string MountpointAttribute = "mountpoint";
 
     /// <summary>The forecast horizon. No date is reported for disks that are projected to fill up after this period.</summary>
-    private const long MaxForecastMs = 366L * 24 * ArchiveTimes.HourMs;
+    private const long MaxForecastMs = 366L * 24 * ArchiveIntervals.HourMs;
 
     /// <summary>The minimum amount of history required to calculate a trend.</summary>
-    private const long MinTrendDurationMs = 24 * ArchiveTimes.HourMs;
+    private const long MinTrendDurationMs = 24 * ArchiveIntervals.HourMs;
 
     /// <summary>
     /// The tolerance for comparing summed rates with the counter increase. Rates are rounded, so the two can differ even without a reset.
@@ -38,11 +38,11 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         }
 
         // Read one extra hour before the range to get the baseline for counters.
-        var alignedFromMs = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
-        var alignedToMs = ArchiveTimes.Floor(toMs + ArchiveTimes.HourMs - 1, ArchiveTimes.HourMs);
+        var alignedFromMs = ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs);
+        var alignedToMs = ArchiveIntervals.Floor(toMs + ArchiveIntervals.HourMs - 1, ArchiveIntervals.HourMs);
         var series = metrics.ConvertAll(
             c => new SeriesSelection(CreateColumnSelector(GetSeriesKey(c)), c) { IncludeLastValue = c.Kind == MetricKind.Counter });
-        var points = history.Read(series, alignedFromMs - ArchiveTimes.HourMs, alignedToMs, ArchiveTimes.HourMs, cancellationToken);
+        var points = history.Read(series, alignedFromMs - ArchiveIntervals.HourMs, alignedToMs, ArchiveIntervals.HourMs, cancellationToken);
         var seriesPoints = metrics.Zip(points).ToList();
         return new NodeUsage(
             [.. seriesPoints.Where(r => r.First.Name == DiskUsageMetric).Select(r => CreateDiskForecast(r.First, r.Second, fromMs, toMs))
@@ -76,8 +76,8 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         var excess = 0.0;
         foreach (var hour in hours.Where(h => !double.IsNaN(h.Last)))
         {
-            var hourEnd = hour.TimeMs + ArchiveTimes.HourMs;
-            var overlapFraction = (double)(Math.Min(hourEnd, toMs) - Math.Max(hour.TimeMs, fromMs)) / ArchiveTimes.HourMs;
+            var hourEnd = hour.TimeMs + ArchiveIntervals.HourMs;
+            var overlapFraction = (double)(Math.Min(hourEnd, toMs) - Math.Max(hour.TimeMs, fromMs)) / ArchiveIntervals.HourMs;
 
             // Estimate the increase from the rates if there is no previous value. An hour that spans multiple schemas stores the highest
             // counter value, so a reset is not visible until the next hour. Subtract the excess in that hour to avoid counting it twice.
@@ -89,7 +89,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
             excess = hour.Last >= previousValue ? increase - counterDelta : 0;
             if (overlapFraction > 0)
             {
-                var isAfterGap = !double.IsNaN(previousValue) && hour.TimeMs > previousTimeMs + ArchiveTimes.HourMs;
+                var isAfterGap = !double.IsNaN(previousValue) && hour.TimeMs > previousTimeMs + ArchiveIntervals.HourMs;
                 sum += isAfterGap ? increase : increase * Math.Min(1, overlapFraction);
                 hasData = true;
             }
@@ -104,13 +104,13 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     /// <summary>Returns the usage and forecast of a disk, or null if the disk was not measured during the last day of the range.</summary>
     private static ReportedDisk? CreateDiskForecast(MetricDescriptor metric, IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
     {
-        var hoursInRange = hours.Where(h => h.TimeMs >= ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs)).ToList();
+        var hoursInRange = hours.Where(h => h.TimeMs >= ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs)).ToList();
         if (hoursInRange.Count == 0 || hoursInRange[^1].TimeMs < toMs - MinTrendDurationMs)
         {
             return null;
         }
 
-        var trend = new Trend(toMs - fromMs);
+        var trend = new TrendEstimator(toMs - fromMs);
         foreach (var hour in hoursInRange)
         {
             trend.Add(hour.TimeMs, hour.Mean);

@@ -10,18 +10,18 @@ namespace ClusterMonitor.Seed.Reports;
 /// </param>
 internal sealed class ReportCsvWriter(ReportAnswer report, TimeZoneInfo zone, bool useDecimalComma = false)
 {
-    public const string Nodes = "nodes";
-    public const string Outages = "outages";
-    public const string Disks = "disks";
+    public const string NodesTableName = "nodes";
+    public const string OutagesTableName = "outages";
+    public const string DisksTableName = "disks";
 
     private const long MillisecondsPerMinute = 60_000;
 
-    public static IReadOnlyList<string> TableNames { get; } = [Nodes, Outages, Disks];
+    public static IReadOnlyList<string> TableNames { get; } = [NodesTableName, OutagesTableName, DisksTableName];
 
     public string Write(string name) => FormatRows(name switch
     {
-        Outages => GetOutageRows(),
-        Disks => GetDiskRows(),
+        OutagesTableName => GetOutageRows(),
+        DisksTableName => GetDiskRows(),
         _ => GetNodeRows(),
     });
 

@@ -63,7 +63,7 @@ internal static class ReportFormatter
         ToLocalTime(unixMs, zone).ToString("ddd d MMM, HH:mm", CultureInfo.InvariantCulture);
 
     /// <summary>Formats the date on which a disk is projected to be full.</summary>
-    public static string FormatFullDate(ReportedDisk disk, TimeZoneInfo zone) =>
+    public static string FormatDiskFullDate(ReportedDisk disk, TimeZoneInfo zone) =>
         disk.Used >= 0.995 ? "now" : disk.FullMs == 0 ? "not within a year" : $"around {FormatDate(disk.FullMs, zone)}";
 
     /// <summary>Formats a byte count in decimal units, which are the units used for traffic quotas.</summary>

@@ -73,7 +73,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         }
         else if (!ReportPeriod.TryParse(job.Query.Period, zone, out var period))
         {
-            Reject(job, $"invalid period \"{job.Query.Period}\"; expected {ReportPeriod.Hint}");
+            Reject(job, $"invalid period \"{job.Query.Period}\"; expected {ReportPeriod.FormatHint}");
         }
         else
         {
@@ -100,7 +100,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         }
         else if (result.Response is ReportAnswer report)
         {
-            var rendered = ReportMail.RenderEmail(report, _clock.LocalTimeZone, result.Job.Query.DecimalComma);
+            var rendered = ReportRenderer.RenderEmail(report, _clock.LocalTimeZone, result.Job.Query.DecimalComma);
             result.Job.ReplyTo.Tell(new SendNotification(request.Notification with { Report = rendered }));
         }
         else

@@ -41,7 +41,7 @@ internal sealed class ReportTextWriter(ReportAnswer report, ReportPeriod period,
         AppendTable("Disk forecast", _sections.Disks, d =>
             [
                 d.Node, d.Mountpoint, $"{d.Used:0%}",
-                $"full: {ReportFormatter.FormatFullDate(d, Zone)}",
+                $"full: {ReportFormatter.FormatDiskFullDate(d, Zone)}",
             ]);
         if (_sections.HasQuotas)
         {

@@ -16,28 +16,29 @@ internal sealed class ActorSystemService(
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
-    private (HostPort Address, IActorRef RequestRouter)? _started;
+    private (HostPort Address, IActorRef RequestRouter)? _startupResult;
 
-    public HostPort Address => Started.Address;
+    public HostPort Address => StartupResult.Address;
 
-    public IActorRef RequestRouter => Started.RequestRouter;
+    public IActorRef RequestRouter => StartupResult.RequestRouter;
 
     /// <summary>Gets the path of the backup saved at shutdown because the database was deleted, or null if there is none.</summary>
     public string? EmergencyBackupPath { get; private set; }
 
-    private (HostPort Address, IActorRef RequestRouter) Started =>
-        _started ?? throw new InvalidOperationException("The actor system has not been started.");
+    private (HostPort Address, IActorRef RequestRouter) StartupResult =>
+        _startupResult ?? throw new InvalidOperationException("The actor system has not been started.");
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         try
         {
-            await Task.Run(() => new StoreGuard(options.Settings, options.Folder, options.Time).Validate(options.Name), cancellationToken)
+            await Task.Run(() =>
+                new DatabaseOwnershipValidator(options.Settings, options.Folder, options.Time).Validate(options.Name), cancellationToken)
                 .ConfigureAwait(false);
             var reserve = new DiskReserve(options.Folder.SeedDirectory);
             reserve.Refill();
             reserve.ReleaseIfNeeded();
-            await SeedTrust.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
+            await SeedTrustManager.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
             await StartActorsAsync(services.GetRequiredService<ActorSystem>()).ConfigureAwait(false);
         }
         catch (UserError e)
@@ -70,10 +71,10 @@ internal sealed class ActorSystemService(
         try
         {
             // Creating this service installs link authorization, which must precede all application actors.
-            services.GetRequiredService<SeedTrust>();
+            services.GetRequiredService<SeedTrustManager>();
             var self = Cluster.Get(system).SelfAddress;
             var address = new HostPort(self.Host ?? options.ListenAddress.Host, self.Port ?? options.ListenAddress.Port);
-            _started = (address, await topology.StartAsync(system, address).ConfigureAwait(false));
+            _startupResult = (address, await topology.StartAsync(system, address).ConfigureAwait(false));
         }
         catch
         {
@@ -95,8 +96,8 @@ internal sealed class ActorSystemService(
             {
                 try
                 {
-                    SeedList.Write(options.Folder.SeedListFile, roster, FileModes.OwnerFile);
-                    SeedList.Write(options.Folder.DashboardSeedListFile, roster, FileModes.GroupFile);
+                    SeedRosterStore.Write(options.Folder.SeedListFile, roster, FileModes.OwnerFile);
+                    SeedRosterStore.Write(options.Folder.DashboardSeedListFile, roster, FileModes.GroupFile);
                 }
                 catch (Exception e) when (e is IOException or UnauthorizedAccessException)
                 {

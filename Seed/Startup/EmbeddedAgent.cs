@@ -22,8 +22,8 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
     private readonly AgentOptions _agentOptions;
     private readonly AgentIdentity _identity;
     private readonly AgentState _state;
-    private readonly TaskCompletionSource _startupEnded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly CancellationTokenSource _stoppingSource = new();
+    private readonly TaskCompletionSource _startupCompleted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _stoppingCts = new();
     private Task _startupSamplingTask = Task.CompletedTask;
     private Task _peerReportingTask = Task.CompletedTask;
 
@@ -43,22 +43,22 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
     /// <summary>Collects samples while the actor system starts, because replaying a large journal can be slow.</summary>
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        _startupSamplingTask = _state.SampleWhileWaitingAsync(_startupEnded.Task, _options.Time);
+        _startupSamplingTask = _state.SampleWhileWaitingAsync(_startupCompleted.Task, _options.Time);
         return Task.CompletedTask;
     }
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        _startupEnded.TrySetResult();
+        _startupCompleted.TrySetResult();
         await _startupSamplingTask.ConfigureAwait(false);
         var system = _services.GetRequiredService<ActorSystem>();
-        var settings = new UplinkSettings([AgentActors.LocalRegistryPath], Cluster.Get(system).SelfAddress.ToString());
+        var settings = new UplinkSettings([AgentActorLauncher.LocalRegistryPath], Cluster.Get(system).SelfAddress.ToString());
 
         // Uplink reports drive reconnection, which does not apply to an uplink within the same actor system.
-        AgentActors.Start(system, _state, settings, _options.Time, new Random(_options.Random.Next()), onReport: _ => { });
+        AgentActorLauncher.Start(system, _state, settings, _options.Time, new Random(_options.Random.Next()), onReport: _ => { });
         if (_topology.AgentsReportToEverySeed)
         {
-            _peerReportingTask = ReportToPeerSeedsAsync(_stoppingSource.Token);
+            _peerReportingTask = ReportToPeerSeedsAsync(_stoppingCts.Token);
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
     /// <summary>Disconnects from peer seeds. The local uplink is flushed later, when the actor system shuts down.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await _stoppingSource.CancelAsync().ConfigureAwait(false);
+        await _stoppingCts.CancelAsync().ConfigureAwait(false);
         await _peerReportingTask.ConfigureAwait(false);
     }
 
@@ -78,9 +78,9 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Sampling is still running if the seed failed to start. A sampling error must not replace the startup error.
-        _startupEnded.TrySetResult();
+        _startupCompleted.TrySetResult();
         await _startupSamplingTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stoppingSource.Dispose();
+        _stoppingCts.Dispose();
         _state.Dispose();
         _identity.Dispose();
     }
@@ -95,7 +95,7 @@ internal sealed class EmbeddedAgent : IHostedLifecycleService, IAsyncDisposable
                 await _state.Seeds.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
-            await _services.GetRequiredService<SeedTrust>()
+            await _services.GetRequiredService<SeedTrustManager>()
                 .EnsureAgentCertificateAsync(_identity.Name, _identity.NodeId, cancellationToken).ConfigureAwait(false);
             var log = _services.GetRequiredService<ProgramLog>();
             var environment = new AgentEnvironment(

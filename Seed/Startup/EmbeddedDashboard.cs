@@ -14,7 +14,7 @@ internal sealed class EmbeddedDashboard : IDisposable
     private readonly AnonymousPipeClientStream _responsePipe;
     private readonly StreamWriter _requestWriter;
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
-    private readonly CancellationTokenSource _seedExited = new();
+    private readonly CancellationTokenSource _seedExitedCts = new();
 
     private EmbeddedDashboard(string[] pipes)
     {
@@ -24,11 +24,11 @@ internal sealed class EmbeddedDashboard : IDisposable
 
     public static bool IsRequested(ProgramContext context) => context.Environment.ContainsKey(DashboardProcess.PipesEnvironmentVariable);
 
-    public static Task<int> AttachAsync(ProgramRun run, HostPort seedAddress) => DashboardCommand.RunAsync(run, seedAddress);
+    public static Task<int> AttachAsync(CommandInvocation run, HostPort seedAddress) => DashboardCommand.RunAsync(run, seedAddress);
 
     /// <summary>Runs the dashboard until the user quits, the terminal is closed, or the seed exits.</summary>
     /// <returns><see cref="ExitCodes.Success"/> only if the seed should stop.</returns>
-    public static async Task<int> RunAsync(ProgramRun run)
+    public static async Task<int> RunAsync(CommandInvocation run)
     {
         using var dashboard = new EmbeddedDashboard(run.Context.Environment[DashboardProcess.PipesEnvironmentVariable].Split(','));
         _ = dashboard.ListenAsync();
@@ -38,7 +38,7 @@ internal sealed class EmbeddedDashboard : IDisposable
             return ExitCodes.Failure; // The seed logs its startup error.
         }
 
-        var exitReason = await DashboardCommand.RunDashboardAsync(run, seed, dashboard.ConfigureOptions, dashboard._seedExited.Token)
+        var exitReason = await DashboardCommand.RunDashboardAsync(run, seed, dashboard.ConfigureOptions, dashboard._seedExitedCts.Token)
             .ConfigureAwait(false);
         return exitReason == ExitReason.Quit ? ExitCodes.Success : ExitCodes.Failure;
     }
@@ -46,12 +46,12 @@ internal sealed class EmbeddedDashboard : IDisposable
     public void Dispose()
     {
         _responsePipe.Dispose();
-        _seedExited.Dispose();
+        _seedExitedCts.Dispose();
     }
 
     /// <summary>Disables suspension, because Ctrl-Z would stop only this child process and leave the shell with no job to resume.</summary>
     private DashboardOptions ConfigureOptions(DashboardOptions options) =>
-        options with { AllowSuspend = false, AskBeforeQuit = () => RequestQuitPrompt(options.User) };
+        options with { AllowSuspend = false, ConfirmQuit = () => RequestQuitPrompt(options.User) };
 
     private QuitDecision RequestQuitPrompt(string userName)
     {
@@ -74,6 +74,6 @@ internal sealed class EmbeddedDashboard : IDisposable
         }
 
         _lines.Writer.Complete();
-        await _seedExited.CancelAsync().ConfigureAwait(false);
+        await _seedExitedCts.CancelAsync().ConfigureAwait(false);
     }
 }

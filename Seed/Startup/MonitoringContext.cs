@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Startup;
 
-/// <summary>Provides the topology-specific dependencies of the actors in <see cref="MonitoringServices"/>.</summary>
+/// <summary>Provides the topology-specific dependencies of the actors in <see cref="MonitoringServiceCollectionExtensions"/>.</summary>
 internal sealed record MonitoringContext
 {
     public required SeedIdentity Identity { get; init; }
@@ -19,13 +19,13 @@ internal sealed record MonitoringContext
     /// <summary>The history of all nodes, or null in the simulation, which cannot run queries on background threads.</summary>
     public required INodeHistory? History { get; init; }
 
-    public required IPeerEvidence Evidence { get; init; }
+    public required IPeerActivityProvider PeerActivity { get; init; }
 
     /// <summary>Removes an agent from its cluster.</summary>
     public required Action<Address> DownAgent { get; init; }
 
     /// <summary>The props of the actor that reports cluster events, or null if each seed forwards its own events.</summary>
-    public required Props? ClusterListener { get; init; }
+    public required Props? ClusterListenerProps { get; init; }
 
     /// <summary>Lists the cluster members of all seeds, or null if all members are connected to this seed.</summary>
     public required Func<IEnumerable<ClusterMember>>? GetClusterMembers { get; init; }

@@ -32,7 +32,7 @@ internal sealed class MonitoringScope : IDisposable
 
     public IActorRef RequestRouter => field ??= GetActor(SeedPaths.Dashboards);
 
-    public JournalHealth Journal => field ??= _scope.ServiceProvider.GetRequiredService<JournalHealth>();
+    public JournalHealth JournalHealth => field ??= _scope.ServiceProvider.GetRequiredService<JournalHealth>();
 
     public OutputsService Outputs => field ??= _scope.ServiceProvider.GetRequiredService<OutputsService>();
 

@@ -20,14 +20,15 @@ internal static class OutageMonitor
             : Task.CompletedTask;
 
     /// <summary>Runs until the actor system shuts down.</summary>
-    public static async Task RunAsync(ActorSystem system, SeedOptions options, SeedHealth health, HistoryDatabase database, ILogger logger)
+    public static async Task RunAsync(
+        ActorSystem system, SeedOptions options, SeedHealthTracker health, HistoryDatabase database, ILogger logger)
     {
         var notifier = new OutageNotifier(options, logger);
         var cluster = Cluster.Get(system);
         var shutdown = ProgramShutdown.Get(system);
         while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)
         {
-            if (health.IsEvaluating)
+            if (health.IsEvaluatingAlerts)
             {
                 await notifier.ResolveAsync().ConfigureAwait(false);
             }

@@ -18,7 +18,7 @@ internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
 
     private const long RetryIntervalMs = 30_000;
 
-    private readonly string _file = Path.Combine(options.Folder.SeedDirectory, "outage");
+    private readonly string _stateFilePath = Path.Combine(options.Folder.SeedDirectory, "outage");
     private OutageState? _outage;
     private bool _isLoaded;
 
@@ -48,7 +48,7 @@ internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
         var receivers = AlertRouter.GetDestinations(alert, rules)
             .SelectMany(destination => destination.Steps[0].Receivers)
             .Except(outage.Notified)
-            .Where(name => rules.QuietHoursByReceiver.GetValueOrDefault(name)?.ShouldHold(alert.Severity, NowMs) != true);
+            .Where(name => rules.QuietHoursByReceiver.GetValueOrDefault(name)?.ShouldDefer(alert.Severity, NowMs) != true);
         var completed = await SendAsync(NotificationKind.Firing, alert, receivers, rules).ConfigureAwait(false);
         Save(outage with { RetryAtMs = NowMs + RetryIntervalMs, Notified = [.. outage.Notified, .. completed] });
     }
@@ -148,7 +148,7 @@ internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
         if (!_isLoaded)
         {
             _isLoaded = true;
-            TryAccessFile(() => _outage = File.Exists(_file) ? OutageState.Parse(File.ReadAllText(_file)) : null);
+            AccessFileOrLogError(() => _outage = File.Exists(_stateFilePath) ? OutageState.Parse(File.ReadAllText(_stateFilePath)) : null);
         }
 
         return _outage;
@@ -157,12 +157,12 @@ internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
     private void Save(OutageState? outage)
     {
         _outage = outage;
-        TryAccessFile(outage is null
-            ? () => File.Delete(_file)
-            : () => FileModes.WriteAtomically(_file, Encoding.UTF8.GetBytes(outage.Format()), FileModes.OwnerFile));
+        AccessFileOrLogError(outage is null
+            ? () => File.Delete(_stateFilePath)
+            : () => FileModes.WriteAtomically(_stateFilePath, Encoding.UTF8.GetBytes(outage.Format()), FileModes.OwnerFile));
     }
 
-    private void TryAccessFile(Action access)
+    private void AccessFileOrLogError(Action access)
     {
         try
         {
@@ -170,7 +170,7 @@ internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logger.LogWarning("{Error}", DataFolder.CreateIOError(_file, "access", e).Message);
+            logger.LogWarning("{Error}", DataFolder.CreateIOError(_stateFilePath, "access", e).Message);
         }
     }
 

@@ -11,7 +11,7 @@ internal sealed class OutputsService(ImmutableArray<Output> outputs, OutputDepen
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
-    private readonly CancellationTokenSource _stoppingSource = new();
+    private readonly CancellationTokenSource _stoppingCts = new();
     private Task _runTask = Task.CompletedTask;
 
     /// <summary>Starts the outputs in the background.</summary>
@@ -19,14 +19,14 @@ internal sealed class OutputsService(ImmutableArray<Output> outputs, OutputDepen
     {
         if (!outputs.IsEmpty)
         {
-            _runTask = Task.Run(() => RunAsync(_stoppingSource.Token));
+            _runTask = Task.Run(() => RunAsync(_stoppingCts.Token));
         }
     }
 
     /// <summary>Stops the outputs, after which another seed can safely run them.</summary>
     public async Task StopAsync()
     {
-        await _stoppingSource.CancelAsync().ConfigureAwait(false);
+        await _stoppingCts.CancelAsync().ConfigureAwait(false);
         await _runTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 

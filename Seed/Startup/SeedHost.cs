@@ -24,13 +24,13 @@ internal sealed class SeedHost : IAsyncDisposable
         _host = host;
         _actorSystem = host.Services.GetRequiredService<ActorSystemService>();
         System = host.Services.GetRequiredService<ActorSystem>();
-        Trust = host.Services.GetRequiredService<SeedTrust>();
+        Trust = host.Services.GetRequiredService<SeedTrustManager>();
     }
 
     public ActorSystem System { get; }
 
     /// <summary>Controls which peers may connect.</summary>
-    public SeedTrust Trust { get; }
+    public SeedTrustManager Trust { get; }
 
     /// <summary>The address the seed is listening on.</summary>
     public HostPort Address => _actorSystem.Address;

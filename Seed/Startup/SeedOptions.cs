@@ -19,7 +19,7 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
     /// <summary>Returns the used fraction of the data directory's disk, from 0 to 1, or NaN if unknown.</summary>
     public required Func<double> GetDiskUsage { get; init; }
 
-    public required SeedList Seeds { get; init; }
+    public required SeedRosterStore Seeds { get; init; }
 
     public required ImmutableArray<Output> Outputs { get; init; }
 
@@ -72,8 +72,8 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         }
     }
 
-    public AvailabilityTiming Timing =>
-        AvailabilityTiming.CreateDefault(
+    public FailureDetectionTimeouts AvailabilityTiming =>
+        FailureDetectionTimeouts.CreateDefault(
             (long)Settings.GetDuration("monitor.cluster.down-after", TimeSpan.FromSeconds(1)).TotalMilliseconds);
 
     /// <exception cref="UserError">A setting is invalid.</exception>
@@ -83,8 +83,8 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
         return new SeedOptions(settings, folder, settings.GetNodeName("monitor.name", hostName), context.Time, context.Random)
         {
             GetEnvironmentVariable = context.Environment.GetValueOrDefault,
-            GetDiskUsage = SeedDisk.CreateUsageProvider(folder),
-            Seeds = new SeedList(SeedList.Read(folder.SeedListFile)),
+            GetDiskUsage = DataDiskUsage.CreateUsageProvider(folder),
+            Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
             Outputs = Output.LoadAll(settings, new ChannelDependencies(context.Time, context.Environment.GetValueOrDefault)),
             Web = WebSettings.From(settings),
             StatusPage = StatusPageSettings.From(settings),

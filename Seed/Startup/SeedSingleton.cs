@@ -24,13 +24,13 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private static readonly TimeSpan ConflictRestartDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>How long requests are held while the journals load. Dashboard requests time out after about the same duration.</summary>
-    private static readonly TimeSpan MaxHoldDuration = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan MaxRequestBufferingTime = TimeSpan.FromSeconds(4);
 
-    private readonly ClusterLinkEvidence _linkEvidence;
-    private readonly MonitoringScope _actors;
+    private readonly ClusterLinkTracker _linkEvidence;
+    private readonly MonitoringScope _monitoringScope;
     private readonly string _name;
-    private readonly SeedList _seeds;
-    private readonly StartupGate _gate;
+    private readonly SeedRosterStore _seeds;
+    private readonly StartupGate _startupGate;
     private SeedsKnown _knownSeeds = new();
     private HistorySizeReport _historySize = new(0, 0);
     private string _warnings = "";
@@ -44,34 +44,40 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         var log = Context.GetLogger();
         var incarnation = unchecked((ulong)options.Random.NextInt64(1, long.MaxValue));
         _name = name;
-        _linkEvidence = new ClusterLinkEvidence(options.Time);
+        _linkEvidence = new ClusterLinkTracker(options.Time);
         _seeds = options.Seeds;
 
         // Subscribe before starting the actors that publish this event.
         Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
         var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), region, _linkEvidence);
-        _actors = new MonitoringScope(services, CreateContext(services, options.CreateIdentity(name, address), joinedAtMs, dependencies));
-        _actors.Start();
-        _gate = new StartupGate(_actors.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
+        _monitoringScope = new MonitoringScope(
+            services, CreateContext(services, options.CreateIdentity(name, address), joinedAtMs, dependencies));
+        _monitoringScope.Start();
+        _startupGate = new StartupGate(_monitoringScope.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
         log.Info("This seed is now the leader for alert evaluation, dashboards and notifications");
 
         Receive<NodeHello>(hello =>
         {
             _linkEvidence.RecordLink(hello.NodeId, Address.Parse(hello.Address), Sender.Path.Address);
-            _actors.Nodes.Forward(hello);
+            _monitoringScope.Nodes.Forward(hello);
         });
         Receive<SeedSight>(report =>
         {
             _linkEvidence.RecordReport(Sender, report);
             Sender.Tell(
-                new SingletonHere { Incarnation = incarnation, Loading = _gate.IsLoading, JournalFailing = _actors.Journal.IsFailing },
+                new SingletonHere
+                {
+                    Incarnation = incarnation,
+                    Loading = _startupGate.IsLoading,
+                    JournalFailing = _monitoringScope.JournalHealth.IsFailing,
+                },
                 Self);
             PublishSeedList();
             CheckConfigConsistency(address.ToString());
             PublishSeedReports();
         });
-        Receive<JournalLoaded>(loaded => _gate.MarkLoaded(loaded.PersistenceId));
-        Receive<HoldTimeout>(_ => _gate.StopBuffering());
+        Receive<JournalLoaded>(loaded => _startupGate.MarkLoaded(loaded.PersistenceId));
+        Receive<RequestBufferingTimeout>(_ => _startupGate.StopBuffering());
         Receive<SampleBatch>(batch => Context.Child(SingletonDependencies.SampleReceiverName).Forward(batch));
         Receive<AgentNews>(agentEvent =>
         {
@@ -80,17 +86,17 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             if (membershipEvent is not LinkStateChanged { IsOpen: false, IsGraceful: false } disconnect
                 || _linkEvidence.RecordLinkFailure(disconnect.Address))
             {
-                _actors.Membership.Tell(membershipEvent, Self);
+                _monitoringScope.Membership.Tell(membershipEvent, Self);
             }
         });
-        Receive<SingletonStopping>(_ => ShutdownAsync().PipeTo(Self, Self, () => new Stopped(), _ => new Stopped()));
-        Receive<Stopped>(_ => Context.Stop(Self));
+        Receive<SingletonStopping>(_ => ShutdownAsync().PipeTo(Self, Self, () => new ShutdownCompleted(), _ => new ShutdownCompleted()));
+        Receive<ShutdownCompleted>(_ => Context.Stop(Self));
 
         // A network partition can briefly produce two singletons. The seed that loses is notified within a second, and the surviving
         // singleton then reloads the journal.
         Receive<JournalWriteConflict>(conflict =>
         {
-            _ = _actors.Outputs.StopAsync();
+            _ = _monitoringScope.Outputs.StopAsync();
             foreach (var child in Context.GetChildren())
             {
                 Context.Stop(child);
@@ -109,7 +115,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
             Context.Stop(Self);
         });
-        ReceiveAny(request => _gate.Handle(request, Sender));
+        ReceiveAny(request => _startupGate.Handle(request, Sender));
     }
 
     /// <inheritdoc/>
@@ -119,22 +125,22 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(JournalWriteConflict));
-        Timers.StartSingleTimer(nameof(HoldTimeout), new HoldTimeout(), MaxHoldDuration);
+        Timers.StartSingleTimer(nameof(RequestBufferingTimeout), new RequestBufferingTimeout(), MaxRequestBufferingTime);
     }
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _ = _actors.Outputs.StopAsync();
-        _actors.Dispose();
+        _ = _monitoringScope.Outputs.StopAsync();
+        _monitoringScope.Dispose();
     }
 
     private static MonitoringContext CreateContext(
         IServiceProvider services, SeedIdentity identity, long joinedAtMs, SingletonDependencies singleton)
     {
         var system = Context.System;
-        var database = services.GetRequiredService<SqlHistory>();
+        var database = services.GetRequiredService<SqlHistoryStore>();
         var logger = services.GetLogger<NodeHistory>();
         var history = new NodeHistory(singleton.SelectActor(SeedPaths.Nodes), database, text => logger.LogWarning("{Text}", text));
         return new MonitoringContext
@@ -143,10 +149,10 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
             StartActor = singleton.ActorFactory.ActorOf,
             SelectActor = singleton.SelectActor,
             History = new ShardedHistory(history, system),
-            Evidence = singleton.LinkEvidence,
-            DownAgent = singleton.DownAgent,
-            ClusterListener = null,
-            GetClusterMembers = () => ClusterMembers.From(Cluster.Get(system).State, singleton.LinkEvidence.Members),
+            PeerActivity = singleton.LinkTracker,
+            DownAgent = singleton.MarkAgentDown,
+            ClusterListenerProps = null,
+            GetClusterMembers = () => ClusterMemberMapper.From(Cluster.Get(system).State, singleton.LinkTracker.Members),
             CreateNodeProxyFactory = singleton.CreateNodeProxyFactory,
             Archive = null,
             Peers = null,
@@ -158,8 +164,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
 
     private async Task ShutdownAsync()
     {
-        await _actors.Outputs.StopAsync().WaitAsync(ShutdownTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _actors.Membership.Ask<object>(new SeedStopping(), ShutdownTimeout).ConfigureAwait(false);
+        await _monitoringScope.Outputs.StopAsync().WaitAsync(ShutdownTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _monitoringScope.Membership.Ask<object>(new SeedStopping(), ShutdownTimeout).ConfigureAwait(false);
     }
 
     /// <summary>Advertises all seeds to agents as alternative addresses of a single logical seed.</summary>
@@ -184,8 +190,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         if (!knownSeeds.Equals(_knownSeeds))
         {
             _knownSeeds = knownSeeds;
-            _actors.Nodes.Tell(knownSeeds, Self);
-            _actors.RequestRouter.Tell(knownSeeds, Self);
+            _monitoringScope.Nodes.Tell(knownSeeds, Self);
+            _monitoringScope.RequestRouter.Tell(knownSeeds, Self);
         }
     }
 
@@ -194,13 +200,13 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         if (_linkEvidence.Warnings is var warnings && warnings != _warnings)
         {
             _warnings = warnings;
-            _actors.Fleet.Tell(new WarningRaised("seeds", warnings), Self);
+            _monitoringScope.Fleet.Tell(new WarningRaised("seeds", warnings), Self);
         }
 
         if (_linkEvidence.HistorySize is var history && history != _historySize)
         {
             _historySize = history;
-            _actors.Fleet.Tell(history, Self);
+            _monitoringScope.Fleet.Tell(history, Self);
         }
     }
 
@@ -214,7 +220,7 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         if (text != _fileMismatchWarning)
         {
             _fileMismatchWarning = text;
-            _actors.Fleet.Tell(new WarningRaised("files of seeds", text), Self);
+            _monitoringScope.Fleet.Tell(new WarningRaised("files of seeds", text), Self);
         }
     }
 
@@ -230,9 +236,9 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         };
     }
 
-    private sealed record Stopped;
+    private sealed record ShutdownCompleted;
 
-    private sealed record HoldTimeout;
+    private sealed record RequestBufferingTimeout;
 
     private sealed record RestartAfterConflict(string PersistenceId);
 }

@@ -49,13 +49,13 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
     public async Task<IActorRef> StartAsync(ActorSystem system, HostPort address)
     {
-        AgentClusters.Get(system).ReservePrimaryClusterForSeeds(AgentClusterConfig);
-        var database = services.GetRequiredService<SqlHistory>();
-        var trust = services.GetRequiredService<SeedTrust>();
+        AgentClusterManager.Get(system).ReservePrimaryClusterForSeeds(AgentClusterConfig);
+        var database = services.GetRequiredService<SqlHistoryStore>();
+        var trust = services.GetRequiredService<SeedTrustManager>();
         var configHandler = services.GetActor(SeedPaths.Setup);
         var clock = options.Time;
-        var health = new SeedHealth(clock);
-        var retention = new SharedRetention(database.Database, options.Archive.Retention);
+        var health = new SeedHealthTracker(clock);
+        var retention = new SharedRetentionResolver(database.Database, options.Archive.Retention);
         var discoveryDependencies = new SeedDiscoveryDependencies(
             options.Seeds,
             retention,
@@ -90,12 +90,12 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
         var listenerProps = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole));
         var localName = options.Name;
-        var files = new SeedConfigHashes(new Dictionary<string, string>
+        var files = new ConfigFileHasher(new Dictionary<string, string>
         {
             ["rules.conf"] = options.RulesFile,
             ["checks.conf"] = options.Folder.ChecksFile,
         });
-        var (links, downAgent) = (new LinkEvidence(system), new Func<Address, bool>(AgentClusters.Get(system).Down));
+        var (links, downAgent) = (new LinkActivityProvider(system), new Func<Address, bool>(AgentClusterManager.Get(system).TryMarkDown));
         var agents = system.ActorOf(
             Props.Create(
                 () => new AgentProxyManager(identity, singleton, region, listenerProps, downAgent, links, files, localName, health, clock)),
@@ -106,8 +106,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
         // Certificates, rules and receivers are stored in per-seed files, so peers need the seed's own name.
         var localIdentity = identity with { Name = localName };
-        var peers = new PeersDependencies(trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey);
-        system.ActorOf(Props.Create(() => new SeedPeers(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
+        var peers = new SeedPeersDependencies(trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey);
+        system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
         _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, health, database.Database, logger));
         return requestRouter;
     }
@@ -117,7 +117,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
     public async Task<string?> StopAsync(ActorSystem system)
     {
         // Make agents and dashboards fail over to another seed immediately.
-        await PeerLinks.Get(system).DisconnectNonSeedPeersAsync().ConfigureAwait(false);
+        await PeerLinkManager.Get(system).DisconnectNonSeedPeersAsync().ConfigureAwait(false);
         await ProgramShutdown.Get(system).RunAsync(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
         await _outageMonitorTask.ConfigureAwait(false);
         return null;
@@ -135,7 +135,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         try
         {
             database.ValidateAndInitialize(text => logger.LogInformation("{Text}", text));
-            await JournalTables.EnsureCreatedAsync(system, database, clock).ConfigureAwait(false);
+            await JournalTableInitializer.EnsureCreatedAsync(system, database, clock).ConfigureAwait(false);
             if (File.Exists(file) && database.IsEmpty())
             {
                 throw new UserError(
@@ -143,22 +143,22 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
                         + "with `Seed move`, or rename the file to start without history");
             }
 
-            new StoreGuard(options.Settings, folder, clock).Register(database, text => logger.LogWarning("{Text}", text));
-            var metadata = new StoreMetadata(database);
-            var name = metadata.GetOrAdd(StoreMetadata.SharedSeedNameKey, self.Name);
+            new DatabaseOwnershipValidator(options.Settings, folder, clock).Register(database, text => logger.LogWarning("{Text}", text));
+            var metadata = new DatabaseMetadataStore(database);
+            var name = metadata.GetOrAdd(DatabaseMetadataStore.SharedSeedNameKey, self.Name);
             if (File.Exists(file))
             {
                 logger.LogWarning("Ignoring the history in {File} because this seed uses the shared database", file);
             }
 
-            using var certificate = KeyFiles.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
+            using var certificate = KeyFileHelper.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
             table.Register(self, certificate.SerialNumber);
             dependencies.Retention.Publish(self.Name, options.Retention);
             if (folder.HasCaKey)
             {
                 // Store the retention settings before the issuer. Once the issuer is recorded, other seeds use the defaults for any unset
                 // values.
-                metadata.Set(StoreMetadata.IssuerKey, self.Name);
+                metadata.Set(DatabaseMetadataStore.IssuerKey, self.Name);
             }
 
             _ = new SeedDiscovery(system, table, self, dependencies, clock).RunAsync();
@@ -179,32 +179,32 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         }
         catch (Exception e) when (e is DbException or InvalidDataException)
         {
-            throw StoreGuard.CreateDatabaseError(options.Settings, e);
+            throw DatabaseOwnershipValidator.CreateDatabaseError(options.Settings, e);
         }
     }
 
     private async Task<IActorRef> StartNodeShardingAsync(
-        ActorSystem system, SqlHistory database, SharedRetention retention, IActorRef singleton, ulong incarnation)
+        ActorSystem system, SqlHistoryStore database, SharedRetentionResolver retention, IActorRef singleton, ulong incarnation)
     {
         var clock = options.Time;
-        var archiveSettings = options.Archive with { SharedRetention = () => retention.Current };
+        var archiveSettings = options.Archive with { SharedRetentionProvider = () => retention.Current };
         var nodeHistory = new NodeHistory(
             system.ActorSelection(LocalNodeRegistry.Path), database, text => logger.LogWarning("{Text}", text));
         var archiveActor = system.SelectTopLevelActor(SeedPaths.Archive);
         var statusTarget = system.SelectTopLevelActor(SeedPaths.Nodes);
         var localRegistry = system.ActorOf(Props.Create(() => new LocalNodeRegistry(archiveActor, nodeHistory)), LocalNodeRegistry.Name);
-        var maxBytes = FleetParts.GetMaxPageBytes(system.Settings.Config);
+        var maxBytes = FleetFramePaginator.GetMaxPageBytes(system.Settings.Config);
         var random = options.Random;
         var samples = system.ActorOf(Props.Create(() => new SampleSender(singleton, maxBytes, random)), "samples");
         system.ActorOf(Props.Create(() => new Compactor(archiveSettings, localRegistry, statusTarget, database, clock)), SeedPaths.Archive);
-        var settings = new NodesSettings(options.Name, incarnation)
+        var settings = new NodeRegistrySettings(options.Name, incarnation)
         {
-            SharedRawRetention = () => retention.Current.Raw,
+            SharedRawRetentionProvider = () => retention.Current.Raw,
             MaxArchiveLag = TimeSpan.FromHours(6),
         };
         var nodeDependencies = new ShardedNodeDependencies(settings, localRegistry, samples, clock)
         {
-            IsPing = r => Ping.GetPeerId(r) is not null,
+            IsPing = r => PeerPingTracker.GetPeerId(r) is not null,
         };
         var history = new HistoryReader(database, text => logger.LogWarning("{Text}", text));
         var sharding = ClusterSharding.Get(system);

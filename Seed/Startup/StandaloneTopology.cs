@@ -20,7 +20,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
 {
     private static readonly TimeSpan ProgressLogInterval = TimeSpan.FromSeconds(10);
 
-    private MonitoringScope? _monitoring;
+    private MonitoringScope? _monitoringScope;
 
     /// <summary>Saves a backup if the SQLite file is deleted. Null if the database is PostgreSQL.</summary>
     private DeletedDatabaseRecovery? _databaseRecovery;
@@ -35,15 +35,15 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
     {
         var cluster = Cluster.Get(system);
         cluster.Join(cluster.SelfAddress);
-        var history = services.GetRequiredService<SqlHistory>();
+        var history = services.GetRequiredService<SqlHistoryStore>();
         using var schemaLock = ClaimDatabase(history.Database);
         var monitoring = StartActors(system, options.CreateIdentity(options.Name, address), history);
-        var startupError = await WaitForStartupAsync(monitoring.Journal.FirstReport, options.Time, logger).ConfigureAwait(false);
+        var startupError = await WaitForStartupAsync(monitoring.JournalHealth.FirstReport, options.Time, logger).ConfigureAwait(false);
 
         // A full disk is not fatal if the journal is readable, because the seed can still evaluate and send alerts.
-        if (startupError is not null && !(startupError == DatabaseErrors.DiskFull && IsReadable(history.Database)))
+        if (startupError is not null && !(startupError == DatabaseErrors.DiskFullMessage && IsReadable(history.Database)))
         {
-            var hint = startupError == DatabaseErrors.ConcurrentWriter ? "; to share it, set monitor.seed.store on every seed" : "";
+            var hint = startupError == DatabaseErrors.ConcurrentWriterMessage ? "; to share it, set monitor.seed.store on every seed" : "";
             throw new UserError($"cannot open journal {DescribeLocation(history.Database)}: {startupError}{hint}");
         }
 
@@ -69,7 +69,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         return database?.SaveBackupIfDeleted();
     }
 
-    public void Dispose() => _monitoring?.Dispose();
+    public void Dispose() => _monitoringScope?.Dispose();
 
     /// <summary>
     /// Waits for startup and logs progress periodically. There is no timeout because replaying a large journal can take minutes on a busy
@@ -93,18 +93,18 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         }
     }
 
-    private MonitoringScope StartActors(ActorSystem system, SeedIdentity identity, SqlHistory history)
+    private MonitoringScope StartActors(ActorSystem system, SeedIdentity identity, SqlHistoryStore history)
     {
         var configHandler = services.GetActor(SeedPaths.Setup);
-        var monitoring = _monitoring = new MonitoringScope(services, new MonitoringContext
+        var monitoring = _monitoringScope = new MonitoringScope(services, new MonitoringContext
         {
             Identity = identity,
             StartActor = system.ActorOf,
             SelectActor = system.SelectTopLevelActor,
             History = new NodeHistory(system.SelectTopLevelActor(SeedPaths.Nodes), history, text => logger.LogWarning("{Text}", text)),
-            Evidence = new LinkEvidence(system),
-            DownAgent = agent => AgentClusters.Get(system).Down(agent),
-            ClusterListener = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)),
+            PeerActivity = new LinkActivityProvider(system),
+            DownAgent = agent => AgentClusterManager.Get(system).TryMarkDown(agent),
+            ClusterListenerProps = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)),
             GetClusterMembers = null,
             CreateNodeProxyFactory = null,
             Archive = system.SelectTopLevelActor(SeedPaths.Archive),
@@ -129,9 +129,9 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
 
         var seeds = options.Seeds;
         var replicated = new ReplicatedActors(monitoring.Membership, nodes, monitoring.RequestRouter, monitoring.Alerts, monitoring.Checks);
-        var peers = new PeersDependencies(
-            services.GetRequiredService<SeedTrust>(), configHandler, fleet, replicated, options.Folder.HasCaKey);
-        system.ActorOf(Props.Create(() => new SeedPeers(identity, seeds, peers, clock)), SeedPaths.Peers);
+        var peers = new SeedPeersDependencies(
+            services.GetRequiredService<SeedTrustManager>(), configHandler, fleet, replicated, options.Folder.HasCaKey);
+        system.ActorOf(Props.Create(() => new SeedPeersActor(identity, seeds, peers, clock)), SeedPaths.Peers);
         return monitoring;
     }
 
@@ -140,7 +140,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
     {
         var database = new DeletedDatabaseRecovery(options.Folder, file, options.Time);
         var folder = options.Folder;
-        system.ActorOf(Props.Create(() => new DatabaseWatch(database, folder, fleet, DatabaseWatch.PollInterval)), "database");
+        system.ActorOf(Props.Create(() => new DatabaseFileWatcher(database, folder, fleet, DatabaseFileWatcher.PollInterval)), "database");
         return database;
     }
 

@@ -8,13 +8,13 @@ namespace ClusterMonitor.Seed.Storage;
 /// <summary>Converts database driver errors into actionable messages.</summary>
 internal static class DatabaseErrors
 {
-    public const string DiskFull = "the database disk is full; writes will resume automatically when space is available";
-    public const string ConcurrentWriter = "another seed is writing to the same database";
+    public const string DiskFullMessage = "the database disk is full; writes will resume automatically when space is available";
+    public const string ConcurrentWriterMessage = "another seed is writing to the same database";
 
     public static string Describe(Exception e) => FindDbException(e) switch
     {
         SqliteException sqlite => Describe(sqlite),
-        DbException when IsConcurrentWriter(e) => ConcurrentWriter,
+        DbException when IsConcurrentWriteError(e) => ConcurrentWriterMessage,
         { InnerException: AuthenticationException tls } =>
             $"TLS handshake failed; verify that the server certificate matches the host and is signed by sslrootcert: "
                 + $"{tls.GetBaseException().Message}",
@@ -24,7 +24,7 @@ internal static class DatabaseErrors
     /// <summary>
     /// Returns true for a PostgreSQL unique violation, which indicates that another process is writing to the same journal.
     /// </summary>
-    public static bool IsConcurrentWriter(Exception e) => FindDbException(e) is DbException { SqlState: "23505" };
+    public static bool IsConcurrentWriteError(Exception e) => FindDbException(e) is DbException { SqlState: "23505" };
 
     // The persistence plugin wraps driver exceptions.
     private static Exception FindDbException(Exception e)
@@ -44,8 +44,8 @@ internal static class DatabaseErrors
     private static string Describe(SqliteException e) => e.SqliteErrorCode switch
     {
         SQLITE_BUSY or SQLITE_LOCKED => "the database is locked by another process; stop that process",
-        SQLITE_FULL => DiskFull,
-        SQLITE_IOERR when e.SqliteExtendedErrorCode == SQLITE_IOERR_SHMSIZE => DiskFull,
+        SQLITE_FULL => DiskFullMessage,
+        SQLITE_IOERR when e.SqliteExtendedErrorCode == SQLITE_IOERR_SHMSIZE => DiskFullMessage,
         SQLITE_READONLY or SQLITE_PERM =>
             "the database is read-only; grant the current user write permission to the file and its directory",
         SQLITE_CANTOPEN => "cannot open the database; verify that its directory exists and is writable by the current user",

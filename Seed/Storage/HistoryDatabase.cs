@@ -88,8 +88,9 @@ internal sealed class HistoryDatabase
         new(filePath: null, () => new NpgsqlConnection(connectionString));
 
     /// <summary>
-    /// Verifies that the database is empty or belongs to this application, and initializes the SQLite file with <see cref="DatabaseFile"/>.
-    /// Must be called before the first write. The journal tables are created by the persistence plugin.
+    /// Verifies that the database is empty or belongs to this application, and initializes the SQLite file with
+    /// <see cref="SqliteFileInitializer"/>. Must be called before the first write. The journal tables are created by the persistence
+    /// plugin.
     /// </summary>
     /// <param name="log">Receives messages about long-running or skipped steps.</param>
     /// <exception cref="InvalidDataException">
@@ -107,7 +108,7 @@ internal sealed class HistoryDatabase
 
         if (FilePath is not null)
         {
-            DatabaseFile.Initialize(FilePath, log);
+            SqliteFileInitializer.Initialize(FilePath, log);
         }
     }
 

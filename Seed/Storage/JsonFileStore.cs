@@ -31,26 +31,26 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
     private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
-    private FileStamp _stamp;
-    private T? _cached;
+    private FileStamp _cachedFileStamp;
+    private T? _cachedDocument;
 
     public string LockFile { get; init; } = path + ".lock";
 
-    public FileStamp Stamp => FileStamp.FromPath(path);
+    public FileStamp CurrentFileStamp => FileStamp.FromPath(path);
 
     /// <exception cref="UserError">The file is corrupt or cannot be read.</exception>
     public T Read()
     {
-        var stamp = Stamp;
+        var stamp = CurrentFileStamp;
         lock (_lock)
         {
-            if (_cached is null || stamp != _stamp)
+            if (_cachedDocument is null || stamp != _cachedFileStamp)
             {
-                _cached = Load();
-                _stamp = stamp;
+                _cachedDocument = Load();
+                _cachedFileStamp = stamp;
             }
 
-            return _cached;
+            return _cachedDocument;
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
                 Write(JsonSerializer.SerializeToUtf8Bytes(document, typeInfo));
                 lock (_lock)
                 {
-                    _cached = null;
+                    _cachedDocument = null;
                 }
             }
 

@@ -34,7 +34,7 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly WebSettings _settings;
     private readonly IActorRef _router;
     private readonly SessionAuthenticator _authenticator;
-    private readonly ReloadingCertificate? _certificate;
+    private readonly ReloadingCertificateProvider? _certificate;
     private readonly ConnectionLimiter _connectionLimiter = new(MaxConnections);
     private readonly WebApplication _app;
 
@@ -49,7 +49,7 @@ internal sealed class WebServer : IAsyncDisposable
         _settings = settings;
         _router = router;
         _authenticator = new SessionAuthenticator(settings.PublicUrl, userStore, time);
-        _certificate = settings.Certificate is { } files ? ReloadingCertificate.Open(files.Certificate, files.Key) : null;
+        _certificate = settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key) : null;
 
         // Use the empty builder so that configuration files in the working directory and ASPNETCORE_ variables are ignored. It also omits
         // console logging, which would corrupt the terminal dashboard.
@@ -75,11 +75,11 @@ internal sealed class WebServer : IAsyncDisposable
         new ReadinessEndpoint(router).Map(_app);
         var feed = new LiveFeed(router, time);
         new WebApi(router, time, statusPage).Map(_app, settings.BasePath);
-        new ReportPage(router, time).Map(_app);
+        new ReportEndpoints(router, time).Map(_app);
         statusPage?.Map(_app);
 
         // Over HTTP/2, browsers open WebSockets with the CONNECT method (RFC 8441).
-        var liveSocket = new LiveSocket(
+        var liveSocket = new LiveWebSocketHandler(
             feed, router, new ConnectionLimiter(MaxWebSockets), context => _authenticator.Authenticate(context.Request) is not null);
         _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], liveSocket.HandleAsync);
     }
@@ -153,7 +153,7 @@ internal sealed class WebServer : IAsyncDisposable
             });
             if (_certificate is { } certificate)
             {
-                listen.Use(next => connection => HttpsRedirect.OnConnectionAsync(connection, next));
+                listen.Use(next => connection => HttpsRedirectMiddleware.OnConnectionAsync(connection, next));
                 listen.UseHttps(new TlsHandshakeCallbackOptions
                 {
                     OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = certificate.GetCurrent() }),
@@ -238,7 +238,7 @@ internal sealed class WebServer : IAsyncDisposable
 
         if (isMutation && !user.IsOperator)
         {
-            return ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, _router.DenyViewer(user));
+            return ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, _router.ReportAccessDenied(user));
         }
 
         context.Items[nameof(WebUser)] = user;

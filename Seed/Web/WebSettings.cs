@@ -77,5 +77,5 @@ internal sealed record WebSettings(
     private static Uri? ReadPublicUrl(MonitorSettings settings) =>
         settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null
             : Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri
-            : throw settings.InvalidValueError("monitor.seed.web.address", "a URL such as https://monitor.example/");
+            : throw settings.CreateInvalidValueError("monitor.seed.web.address", "a URL such as https://monitor.example/");
 }

@@ -43,7 +43,7 @@ internal static class ActionCommand
                 Filter = run.Arguments.GetValue(grep) ?? "",
             };
             await using var link = SeedLink.OpenWithFailover(
-                run, JoinedSeed.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
+                run, SeedAddressResolver.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
             if (actionRequest.Verb.Length == 0)
             {
                 await ListAllowedActionsAsync(run, link, actionRequest).ConfigureAwait(false);
@@ -57,7 +57,7 @@ internal static class ActionCommand
                         + $"run `Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
             }
 
-            if (actionRequest.Verb == ActionVerbs.Kill)
+            if (actionRequest.Verb == ActionVerbs.KillWireValue)
             {
                 actionRequest.StartedMs = (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).StartedMs;
             }
@@ -69,7 +69,7 @@ internal static class ActionCommand
         });
     }
 
-    private static async Task ListAllowedActionsAsync(ProgramRun run, SeedLink link, DoAction actionRequest)
+    private static async Task ListAllowedActionsAsync(CommandInvocation run, SeedLink link, DoAction actionRequest)
     {
         var allowed = await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false);
         if (allowed.Actions.Count == 0)
@@ -82,7 +82,7 @@ internal static class ActionCommand
             run.Context.WriteError(allowed.Problem);
         }
 
-        ReportTables.Write(
+        ReportTableWriter.Write(
             run.Context,
             ["ACTION", "TARGET", "STATE"],
             [.. allowed.Actions.Select(a => new[] { ActionVerbs.ToName(a.Verb), a.Target, a.State })]);
@@ -98,14 +98,14 @@ internal static class ActionCommand
             ?? throw new UserError($"process {actionRequest.Target} not found on {actionRequest.Node}");
     }
 
-    private static async Task<bool> ConfirmAsync(ProgramRun run, SeedLink link, DoAction actionRequest)
+    private static async Task<bool> ConfirmAsync(CommandInvocation run, SeedLink link, DoAction actionRequest)
     {
-        if (!run.Context.Terminals.Input)
+        if (!run.Context.Terminals.IsInputTerminal)
         {
             throw new UsageError("cannot prompt for confirmation because standard input is not a terminal; use --yes");
         }
 
-        var state = actionRequest.Verb == ActionVerbs.Kill
+        var state = actionRequest.Verb == ActionVerbs.KillWireValue
             ? (await FindProcessAsync(link, actionRequest).ConfigureAwait(false)).Name
             : (await GetAllowedActionsAsync(link, actionRequest).ConfigureAwait(false))
                 .Actions.FirstOrDefault(a => ActionSession.Matches(actionRequest, a))?.State ?? "not allowed";
@@ -114,7 +114,7 @@ internal static class ActionCommand
         return run.Context.ReadLine(false)?.Trim().ToLowerInvariant() is "y" or "yes";
     }
 
-    private static async Task<int> RunSessionAsync(ProgramRun run, SeedLink link, ActionSession session)
+    private static async Task<int> RunSessionAsync(CommandInvocation run, SeedLink link, ActionSession session)
     {
         var printedCount = 0L;
         while (session.NextMessage is { } request)
@@ -126,9 +126,9 @@ internal static class ActionCommand
             }
 
             printedCount = session.TotalLineCount;
-            if (PipedOutput.IsStandardOutputClosed())
+            if (PipedOutputWriter.IsStandardOutputClosed())
             {
-                session.Stop();
+                session.StopLogStream();
             }
         }
 

@@ -5,7 +5,7 @@ internal static class AlertsCommand
     public static void Register(ProgramRunner runner)
     {
         var command = runner.Root.AddCommand("alerts", "List active alerts by severity, or past alerts with --since or --from");
-        var json = JsonLines.CreateOption();
+        var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         command.Add([.. rangeOptions.All, json]);
         command.SetHandler(async run =>
@@ -16,11 +16,11 @@ internal static class AlertsCommand
             var (alerts, currentFrame) = await QueryAlertsAsync(link, range).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, alerts.Select(alert => new AlertDto(alert)));
+                JsonLinesOutput.Write(run, alerts.Select(alert => new AlertDto(alert)));
             }
             else
             {
-                AlertTables.WriteTable(run.Context, alerts, currentFrame, new Clock(time));
+                AlertTableWriter.WriteTable(run.Context, alerts, currentFrame, new Clock(time));
             }
 
             return ExitCodes.Success;

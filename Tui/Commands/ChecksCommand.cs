@@ -8,7 +8,7 @@ internal static class ChecksCommand
     {
         var command = runner.Root.AddCommand("checks", "List checks, or show the details of one check");
         var name = new Argument<string>("NAME") { Description = "Check name", Arity = ArgumentArity.ZeroOrOne };
-        var json = JsonLines.CreateOption();
+        var json = JsonLinesOutput.CreateOption();
         command.Add(name, json);
         command.SetHandler(async run =>
         {
@@ -17,15 +17,15 @@ internal static class ChecksCommand
             var frame = await link.AskAsync<ChecksFrame>(new ChecksPull { Check = checkName }).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, frame.Services.Select(check => new CheckDto(check, includeHistory: checkName.Length > 0)));
+                JsonLinesOutput.Write(run, frame.Services.Select(check => new CheckDto(check, includeHistory: checkName.Length > 0)));
             }
             else if (checkName.Length > 0)
             {
-                CheckTables.WriteDetails(run.Context, frame.Services[0], new Clock(run.Context.Time));
+                CheckTableWriter.WriteDetails(run.Context, frame.Services[0], new Clock(run.Context.Time));
             }
             else
             {
-                CheckTables.WriteTable(run.Context, frame, new Clock(run.Context.Time));
+                CheckTableWriter.WriteTable(run.Context, frame, new Clock(run.Context.Time));
             }
 
             return ExitCodes.Success;

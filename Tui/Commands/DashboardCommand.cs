@@ -13,18 +13,18 @@ internal static class DashboardCommand
             "Seed to connect to [default: 127.0.0.1:4053]", OptionValidators.ValidateAddress, recursive: true);
         runner.Root.AddOption(
             "--colors", "monitor.dashboard.colors", "DEPTH",
-            "Color depth: auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(Appearance.ColorDepths));
+            "Color depth: auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(AppearanceSettings.ColorDepths));
         runner.Root.AddOption(
             "--glyphs", "monitor.dashboard.glyphs", "TIER",
-            "Glyph set: auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(Appearance.GlyphTiers));
+            "Glyph set: auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(AppearanceSettings.GlyphTiers));
         runner.Root.AddOption(
             "--theme", "monitor.dashboard.theme", "NAME",
             "Color theme: auto, dark, light, contrast, color-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);
         runner.Root.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Disable mouse input");
-        runner.Root.SetHandler(run => RunAsync(run, JoinedSeed.ResolveAddress(run.Settings)));
+        runner.Root.SetHandler(run => RunAsync(run, SeedAddressResolver.ResolveAddress(run.Settings)));
     }
 
-    public static async Task<int> RunAsync(ProgramRun run, HostPort seed)
+    public static async Task<int> RunAsync(CommandInvocation run, HostPort seed)
     {
         var exitReason = await RunDashboardAsync(run, seed, options => options, CancellationToken.None).ConfigureAwait(false);
 
@@ -35,7 +35,7 @@ internal static class DashboardCommand
     /// <summary>Runs the dashboard until the user quits, the terminal closes or the token is canceled.</summary>
     /// <exception cref="UserError">No suitable terminal is available, or the seed is unreachable.</exception>
     public static async Task<ExitReason> RunDashboardAsync(
-        ProgramRun run, HostPort seed, Func<DashboardOptions, DashboardOptions> configure, CancellationToken cancellationToken)
+        CommandInvocation run, HostPort seed, Func<DashboardOptions, DashboardOptions> configure, CancellationToken cancellationToken)
     {
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
         if (!run.Context.Terminals.IsInteractive)
@@ -53,7 +53,7 @@ internal static class DashboardCommand
 
         var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);
         // Check the certificate first so that errors are reported before the dashboard is drawn.
-        var certificateFiles = SeedLink.CheckCertificate(run, certificate);
+        var certificateFiles = SeedLink.GetReadableCertificate(run, certificate);
         var connectTask = Task.Run(() => SeedLink.OpenWithFailover(run, seed, certificate), CancellationToken.None);
         var options = CreateOptions(run, seed) with { IsOperator = IsOperatorCertificate(certificateFiles) };
         return await Dashboard.RunAsync(connectTask, configure(options), cancellationToken).ConfigureAwait(false);
@@ -65,7 +65,7 @@ internal static class DashboardCommand
         return certificate is null || CertificateNames.GetRole(certificate) == PeerRoles.Operator;
     }
 
-    public static DashboardOptions CreateOptions(ProgramRun run, HostPort seed)
+    public static DashboardOptions CreateOptions(CommandInvocation run, HostPort seed)
     {
         var themes = ThemeCatalog.Read(run.Settings, run.Context.Environment.GetValueOrDefault);
         return new()
@@ -79,16 +79,16 @@ internal static class DashboardCommand
             User = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault),
             Version = ProgramContext.Version,
             Time = run.Context.Time,
-            Environment = run.Context.Environment.GetValueOrDefault,
-            ColorDepthOverride = Appearance.GetColorDepth(run.Settings),
-            GlyphTierOverride = Appearance.GetGlyphTier(run.Settings),
+            GetEnvironmentVariable = run.Context.Environment.GetValueOrDefault,
+            ColorDepthOverride = AppearanceSettings.GetColorDepth(run.Settings),
+            GlyphTierOverride = AppearanceSettings.GetGlyphTier(run.Settings),
             EnableMouse = run.Settings.GetBoolean("monitor.dashboard.mouse"),
-            AllowSuspend = TerminalSignals.HasJobControl,
+            AllowSuspend = TerminalSignalHandler.HasJobControl,
         };
     }
 }
 
-internal static class Appearance
+internal static class AppearanceSettings
 {
     public static readonly string[] ColorDepths = ["auto", "none", "16", "256", "truecolor"];
     public static readonly string[] GlyphTiers = ["auto", "full", "basic", "ascii"];

@@ -7,7 +7,7 @@ internal static class EventsCommand
     public static void Register(ProgramRunner runner)
     {
         var command = runner.Root.AddCommand("events", "List state changes and node actions in chronological order");
-        var json = JsonLines.CreateOption();
+        var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };
         command.Add([.. rangeOptions.All, json, follow]);
@@ -42,27 +42,27 @@ internal static class EventsCommand
                 var lines = await ReadEventsAsync().ConfigureAwait(false);
                 if (isJson)
                 {
-                    JsonLines.Write(run, lines.Select(line => new EventDto(line)));
+                    JsonLinesOutput.Write(run, lines.Select(line => new EventDto(line)));
                 }
                 else
                 {
-                    ReportTables.WriteEvents(run.Context, lines, clock);
+                    ReportTableWriter.WriteEvents(run.Context, lines, clock);
                 }
 
                 return ExitCodes.Success;
             }
 
-            return await FollowOption.RunAsync(run, async () =>
+            return await FollowModeRunner.RunAsync(run, async () =>
             {
                 var newEvents = await ReadEventsAsync().ConfigureAwait(false);
                 query.FromMs = log.Lines.Find(l => l.Action is null)?.TimeMs ?? query.FromMs;
                 if (isJson)
                 {
-                    JsonLines.Write(run, newEvents.Select(line => new EventDto(line)));
+                    JsonLinesOutput.Write(run, newEvents.Select(line => new EventDto(line)));
                 }
                 else
                 {
-                    ReportTables.WriteEventStream(run.Context, newEvents, clock);
+                    ReportTableWriter.WriteEventStream(run.Context, newEvents, clock);
                 }
             }).ConfigureAwait(false);
         });

@@ -18,7 +18,7 @@ internal static class FrameCommand
         { HelpName = "NAME", Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
         var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "Frame size [default: 120x40]" };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Node to show in the node view [default: first node]" };
-        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show: {TimeParser.Hint}" };
+        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show: {TimeParser.ExpectedFormat}" };
         command.Add(view, size, node, at);
         command.SetHandler(async run =>
         {
@@ -54,7 +54,7 @@ internal static class FrameCommand
             int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value is >= 1 and <= 1000;
     }
 
-    private static async Task<string> RenderAsync(ProgramRun run, string viewName, FrameOptions options, int width, int height)
+    private static async Task<string> RenderAsync(CommandInvocation run, string viewName, FrameOptions options, int width, int height)
     {
         await using var link = SeedLink.Open(run);
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
@@ -128,7 +128,7 @@ internal static class FrameCommand
 
     private static void NavigateTo(AppState state, IView view, FrameOptions options)
     {
-        if (options.AtMs is { } at && !state.History.IsActive)
+        if (options.AtMs is { } at && !state.TimeTravel.IsActive)
         {
             state.SeekTo(at);
         }

@@ -145,7 +145,7 @@ internal sealed class HistoryTableWriter(ProgramContext context) : IHistoryWrite
     {
         foreach (var (chunk, series) in _series)
         {
-            ReportTables.WriteHistory(context, chunk, series, new Clock(context.Time));
+            ReportTableWriter.WriteHistory(context, chunk, series, new Clock(context.Time));
         }
     }
 }

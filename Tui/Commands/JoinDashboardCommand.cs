@@ -36,14 +36,14 @@ internal static class JoinDashboardCommand
             OptionValidators.ValidateNodeName);
         command.SetHandler(run =>
         {
-            HostPort.TryParse(run.Arguments.GetValue(seed)!, JoinedSeed.DefaultPort, out var seedAddress, out _);
+            HostPort.TryParse(run.Arguments.GetValue(seed)!, SeedAddressResolver.DefaultPort, out var seedAddress, out _);
             return JoinToken.TryParse(run.Arguments.GetValue(token)!, out var joinToken, out var error)
                 ? JoinAsync(run, seedAddress, joinToken)
                 : throw new UsageError(error);
         });
     }
 
-    private static async Task<int> JoinAsync(ProgramRun run, HostPort seed, JoinToken token)
+    private static async Task<int> JoinAsync(CommandInvocation run, HostPort seed, JoinToken token)
     {
         var context = run.Context;
         var dataFolder = new DataFolder(run.Settings.GetString("monitor.data"));
@@ -55,7 +55,7 @@ internal static class JoinDashboardCommand
                     + "another seed, specify a different directory with --data");
         }
 
-        dataFolder.Create(dataFolder.DashboardDirectory);
+        dataFolder.CreateSubdirectory(dataFolder.DashboardDirectory);
         var user = context.Environment.GetValueOrDefault("USER") is { Length: > 0 } environmentUser
             ? environmentUser
             : Environment.UserName;
@@ -65,7 +65,8 @@ internal static class JoinDashboardCommand
             .ConfigureAwait(false);
         LocalCertificateFile.Write(
             dataFolder.DashboardCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.GroupFile);
-        FileModes.WriteAtomically(JoinedSeed.GetFilePath(dataFolder), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
+        FileModes.WriteAtomically(
+            SeedAddressResolver.GetJoinedFilePath(dataFolder), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
         context.WriteError(
             $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}) and saved the key and certificate in "
                 + $"{dataFolder.DashboardDirectory}. To connect, run `Tui` "

@@ -5,7 +5,7 @@ internal static class MeshCommand
     public static void Register(ProgramRunner runner)
     {
         var command = runner.Root.AddCommand("mesh", "Show latency between agents and to the seed, worst first");
-        var json = JsonLines.CreateOption();
+        var json = JsonLinesOutput.CreateOption();
         command.Command.Add(json);
         command.SetHandler(async run =>
         {
@@ -13,7 +13,7 @@ internal static class MeshCommand
             var frame = await link.AskAsync<MeshFrame>(new MeshPull()).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                JsonLines.Write(run, frame.Pairs.Select(pair => new LatencyDto(pair)));
+                JsonLinesOutput.Write(run, frame.Pairs.Select(pair => new LatencyDto(pair)));
             }
             else
             {
@@ -38,12 +38,12 @@ internal static class MeshCommand
             pair.From,
             pair.To,
             new LatencyDto(pair).By,
-            CheckTables.FormatLatency(pair.RoundTripUs, buffer).ToString(),
+            CheckTableWriter.FormatLatency(pair.RoundTripUs, buffer).ToString(),
             pair.SinceMs > 0 ? clock.FormatShortTime(pair.SinceMs, buffer).ToString() : "",
-            CheckTables.FormatLatency(pair.BeforeUs, buffer).ToString(),
+            CheckTableWriter.FormatLatency(pair.BeforeUs, buffer).ToString(),
             pair.Reason,
         }).ToList();
-        ReportTables.Write(
+        ReportTableWriter.Write(
             context,
             ["FROM", "TO", "METHOD", "ROUND TRIP", "SINCE", "PREVIOUS", "REASON"],
             rows,

@@ -10,7 +10,7 @@ internal static class StatusCommand
     {
         var command = runner.Root.AddCommand("status", "Show the current or past status of all nodes");
         var json = new Option<bool>("--json") { Description = "Output a JSON object" };
-        var at = new Option<string>("--at") { Description = $"Point in time to show: {TimeParser.Hint}", HelpName = "TIME" };
+        var at = new Option<string>("--at") { Description = $"Point in time to show: {TimeParser.ExpectedFormat}", HelpName = "TIME" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Output one JSON object per second (requires --json)" };
         command.Add(json, at, follow);
         command.SetHandler(async run =>
@@ -40,7 +40,7 @@ internal static class StatusCommand
             }
             else
             {
-                ReportTables.WriteStatus(run.Context, fleet, clock);
+                ReportTableWriter.WriteStatus(run.Context, fleet, clock);
             }
 
             return ExitCodes.Success;
@@ -55,10 +55,10 @@ internal static class StatusCommand
         return fleet;
     }
 
-    private static Task<int> FollowAsync(ProgramRun run, SeedLink link)
+    private static Task<int> FollowAsync(CommandInvocation run, SeedLink link)
     {
         var fleet = new FleetState();
-        return FollowOption.RunAsync(run, async () =>
+        return FollowModeRunner.RunAsync(run, async () =>
         {
             if (!await link.UpdateFleetAsync(fleet).ConfigureAwait(false))
             {
@@ -70,7 +70,8 @@ internal static class StatusCommand
         });
     }
 
-    private static void WriteJson(ProgramRun run, FleetState fleet) => run.Context.Out.WriteLine(Json.Serialize(new FleetDto(fleet)));
+    private static void WriteJson(CommandInvocation run, FleetState fleet) =>
+        run.Context.Out.WriteLine(Json.Serialize(new FleetDto(fleet)));
 
     private static async Task<FleetState> GetFleetAtAsync(SeedLink link, DateTimeOffset timestamp, Clock clock)
     {

@@ -56,7 +56,7 @@ internal static class TopCommand
             }
             else
             {
-                ReportTables.WriteTop(run.Context, query, response, new Clock(run.Context.Time));
+                ReportTableWriter.WriteTop(run.Context, query, response, new Clock(run.Context.Time));
             }
 
             return ExitCodes.Success;

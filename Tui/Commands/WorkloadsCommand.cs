@@ -65,7 +65,7 @@ internal static class WorkloadsCommand
                 : Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, list.TimeMs - workload.StartedMs)), buffer).ToString(),
             workload.Image,
         }).ToList();
-        ReportTables.Write(
+        ReportTableWriter.Write(
             context,
             ["NODE", "NAME", "STATE", "HEALTH", "CPU", "MEM", "LIMIT", "AGE", "IMAGE"],
             rows,
@@ -87,7 +87,7 @@ internal static class WorkloadsCommand
             workload.NextMs == 0 ? "" : clock.FormatLongTime(workload.NextMs, buffer).ToString(),
             workload.Output,
         }).ToList();
-        ReportTables.Write(context,
+        ReportTableWriter.Write(context,
         [
             "NODE",
             "NAME",

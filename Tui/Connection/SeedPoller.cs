@@ -26,27 +26,27 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     /// The amount of time by which a request may be sent early. Frames do not arrive exactly one second apart, so a request could otherwise
     /// be delayed by a full second.
     /// </summary>
-    private static readonly TimeSpan JitterAllowance = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan JitterTolerance = TimeSpan.FromMilliseconds(200);
 
     private readonly ICanTell _endpoint;
     private readonly SeedPollerOptions _options;
-    private readonly Action<Action<AppState>> _post;
+    private readonly Action<Action<AppState>> _postStateUpdate;
     private readonly HashSet<string> _busyQueues = new(StringComparer.Ordinal);
     private Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private ulong _incarnation;
     private bool _isHandshakeComplete;
     private bool _isLive;
-    private long _postedCount;
-    private long _handledCount;
+    private long _postedResponseCount;
+    private long _handledResponseCount;
     private string _linkError = "";
 
     /// <param name="endpoint">The seed's dashboard endpoint, as a local reference or a remote selection.</param>
-    /// <param name="post">Queues a state update on the UI thread. Must not block.</param>
-    public SeedPoller(ICanTell endpoint, SeedPollerOptions options, Action<Action<AppState>> post)
+    /// <param name="postStateUpdate">Queues a state update on the UI thread. Must not block.</param>
+    public SeedPoller(ICanTell endpoint, SeedPollerOptions options, Action<Action<AppState>> postStateUpdate)
     {
         _endpoint = endpoint;
         _options = options;
-        _post = post;
+        _postStateUpdate = postStateUpdate;
         Receive<ActiveRequests>(OnActiveRequests);
         Receive<SeedRequest>(oneOffRequest => Send(oneOffRequest, null));
         Receive<ResponseReceived>(OnResponseReceived);
@@ -76,13 +76,13 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         _isHandshakeComplete = true;
         _linkError = "";
         _options.Failover?.HandleWelcome(welcome);
-        MarkDue(isRequired: true);
+        MarkRequestsDue(isRequired: true);
         SendDueRequests();
     }
 
     private void OnActiveRequests(ActiveRequests active)
     {
-        _handledCount = active.HandledCount;
+        _handledResponseCount = active.HandledCount;
         var previousEntries = _entries;
         _entries = new Dictionary<string, Entry>(active.Requests.Count, StringComparer.Ordinal);
         foreach (var seedRequest in active.Requests)
@@ -101,8 +101,8 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         {
             var seedRequest = entry.Request;
             var isReachable = seedRequest.IsRequired ? _isHandshakeComplete : _isLive;
-            if (isReachable && entry.DueAt <= Now && !seedRequest.IsPaused && entry.RequiredHandledCount <= _handledCount
-                && _postedCount - _handledCount <= MaxPendingResponses
+            if (isReachable && entry.DueAt <= Now && !seedRequest.IsPaused && entry.RequiredHandledResponseCount <= _handledResponseCount
+                && _postedResponseCount - _handledResponseCount <= MaxPendingResponses
                 && (seedRequest.QueueName.Length == 0 || _busyQueues.Add(seedRequest.QueueName)))
             {
                 entry.DueAt = null;
@@ -124,18 +124,18 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
     {
         var (seedRequest, entry, sentAt, response) = received;
         _busyQueues.Remove(seedRequest.QueueName);
-        _postedCount++;
-        _post(state => state.Apply(seedRequest, response));
+        _postedResponseCount++;
+        _postStateUpdate(state => state.Apply(seedRequest, response));
         if (entry is not null && _entries.GetValueOrDefault(seedRequest.Key) == entry)
         {
             // The next request is built from the state, so it must wait until this response has been applied.
-            entry.RequiredHandledCount = _postedCount;
+            entry.RequiredHandledResponseCount = _postedResponseCount;
             if (seedRequest.Interval is { } interval)
             {
                 interval = response is RequestFailed or QueryRefused && interval < RetryDelay ? RetryDelay : interval;
                 var throttledInterval = (Now - sentAt) * ThrottleFactor;
                 interval = seedRequest.IsThrottled && throttledInterval > interval ? throttledInterval : interval;
-                entry.DueAt = Now + interval - (interval < FrameInterval ? TimeSpan.Zero : JitterAllowance);
+                entry.DueAt = Now + interval - (interval < FrameInterval ? TimeSpan.Zero : JitterTolerance);
                 if (interval < FrameInterval)
                 {
                     Timers.StartSingleTimer(seedRequest.Key, (Action)SendDueRequests, interval);
@@ -162,11 +162,11 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
             // Resend all requests after a reconnect or a seed restart, because some may have been lost.
             _isLive = true;
             _incarnation = frame.SeedIncarnation;
-            MarkDue(isRequired: false);
+            MarkRequestsDue(isRequired: false);
         }
     }
 
-    private void MarkDue(bool isRequired)
+    private void MarkRequestsDue(bool isRequired)
     {
         foreach (var entry in _entries.Values.Where(e => e.Request.IsRequired == isRequired))
         {
@@ -180,8 +180,8 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         _isLive = false;
         var reason = response is QueryRefused refused ? refused.Text : ((RequestFailed)response).Reason;
         reason = response is RequestFailed && _linkError.Length > 0 ? _linkError : reason;
-        _post(state => state.OnDisconnected(reason));
-        _options.Failover?.MoveNext();
+        _postStateUpdate(state => state.OnDisconnected(reason));
+        _options.Failover?.SwitchToNextSeed();
         Timers.StartSingleTimer(nameof(SendHello), (Action)SendHello, ReconnectDelay);
     }
 
@@ -195,7 +195,7 @@ internal sealed class SeedPoller : ReceiveActor, IWithTimers
         public TimeSpan? DueAt { get; set; } = TimeSpan.Zero;
 
         /// <summary>The number of responses that must have been handled before the request is sent again.</summary>
-        public long RequiredHandledCount { get; set; }
+        public long RequiredHandledResponseCount { get; set; }
     }
 
     /// <summary>

@@ -40,8 +40,9 @@ internal sealed record ChartDefinition(SummaryColumn Column, ChartStyle Style)
 {
     public static IReadOnlyList<ChartDefinition> GetDefaults(Theme theme) =>
     [
-        Create("cpu", Rgb.Default), Create("memory", theme.Mauve), Create("net rx", theme.Cyan), Create("net tx", theme.Good),
-        Create("disk read", theme.Accent), Create("disk write", theme.Serious), Create("disk used", theme.Warn), Create("swap", theme.Bad),
+        Create("cpu", Rgb.Default), Create("memory", theme.Mauve), Create("net rx", theme.Cyan), Create("net tx", theme.Success),
+        Create("disk read", theme.Accent), Create("disk write", theme.SevereWarning), Create("disk used", theme.Warning),
+        Create("swap", theme.Error),
     ];
 
     /// <summary>Returns the history selector, or null for the disk chart while the mount point is unknown.</summary>

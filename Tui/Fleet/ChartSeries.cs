@@ -7,7 +7,7 @@ internal sealed class ChartSeries
     private long _stepMs = 1000;
 
     /// <summary>Gets the time of the latest point in Unix milliseconds, or 0 if the series is empty.</summary>
-    public long NewestMs => _points.Count > 0 ? _points[^1].TimeMs : 0;
+    public long LatestTimestampMs => _points.Count > 0 ? _points[^1].TimeMs : 0;
 
     /// <summary>Gets a value indicating whether history has been loaded, even if it was empty.</summary>
     public bool IsLoaded { get; private set; }
@@ -73,7 +73,7 @@ internal sealed class ChartSeries
 
         // Align columns to multiples of their length so that the chart scrolls by whole columns.
         var columnMs = Math.Max(1, (long)range.TotalMilliseconds / columns.Length);
-        var dataEndMs = NewestMs + _stepMs;
+        var dataEndMs = LatestTimestampMs + _stepMs;
         var end = Math.Abs(nowMs - dataEndMs) < Math.Max(5000, 2 * _stepMs) ? dataEndMs : nowMs;
         var firstColumn = (end / columnMs) - columns.Length + (end % columnMs > 0 ? 1 : 0);
         var pointIndex = 0;

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Tui.Fleet;
 /// A node list column for a metric that is not part of the summary. The latest values of all nodes are polled from the seed every few
 /// seconds.
 /// </summary>
-internal sealed class MetricColumn(MetricChoice metric) : NodeColumn(metric.Text, Abbreviate(metric.Text))
+internal sealed class MetricColumn(MetricSelection metric) : NodeColumn(metric.Text, Abbreviate(metric.Text))
 {
     private const int MaxHeadingLength = 16;
 

@@ -44,7 +44,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
             return builtIn;
         }
 
-        return MetricChoice.Parse(key, out error) is not { } metric ? null
+        return MetricSelection.Parse(key, out error) is not { } metric ? null
             : metric.Column is { } column ? FromSummary(column)
             : new MetricColumn(metric);
     }
@@ -78,7 +78,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
         var width = cell.Position.Width - PercentWidth - 1;
         if (width >= 4 && !double.IsNaN(ratio))
         {
-            Bar.Draw(cell.Screen, cell.Position.X, cell.Y, width, ratio, cell.Theme, cell.DefaultStyle, color);
+            BarGauge.Draw(cell.Screen, cell.Position.X, cell.Y, width, ratio, cell.Theme, cell.DefaultStyle, color);
         }
     }
 
@@ -111,7 +111,7 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
         {
             // Tolerate small clock skew so that the sparkline still ends at the right edge.
             var newest = row.CpuHistory.LastSecond;
-            var last = Math.Abs(newest - freshness.LastSecond) <= 3 ? newest : freshness.LastSecond;
+            var last = Math.Abs(newest - freshness.LatestUnixSeconds) <= 3 ? newest : freshness.LatestUnixSeconds;
             Sparkline.Draw(cell, row.CpuHistory, last, SecondsPerCell, freshness.IsStale);
         }
     }
@@ -169,8 +169,8 @@ internal abstract class NodeColumn(string key, string heading, string unit = "")
     }
 }
 
-/// <param name="LastSecond">The latest complete second, in Unix time.</param>
-internal readonly record struct FleetFreshness(long LastSecond, bool IsStale)
+/// <param name="LatestUnixSeconds">The latest complete second, in Unix time.</param>
+internal readonly record struct FleetFreshness(long LatestUnixSeconds, bool IsStale)
 {
     /// <summary>Returns the specified color, or the muted color if the data is stale.</summary>
     public uint GetColor(uint color, Theme theme) => IsStale ? theme.Muted : color;

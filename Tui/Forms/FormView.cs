@@ -120,7 +120,7 @@ internal sealed class FormView : View
             screen.DrawField(inner.X + LabelWidth + 1, nextRow++, hint, Math.Max(0, inner.Width - LabelWidth - 2), new Style(_theme.Muted));
         }
 
-        var messageStyle = new Style(Form.Message.IsSuccess switch { true => _theme.Good, false => _theme.Bad, _ => _theme.Text });
+        var messageStyle = new Style(Form.Message.IsSuccess switch { true => _theme.Success, false => _theme.Error, _ => _theme.Text });
         foreach (var line in WrapMessage(inner.Width - 2))
         {
             if (nextRow >= inner.Bottom - 1)

@@ -4,30 +4,30 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class ReceiverForm : Form
 {
-    private readonly FormField _type = new(
+    private readonly FormField _typeField = new(
         "Type", "email", "Press Space to select email, ntfy (push notification) or webhook (JSON)")
     {
         Options = ["email", "ntfy", "webhook"],
     };
-    private readonly FormField _name = new("Name", "ops", "Name used in rules and routes");
-    private readonly FormField _to;
-    private readonly FormField _from;
-    private readonly FormField _server;
+    private readonly FormField _nameField = new("Name", "ops", "Name used in rules and routes");
+    private readonly FormField _recipientField;
+    private readonly FormField _senderField;
+    private readonly FormField _serverField;
 
     public ReceiverForm(AppState state)
     {
-        _to = new FormField("To", "", "Email address, ntfy topic or webhook URL");
-        _from = new FormField(
+        _recipientField = new FormField("To", "", "Email address, ntfy topic or webhook URL");
+        _senderField = new FormField(
             "From", $"monitor@{(state.LiveFleet.Seed.Name.Length > 0 ? state.LiveFleet.Seed.Name : "localhost")}", "Sender address")
         {
-            IsApplicable = () => _type.Text == "email",
+            IsApplicable = () => _typeField.Text == "email",
         };
-        _server = new FormField(
+        _serverField = new FormField(
             "Server", "localhost:25", "SMTP server as host:port, or ntfy server (empty for the default)")
         {
-            IsApplicable = () => _type.Text != "webhook",
+            IsApplicable = () => _typeField.Text != "webhook",
         };
-        Fields = [_type, _to, _server, _from, _name];
+        Fields = [_typeField, _recipientField, _serverField, _senderField, _nameField];
         Actions = [new FormAction("Send test", SendTest), new FormAction("Save", Save)];
         Message = new FormMessage("A receiver is required for alert notifications. Send a test to verify the settings.");
     }
@@ -41,18 +41,18 @@ internal sealed class ReceiverForm : Form
     public string ToHocon()
     {
         var origin = new HoconOrigin("receiver", 1, 1);
-        var to = _to.Text.Trim();
-        var server = _server.Text.Trim();
+        var to = _recipientField.Text.Trim();
+        var server = _serverField.Text.Trim();
         var isLocal = server.Split(':')[0] is "localhost" or "127.0.0.1" or "[";
-        (string Key, string Value)[] fields = _type.Text switch
+        (string Key, string Value)[] fields = _typeField.Text switch
         {
-            "email" => [("to", to), ("from", _from.Text.Trim()), ("server", server), ("tls", isLocal ? "none" : "")],
+            "email" => [("to", to), ("from", _senderField.Text.Trim()), ("server", server), ("tls", isLocal ? "none" : "")],
             "ntfy" => [("topic", to), ("url", server is "" or "localhost:25" ? "" : server)],
             _ => [("url", to), ("format", to.Contains("hooks.slack.com", StringComparison.Ordinal) ? "slack" : "")],
         };
         return new HoconObject(
             [.. fields
-                .Prepend(("type", _type.Text))
+                .Prepend(("type", _typeField.Text))
                 .Where(f => f.Item2.Length > 0)
                 .Select(f => new KeyValuePair<string, HoconValue>(f.Item1, new HoconScalar(f.Item2, quoted: true, origin)))],
             origin).ToHocon();
@@ -62,7 +62,7 @@ internal sealed class ReceiverForm : Form
     {
         if (Validate())
         {
-            SendCommand(state, new TestReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
+            SendCommand(state, new TestReceiver { Name = _nameField.Text.Trim(), Receiver = ToHocon() });
         }
     }
 
@@ -70,13 +70,13 @@ internal sealed class ReceiverForm : Form
     {
         if (Validate())
         {
-            SendCommand(state, new KeepReceiver { Name = _name.Text.Trim(), Receiver = ToHocon() });
+            SendCommand(state, new KeepReceiver { Name = _nameField.Text.Trim(), Receiver = ToHocon() });
         }
     }
 
     private bool Validate()
     {
-        var hasRecipient = _to.Text.Trim().Length > 0;
+        var hasRecipient = _recipientField.Text.Trim().Length > 0;
         Message = hasRecipient ? Message : new FormMessage("a recipient is required", false);
         return hasRecipient;
     }

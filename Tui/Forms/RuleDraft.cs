@@ -8,10 +8,10 @@ internal sealed record RuleDraft
 {
     private static readonly HoconOrigin Origin = new("rule", 1, 1);
 
-    public required MetricChoice Metric { get; init; }
+    public required MetricSelection Metric { get; init; }
 
     /// <summary>Gets a value indicating whether the rule fires above the threshold rather than below it.</summary>
-    public bool IsAbove { get; init; } = true;
+    public bool FiresAboveThreshold { get; init; } = true;
 
     /// <summary>Gets the threshold as entered, such as <c>90%</c>, <c>50MB</c> or <c>16</c>.</summary>
     public string Threshold { get; init; } = "";
@@ -20,7 +20,7 @@ internal sealed record RuleDraft
     public string Duration { get; init; } = "1m";
 
     /// <summary>Gets the space-separated node name patterns. <c>*</c> matches all nodes.</summary>
-    public string Nodes { get; init; } = "*";
+    public string NodePatterns { get; init; } = "*";
 
     public string Severity { get; init; } = "warning";
 
@@ -30,7 +30,7 @@ internal sealed record RuleDraft
         get
         {
             var metric = Metric.Column?.FilterWord ?? Metric.Text.Split('{')[0].Replace("system.", "", StringComparison.Ordinal);
-            var slugChars = $"{metric}-{(IsAbove ? "above" : "below")}-{Threshold}".Select(c => char.IsAsciiLetterOrDigit(c)
+            var slugChars = $"{metric}-{(FiresAboveThreshold ? "above" : "below")}-{Threshold}".Select(c => char.IsAsciiLetterOrDigit(c)
                 ? char.ToLowerInvariant(c)
                 : '-');
             return string.Join('-', new string([.. slugChars]).Split('-', StringSplitOptions.RemoveEmptyEntries));
@@ -51,16 +51,18 @@ internal sealed record RuleDraft
             fields.Add(new("sum", CreateScalar("on")));
         }
 
-        fields.Add(new(IsAbove ? "above" : "below", CreateScalar(Threshold)));
+        fields.Add(new(FiresAboveThreshold ? "above" : "below", CreateScalar(Threshold)));
         fields.Add(new("for", CreateScalar(Duration)));
         fields.Add(new("severity", CreateScalar(Severity)));
-        if (Nodes.Trim() is not ("" or "*"))
+        if (NodePatterns.Trim() is not ("" or "*"))
         {
             fields.Add(
-                new("nodes", new HoconObject([new("name", CreateArray(Nodes.Split(' ', StringSplitOptions.RemoveEmptyEntries)))], Origin)));
+                new("nodes", new HoconObject(
+                    [new("name", CreateArray(NodePatterns.Split(' ', StringSplitOptions.RemoveEmptyEntries)))], Origin)));
         }
 
-        fields.Add(new("text", CreateScalar($"{{node}}: {Metric.Title} is {{value}}, {(IsAbove ? "above" : "below")} {{limit}}")));
+        fields.Add(
+            new("text", CreateScalar($"{{node}}: {Metric.Title} is {{value}}, {(FiresAboveThreshold ? "above" : "below")} {{limit}}")));
         return new HoconObject(fields, Origin).ToHocon();
     }
 
@@ -68,8 +70,8 @@ internal sealed record RuleDraft
     public static string SuggestThreshold(double value, string unit) => unit switch
     {
         "1" => value < 0.85 ? "90%" : "95%",
-        "By/s" => FormatBytes(AreaChart.NiceCeiling(Math.Max(value, 1_000_000) * 1.2)),
-        _ => double.IsNaN(value) ? "" : AreaChart.NiceCeiling(Math.Max(value, 1) * 1.2).ToString("0.##", CultureInfo.InvariantCulture),
+        "By/s" => FormatBytes(AreaChart.RoundUpAxisMax(Math.Max(value, 1_000_000) * 1.2)),
+        _ => double.IsNaN(value) ? "" : AreaChart.RoundUpAxisMax(Math.Max(value, 1) * 1.2).ToString("0.##", CultureInfo.InvariantCulture),
     };
 
     private static string FormatBytes(double value) => value >= 1e9 ? $"{value / 1e9:0}GB" : $"{value / 1e6:0}MB";

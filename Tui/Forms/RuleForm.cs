@@ -26,7 +26,7 @@ internal sealed class RuleForm : Form
     private bool _isSaved;
 
     /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
-    public RuleForm(MetricChoice metric, double value, string unit)
+    public RuleForm(MetricSelection metric, double value, string unit)
     {
         _metric = new FormField("Metric", metric.Text, "cpu, mem, disk, rx, tx, load or a metric: system.disk.io{direction=read}");
         _threshold = new FormField("Threshold", RuleDraft.SuggestThreshold(value, unit), "A value such as 90%, 50MB or 16");
@@ -59,15 +59,15 @@ internal sealed class RuleForm : Form
 
     private RuleDraft? CreateDraft(out string error)
     {
-        var metric = MetricChoice.Parse(_metric.Text.Trim(), out error);
+        var metric = MetricSelection.Parse(_metric.Text.Trim(), out error);
         error = error.Length == 0 && _threshold.Text.Trim().Length == 0 ? "threshold is required" : error;
         return error.Length > 0 ? null : new RuleDraft
         {
             Metric = metric!,
-            IsAbove = _comparison.Text == "above",
+            FiresAboveThreshold = _comparison.Text == "above",
             Threshold = _threshold.Text.Trim(),
             Duration = _duration.Text.Trim(),
-            Nodes = _nodes.Text,
+            NodePatterns = _nodes.Text,
             Severity = _severity.Text,
         };
     }

@@ -147,7 +147,7 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
 
         var isWide = x + 1 < next.Length && next[x + 1].Grapheme.Length == 0;
         MoveCursor(x, y);
-        SetRendition(next[x]);
+        SetGraphicRendition(next[x]);
         WriteGlyph(next[x].Grapheme);
         _cursorX += isWide ? 2 : 1;
 
@@ -164,7 +164,7 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
     private void EraseToEnd(int x, int y)
     {
         MoveCursor(x, y);
-        SetRendition(Rgb.Default, Rgb.Default, TextStyle.None, isBlank: true);
+        SetGraphicRendition(Rgb.Default, Rgb.Default, TextStyle.None, isBlank: true);
         WriteRaw("\e[K"u8);
     }
 
@@ -221,13 +221,14 @@ internal sealed class AnsiWriter(ColorDepth depth, bool utf8)
         _cursorY = y;
     }
 
-    private void SetRendition(in Cell cell)
+    private void SetGraphicRendition(in Cell cell)
     {
         var cellAttribute = cell.Attribute ?? default;
-        SetRendition(Rgb.From(cellAttribute.Foreground), Rgb.From(cellAttribute.Background), cellAttribute.Style, cell.Grapheme == " ");
+        SetGraphicRendition(
+            Rgb.From(cellAttribute.Foreground), Rgb.From(cellAttribute.Background), cellAttribute.Style, cell.Grapheme == " ");
     }
 
-    private void SetRendition(uint foreground, uint background, TextStyle attributes, bool isBlank)
+    private void SetGraphicRendition(uint foreground, uint background, TextStyle attributes, bool isBlank)
     {
         var sameForeground = depth == ColorDepth.None || IsSameColor(foreground, _foreground);
         var sameBackground = depth == ColorDepth.None || IsSameColor(background, _background);

@@ -68,7 +68,7 @@ internal sealed class Screen
         }
     }
 
-    public void Put(int x, int y, uint glyph, Style style) => Put(x, y, Graphemes.Intern(glyph), style);
+    public void Put(int x, int y, uint glyph, Style style) => Put(x, y, GraphemeCache.Intern(glyph), style);
 
     /// <summary>Draws text in at most <paramref name="maxColumns"/> columns and returns the next column.</summary>
     public int DrawText(int x, int y, ReadOnlySpan<char> text, Style style, int maxColumns = int.MaxValue)
@@ -83,7 +83,7 @@ internal sealed class Screen
                     return x;
                 }
 
-                Put(x++, y, text[i] < 0x20 ? Graphemes.Replacement : Graphemes.Intern(text[i]), style);
+                Put(x++, y, text[i] < 0x20 ? GraphemeCache.Replacement : GraphemeCache.Intern(text[i]), style);
                 i++;
                 continue;
             }
@@ -170,7 +170,7 @@ internal sealed class Screen
     private void PutCluster(int x, int y, ReadOnlySpan<char> cluster, int columns, Style style)
     {
         Rune.DecodeFromUtf16(cluster, out _, out var charsConsumed);
-        var grapheme = columns < 0 || !IsPrintable(cluster[charsConsumed..]) ? Graphemes.Replacement : Graphemes.Intern(cluster);
+        var grapheme = columns < 0 || !IsPrintable(cluster[charsConsumed..]) ? GraphemeCache.Replacement : GraphemeCache.Intern(cluster);
 
         // Skip grapheme clusters that start before the left edge of the screen.
         if (x < 0)
@@ -181,7 +181,7 @@ internal sealed class Screen
         Put(x, y, grapheme, style);
         if (columns == 2)
         {
-            Put(x + 1, y, grapheme == Graphemes.Replacement ? " " : Graphemes.RightHalf, style);
+            Put(x + 1, y, grapheme == GraphemeCache.Replacement ? " " : GraphemeCache.WideGlyphContinuation, style);
         }
     }
 

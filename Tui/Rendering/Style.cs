@@ -47,13 +47,13 @@ internal readonly record struct Rect(int X, int Y, int Width, int Height)
     /// <summary>The area inside a one-cell border.</summary>
     public Rect Inner => new(X + 1, Y + 1, Math.Max(0, Width - 2), Math.Max(0, Height - 2));
 
-    public (Rect Top, Rect Below) CutTop(int height)
+    public (Rect Top, Rect Below) SplitTop(int height)
     {
         var cut = Math.Clamp(height, 0, Math.Max(0, Height));
         return (this with { Height = cut }, new Rect(X, Y + cut, Width, Height - cut));
     }
 
-    public (Rect Left, Rect Right) CutLeft(int width)
+    public (Rect Left, Rect Right) SplitLeft(int width)
     {
         var cut = Math.Clamp(width, 0, Math.Max(0, Width));
         return (this with { Width = cut }, new Rect(X + cut, Y, Width - cut, Height));

@@ -52,36 +52,36 @@ internal sealed record Theme : ThemeColors
     /// <summary>The border glyphs in this order: top left, top right, bottom left, bottom right, horizontal, vertical.</summary>
     public string BoxGlyphs { get; }
 
-    public char BarFull => Tier switch { GlyphTier.Full => '━', GlyphTier.Basic => '█', _ => '#' };
+    public char FullBarGlyph => Tier switch { GlyphTier.Full => '━', GlyphTier.Basic => '█', _ => '#' };
 
-    /// <summary>The glyph for a half-filled bar cell. Equal to <see cref="BarTrack"/> in ASCII mode.</summary>
-    public char BarHalf => Tier switch { GlyphTier.Full => '╸', GlyphTier.Basic => '▌', _ => '-' };
+    /// <summary>The glyph for a half-filled bar cell. Equal to <see cref="EmptyBarGlyph"/> in ASCII mode.</summary>
+    public char HalfBarGlyph => Tier switch { GlyphTier.Full => '╸', GlyphTier.Basic => '▌', _ => '-' };
 
-    public char BarTrack => Tier switch { GlyphTier.Full => '─', GlyphTier.Basic => '·', _ => '-' };
+    public char EmptyBarGlyph => Tier switch { GlyphTier.Full => '─', GlyphTier.Basic => '·', _ => '-' };
 
     /// <summary>The glyph for one interval in the state history strip.</summary>
-    public char StripGlyph => Tier == GlyphTier.Ascii ? '=' : '■';
+    public char StateTimelineGlyph => Tier == GlyphTier.Ascii ? '=' : '■';
 
     public char Ellipsis => IsAscii ? '~' : '…';
     public char MarkGlyph => Tier == GlyphTier.Full ? '▌' : '>';
-    public char Ascending => IsAscii ? '^' : '▲';
-    public char Descending => IsAscii ? 'v' : '▼';
-    public string Enter => IsAscii ? "Enter" : Tier == GlyphTier.Basic ? "Enter" : "↵";
-    public string UpDown => IsAscii ? "Up/Dn" : "↑↓";
-    public string LeftRight => IsAscii ? "Lt/Rt" : "←→";
+    public char SortAscendingGlyph => IsAscii ? '^' : '▲';
+    public char SortDescendingGlyph => IsAscii ? 'v' : '▼';
+    public string EnterKeyLabel => IsAscii ? "Enter" : Tier == GlyphTier.Basic ? "Enter" : "↵";
+    public string UpDownKeysLabel => IsAscii ? "Up/Dn" : "↑↓";
+    public string LeftRightKeysLabel => IsAscii ? "Lt/Rt" : "←→";
 
     public string FormatKeyName(string name) => name switch
     {
-        "Enter" => Enter,
-        "↑↓" => UpDown,
-        "←→" => LeftRight,
+        "Enter" => EnterKeyLabel,
+        "↑↓" => UpDownKeysLabel,
+        "←→" => LeftRightKeysLabel,
         _ => IsAscii ? name.Replace("…", "..", StringComparison.Ordinal) : name,
     };
 
-    public char Dot => IsAscii ? '.' : '·';
-    public char Degree => IsAscii ? ' ' : '°';
+    public char DotGlyph => IsAscii ? '.' : '·';
+    public char DegreeGlyph => IsAscii ? ' ' : '°';
     public TextStyle SelectionAttributes => IsMonochrome ? TextStyle.Reverse : TextStyle.None;
-    public Style Heading => new(Muted, 0, TextStyle.Bold);
+    public Style HeadingStyle => new(Muted, 0, TextStyle.Bold);
 
     /// <summary>Returns the heat color for a fraction between 0 and 1.</summary>
     public uint GetHeatColor(double fraction) =>
@@ -95,8 +95,8 @@ internal sealed record Theme : ThemeColors
     public uint GetLevelColor(double fraction) => fraction switch
     {
         double.NaN => Muted,
-        >= 0.9 => Bad,
-        >= 0.75 => Warn,
+        >= 0.9 => Error,
+        >= 0.75 => Warning,
         _ => Text,
     };
 
@@ -104,11 +104,11 @@ internal sealed record Theme : ThemeColors
 
     public uint GetStateColor(AvailabilityState state) => state switch
     {
-        AvailabilityUp => Good,
+        AvailabilityUp => Success,
         AvailabilityJoining => Accent,
-        AvailabilitySuspect => Warn,
-        AvailabilityUnreachable => Serious,
-        AvailabilityDown => Bad,
+        AvailabilitySuspect => Warning,
+        AvailabilityUnreachable => SevereWarning,
+        AvailabilityDown => Error,
         AvailabilityExpectedOff => Mauve,
         _ => Muted,
     };
@@ -151,12 +151,12 @@ internal sealed record Theme : ThemeColors
     /// <summary>Returns the interpolated heat color for a value between 0 and 1.</summary>
     public uint GetGradientColor(double t)
     {
-        var stops = HeatSteps;
+        var stops = HeatGradientStops;
         var position = Math.Clamp(t, 0, 1) * (stops.Count - 1);
         var stop = Math.Min((int)position, stops.Count - 2);
         return Rgb.Mix(stops[stop], stops[stop + 1], position - stop);
     }
 
     /// <summary>Returns the shade of a chart color at a relative height, from 0 (bottom) to 1 (top).</summary>
-    public uint GetShade(uint color, double height) => Rgb.Mix(Base, color, 0.55 + (0.45 * height));
+    public uint GetShade(uint color, double height) => Rgb.Mix(GradientBase, color, 0.55 + (0.45 * height));
 }

@@ -10,24 +10,25 @@ internal sealed class ThemeCatalog
 
     private const string ConfigKey = "monitor.dashboard.themes";
     private const string ThemeKey = "monitor.dashboard.theme";
-    private const string ColorBlind = "color-blind";
-    private const string LegacyColorBlind = "colour-blind";
+    private const string ColorBlindThemeName = "color-blind";
+    private const string LegacyColorBlindThemeName = "colour-blind";
 
     private static readonly ImmutableSortedDictionary<string, ThemeColors> BuiltInThemes =
         ImmutableSortedDictionary<string, ThemeColors>.Empty
             .Add("dark", ThemeColors.Dark)
             .Add("light", ThemeColors.Light)
             .Add("contrast", ThemeColors.HighContrast)
-            .Add(ColorBlind, ThemeColors.ColorBlind);
+            .Add(ColorBlindThemeName, ThemeColors.ColorBlind);
 
-    private static readonly (string Name, Func<ThemeColors, uint, ThemeColors> Set)[] Roles =
+    private static readonly (string Name, Func<ThemeColors, uint, ThemeColors> Set)[] ColorRoles =
     [
         ("text", (c, v) => c with { Text = v }), ("muted", (c, v) => c with { Muted = v }), ("faint", (c, v) => c with { Faint = v }),
         ("accent", (c, v) => c with { Accent = v }), ("selection", (c, v) => c with { Selection = v }),
         ("panel", (c, v) => c with { Panel = v }),
-        ("good", (c, v) => c with { Good = v }), ("warn", (c, v) => c with { Warn = v }), ("serious", (c, v) => c with { Serious = v }),
-        ("bad", (c, v) => c with { Bad = v }), ("mauve", (c, v) => c with { Mauve = v }), ("cyan", (c, v) => c with { Cyan = v }),
-        ("base", (c, v) => c with { Base = v }),
+        ("good", (c, v) => c with { Success = v }), ("warn", (c, v) => c with { Warning = v }),
+        ("serious", (c, v) => c with { SevereWarning = v }),
+        ("bad", (c, v) => c with { Error = v }), ("mauve", (c, v) => c with { Mauve = v }), ("cyan", (c, v) => c with { Cyan = v }),
+        ("base", (c, v) => c with { GradientBase = v }),
     ];
 
     private readonly ImmutableSortedDictionary<string, ThemeColors> _themes;
@@ -68,7 +69,7 @@ internal sealed class ThemeCatalog
     public string ResolveName(string name) => ResolveName(name, _themes);
 
     private static string ResolveName(string name, ImmutableSortedDictionary<string, ThemeColors> themes) =>
-        name == LegacyColorBlind && !themes.ContainsKey(name) ? ColorBlind : name;
+        name == LegacyColorBlindThemeName && !themes.ContainsKey(name) ? ColorBlindThemeName : name;
 
     /// <summary>
     /// Parses COLORFGBG, which some terminals set to a value such as <c>15;0</c>. The last field is the background color. Colors 7 and 15
@@ -90,12 +91,13 @@ internal sealed class ThemeCatalog
         {
             colors = role switch
             {
-                "heat" => colors with { HeatSteps = ParseColorList(value, $"{name}.heat") },
+                "heat" => colors with { HeatGradientStops = ParseColorList(value, $"{name}.heat") },
                 "tiles" => colors with { TileColors = ParseColorList(value, $"{name}.tiles") },
-                _ when Roles.FirstOrDefault(r => r.Name == role) is { Set: { } set } => set(colors, ParseColor(value, $"{name}.{role}")),
+                _ when ColorRoles.FirstOrDefault(r => r.Name == role) is { Set: { } set } =>
+                    set(colors, ParseColor(value, $"{name}.{role}")),
                 _ => throw new UserError(
                     $"{value.Origin}: unknown theme key "
-                        + $"\"{role}\"{DidYouMean.FormatHint(role, [.. Roles.Select(r => r.Name), "heat", "tiles", "extends"])}")
+                        + $"\"{role}\"{SpellingSuggester.FormatHint(role, [.. ColorRoles.Select(r => r.Name), "heat", "tiles", "extends"])}")
                 {
                     ExitCode = ExitCodes.Usage,
                 },

@@ -13,14 +13,14 @@ internal record ThemeColors
         Accent = Rgb.FromHex(0x1D4FBF),
         Selection = Rgb.FromHex(0xC9D7F8),
         Panel = Rgb.FromHex(0xE4E7F0),
-        Good = Rgb.FromHex(0x00705A),
-        Warn = Rgb.FromHex(0x8A5A00),
-        Serious = Rgb.FromHex(0xB04A00),
-        Bad = Rgb.FromHex(0xC01F3C),
+        Success = Rgb.FromHex(0x00705A),
+        Warning = Rgb.FromHex(0x8A5A00),
+        SevereWarning = Rgb.FromHex(0xB04A00),
+        Error = Rgb.FromHex(0xC01F3C),
         Mauve = Rgb.FromHex(0x7A3FB0),
         Cyan = Rgb.FromHex(0x006E96),
-        Base = Rgb.FromHex(0xE4E7F0),
-        HeatSteps = FromHex(0x2B6CB0, 0x00796B, 0x4E7A12, 0x8A6A00, 0xB04A00, 0xC01F3C),
+        GradientBase = Rgb.FromHex(0xE4E7F0),
+        HeatGradientStops = FromHex(0x2B6CB0, 0x00796B, 0x4E7A12, 0x8A6A00, 0xB04A00, 0xC01F3C),
         TileColors = FromHex(0xDADADA, 0xAFD7D7, 0xAFD7D7, 0xAFD7AF, 0xD7D7AF, 0xD7D787, 0xFFD787, 0xFFAF87, 0xFF8787),
     };
 
@@ -33,14 +33,14 @@ internal record ThemeColors
         Accent = Rgb.FromHex(0x5FD7FF),
         Selection = Rgb.FromHex(0x0000AF),
         Panel = Rgb.FromHex(0x262626),
-        Good = Rgb.FromHex(0x5FFF87),
-        Warn = Rgb.FromHex(0xFFFF00),
-        Serious = Rgb.FromHex(0xFFAF00),
-        Bad = Rgb.FromHex(0xFF8787),
+        Success = Rgb.FromHex(0x5FFF87),
+        Warning = Rgb.FromHex(0xFFFF00),
+        SevereWarning = Rgb.FromHex(0xFFAF00),
+        Error = Rgb.FromHex(0xFF8787),
         Mauve = Rgb.FromHex(0xFFAFFF),
         Cyan = Rgb.FromHex(0x5FFFFF),
-        Base = Rgb.FromHex(0x6C6C6C),
-        HeatSteps = FromHex(0x87D7FF, 0x5FFFD7, 0x87FF5F, 0xFFFF5F, 0xFFAF00, 0xFF8787),
+        GradientBase = Rgb.FromHex(0x6C6C6C),
+        HeatGradientStops = FromHex(0x87D7FF, 0x5FFFD7, 0x87FF5F, 0xFFFF5F, 0xFFAF00, 0xFF8787),
         TileColors = FromHex(0x000000, 0x005F5F, 0x005F5F, 0x005F00, 0x5F5F00, 0x5F5F00, 0x875F00, 0xAF0000, 0xD70000),
     };
 
@@ -50,13 +50,13 @@ internal record ThemeColors
     /// </summary>
     public static ThemeColors ColorBlind { get; } = new()
     {
-        Good = Rgb.FromHex(0x56B4E9),
-        Warn = Rgb.FromHex(0xF0E442),
-        Serious = Rgb.FromHex(0xE69F00),
-        Bad = Rgb.FromHex(0xE0561B),
+        Success = Rgb.FromHex(0x56B4E9),
+        Warning = Rgb.FromHex(0xF0E442),
+        SevereWarning = Rgb.FromHex(0xE69F00),
+        Error = Rgb.FromHex(0xE0561B),
         Mauve = Rgb.FromHex(0xCC79A7),
         Cyan = Rgb.FromHex(0x8FD0C0),
-        HeatSteps = FromHex(0x3D8FD1, 0x8FC7E8, 0xDDD6B0, 0xF0E442, 0xE69F00, 0xE0561B),
+        HeatGradientStops = FromHex(0x3D8FD1, 0x8FC7E8, 0xDDD6B0, 0xF0E442, 0xE69F00, 0xE0561B),
         TileColors = FromHex(0x303030, 0x303030, 0x005F87, 0x005F87, 0x005FAF, 0x5F5F5F, 0x875F00, 0x875F00, 0xAF5F00),
     };
 
@@ -68,18 +68,18 @@ internal record ThemeColors
 
     /// <summary>The background color of overlays.</summary>
     public uint Panel { get; init; } = Rgb.FromHex(0x1F2335);
-    public uint Good { get; init; } = Rgb.FromHex(0x73DACA);
-    public uint Warn { get; init; } = Rgb.FromHex(0xE0AF68);
-    public uint Serious { get; init; } = Rgb.FromHex(0xFF9E64);
-    public uint Bad { get; init; } = Rgb.FromHex(0xF7768E);
+    public uint Success { get; init; } = Rgb.FromHex(0x73DACA);
+    public uint Warning { get; init; } = Rgb.FromHex(0xE0AF68);
+    public uint SevereWarning { get; init; } = Rgb.FromHex(0xFF9E64);
+    public uint Error { get; init; } = Rgb.FromHex(0xF7768E);
     public uint Mauve { get; init; } = Rgb.FromHex(0xBB9AF7);
     public uint Cyan { get; init; } = Rgb.FromHex(0x7DCFFF);
 
     /// <summary>The color at the bottom of chart gradients.</summary>
-    public uint Base { get; init; } = Rgb.FromHex(0x2A2F45);
+    public uint GradientBase { get; init; } = Rgb.FromHex(0x2A2F45);
 
     /// <summary>The gradient stops from low to high load. Intermediate colors are interpolated.</summary>
-    public IReadOnlyList<uint> HeatSteps { get; init; } = FromHex(0x3D8FD1, 0x2AC3A2, 0x9ECE6A, 0xE0C068, 0xFF9E64, 0xF7506E);
+    public IReadOnlyList<uint> HeatGradientStops { get; init; } = FromHex(0x3D8FD1, 0x2AC3A2, 0x9ECE6A, 0xE0C068, 0xFF9E64, 0xF7506E);
 
     /// <summary>
     /// The tile backgrounds from low to high load, chosen to contrast with <see cref="Text"/> and to be unobtrusive at low load. All values

@@ -37,16 +37,16 @@ internal sealed class AppState
         Clock = clock;
         SeedAddress = seedAddress;
         Theme = theme;
-        AskBeforeQuit = confirmQuit;
-        History = new TimeTravelState(clock);
+        ConfirmQuit = confirmQuit;
+        TimeTravel = new TimeTravelState(clock);
         Nodes = new NodeList
         {
-            GetAlertSeverity = id => History.IsActive ? Severity.Unspecified : Alerts.GetHighestSeverity(id),
-            GetAlertsVersion = () => History.IsActive ? -1 : Alerts.Version,
+            GetAlertSeverity = id => TimeTravel.IsActive ? Severity.Unspecified : Alerts.GetHighestSeverity(id),
+            GetAlertsVersion = () => TimeTravel.IsActive ? -1 : Alerts.Version,
         };
         Node = new NodeViewState(ChartDefinition.GetDefaults(theme), clock);
         Views = viewSet.Views;
-        CommandInput = new CommandLine(viewSet.Commands);
+        CommandInput = new CommandLineInput(viewSet.Commands);
         View = Views[0];
         RecordUserInput();
     }
@@ -59,7 +59,7 @@ internal sealed class AppState
     public string User { get; init; } = "";
 
     public bool IsOperator { get; init; } = true;
-    public Func<QuitDecision>? AskBeforeQuit { get; }
+    public Func<QuitDecision>? ConfirmQuit { get; }
     public Theme Theme { get; private set; }
     public ThemeCatalog Themes { get; init; } = ThemeCatalog.Default;
 
@@ -73,22 +73,22 @@ internal sealed class AppState
     /// <summary>The view to return to when the help view is closed.</summary>
     public IView? PreviousView { get; set; }
 
-    public CommandLine CommandInput { get; }
+    public CommandLineInput CommandInput { get; }
     public Form? Form { get; set; }
     public Prompt? Prompt => CommandInput.Prompt ?? (_activePrompt is { IsActive: true } ? _activePrompt : null);
     public MetricNameCache Metrics { get; } = new();
     public FleetState LiveFleet { get; } = new();
-    public TimeTravelState History { get; }
+    public TimeTravelState TimeTravel { get; }
 
     /// <summary>The fleet being displayed, either live or historical.</summary>
-    public FleetState Fleet => History.Fleet ?? LiveFleet;
+    public FleetState Fleet => TimeTravel.Fleet ?? LiveFleet;
 
     public NodeList Nodes { get; }
     public NodeViewState Node { get; }
     public TopViewState Top { get; } = new();
     public EventLog Events { get; } = new();
     public AlertListState Alerts { get; } = new();
-    public AlertCurve AlertCurve { get; } = new();
+    public AlertChartData AlertChartData { get; } = new();
 
     /// <summary>The status message shown in the footer, such as the result of a command, and whether it indicates success.</summary>
     public (string Text, bool IsSuccess) Notice { get; set; } = ("", true);
@@ -113,7 +113,7 @@ internal sealed class AppState
     public bool RedrawRequested { get; set; }
 
     /// <summary>Gets whether the displayed live data is out of date because the connection was lost.</summary>
-    public bool IsStale => IsConnectionLost && History.Fleet is null;
+    public bool IsStale => IsConnectionLost && TimeTravel.Fleet is null;
 
     /// <summary>Gets whether a previously connected seed has stopped responding.</summary>
     public bool IsConnectionLost => Connection != ConnectionStatus.Live && LiveFleet.IsLoaded;
@@ -150,7 +150,7 @@ internal sealed class AppState
     public IEnumerable<SeedRequest> GetRequests()
     {
         yield return new SeedRequest(
-            "fleet", LiveFleet.CreatePull(MaxWaitMs, LiveFleet.Count > FullUpdateNodeLimit ? CreateViewport() : null), response =>
+            "fleet", LiveFleet.CreatePullRequest(MaxWaitMs, LiveFleet.Count > FullUpdateNodeLimit ? CreateViewport() : null), response =>
             {
                 if (response is FleetFrame frame)
                 {
@@ -159,7 +159,7 @@ internal sealed class AppState
             })
         { IsRequired = true, IsPaused = IsFramePending, Interval = CoalesceInterval };
         yield return Alerts.CreateRequest();
-        if (History.CreateRequest(Apply) is { } historyRequest)
+        if (TimeTravel.CreateRequest(Apply) is { } historyRequest)
         {
             yield return historyRequest;
         }
@@ -199,9 +199,9 @@ internal sealed class AppState
         Connection = ConnectionStatus.Live;
         ConnectionError = "";
         Nodes.Refresh(Fleet);
-        if (!History.IsActive && LiveFleet.Find(Node.Id) is { HasCurrentMetrics: true } openNode)
+        if (!TimeTravel.IsActive && LiveFleet.Find(Node.Id) is { HasCurrentMetrics: true } openNode)
         {
-            Node.Append(openNode.Vitals);
+            Node.Append(openNode.Metrics);
         }
 
         OpenSelected();
@@ -210,7 +210,7 @@ internal sealed class AppState
 
     public void Apply(FleetAt response)
     {
-        History.Apply(response);
+        TimeTravel.Apply(response);
         Nodes.Refresh(Fleet);
         OpenSelected();
     }
@@ -276,7 +276,7 @@ internal sealed class AppState
         Node.ZoomTo(ChartRange.All.Index().FirstOrDefault(r => r.Item.Name == preferences.Zoom, (ChartRange.DefaultIndex, default)).Index);
     }
 
-    public void SeekBy(long offsetMs) => SeekTo((History.AtMs ?? Clock.SeedNowMs) + offsetMs);
+    public void SeekBy(long offsetMs) => SeekTo((TimeTravel.SelectedTimeMs ?? Clock.SeedNowMs) + offsetMs);
 
     /// <summary>Moves to the given point in time. A time in the future returns to live data.</summary>
     public void SeekTo(long timeMs)
@@ -286,8 +286,8 @@ internal sealed class AppState
             return;
         }
 
-        History.SeekTo(timeMs);
-        if (!History.IsActive)
+        TimeTravel.SeekTo(timeMs);
+        if (!TimeTravel.IsActive)
         {
             ReturnToLive();
         }
@@ -295,7 +295,7 @@ internal sealed class AppState
 
     public void ReturnToLive()
     {
-        History.ReturnToLive();
+        TimeTravel.ReturnToLive();
         Nodes.Refresh(Fleet);
         Node.ClearHistoricalValues();
     }

@@ -32,7 +32,7 @@ internal interface IView
     string ArgumentName => "";
 
     /// <summary>Gets whether opening the view without an argument shows all items instead of the previous selection.</summary>
-    bool CanShowAll => false;
+    bool ShowsAllByDefault => false;
 
     /// <summary>Returns the completions for the next argument, given the preceding arguments.</summary>
     IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) => [];

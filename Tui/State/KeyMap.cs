@@ -7,8 +7,8 @@ namespace ClusterMonitor.Tui.State;
 internal sealed class KeyMap : IEnumerable
 {
     private readonly KeyBindings _bindings = new();
-    private readonly List<ViewKey> _keys = [];
-    private readonly List<(ViewKey[] Keys, string Text)> _helpEntries = [];
+    private readonly List<KeyboardShortcut> _keys = [];
+    private readonly List<(KeyboardShortcut[] Keys, string Text)> _helpEntries = [];
 
     public Action<AppState> this[params Key[] keys]
     {
@@ -22,13 +22,13 @@ internal sealed class KeyMap : IEnumerable
     }
 
     /// <summary>The keys shown in the footer, in display order.</summary>
-    public IReadOnlyList<ViewKey> Hints { get; private set; } = [];
+    public IReadOnlyList<KeyboardShortcut> Hints { get; private set; } = [];
 
     /// <summary>The key descriptions shown in the help view.</summary>
-    public IReadOnlyList<(ViewKey[] Keys, string Text)> HelpEntries => _helpEntries;
+    public IReadOnlyList<(KeyboardShortcut[] Keys, string Text)> HelpEntries => _helpEntries;
 
     /// <param name="helpText">The description shown in the help view, or an empty string to omit the keys from help.</param>
-    public void Add(string helpText, params ViewKey[] keys)
+    public void Add(string helpText, params KeyboardShortcut[] keys)
     {
         foreach (var (key, handler) in keys.SelectMany(k => k.Bindings).Where(a => a.Handler is not null))
         {

@@ -17,13 +17,13 @@ internal sealed class NodeList : RowList<FleetRow>
         AvailabilityUnreachable, AvailabilityDown,
     ];
 
-    private readonly RowOrder _order = new();
+    private readonly SortedFleetRows _sortedRows = new();
     private NodeFilter _filter = NodeFilter.None;
     private FleetState? _fleet;
     private int _structureVersion = -1;
     private long _frameCount;
     private long _lastSortSecond;
-    private (FleetCounts? Fleet, int Alerts) _lastRankInputs;
+    private (FleetCounts? Fleet, int Alerts) _lastSortInputs;
     private bool _needsSort = true;
 
     public NodeList()
@@ -90,16 +90,16 @@ internal sealed class NodeList : RowList<FleetRow>
         var nodeSetChanged = _fleet != fleet || _structureVersion != fleet.StructureVersion;
         if (nodeSetChanged)
         {
-            _order.Reset(fleet.Rows);
+            _sortedRows.Reset(fleet.Rows);
         }
         else if (_needsSort || SortColumn.Summary is null || fleet.FrameCount > _frameCount + 1)
         {
             // Alerts and metric columns can change without a fleet frame, so refresh every row.
-            _order.InvalidateAll();
+            _sortedRows.InvalidateAll();
         }
         else if (fleet.FrameCount > _frameCount)
         {
-            _order.Invalidate(fleet.ChangedRows);
+            _sortedRows.Invalidate(fleet.ChangedRows);
         }
 
         _fleet = fleet;
@@ -107,14 +107,14 @@ internal sealed class NodeList : RowList<FleetRow>
         _frameCount = fleet.FrameCount;
         var rankInputs = (fleet.Counts, GetAlertsVersion());
         var orderMayHaveChanged = _filter.Text.Length > 0 || SortColumn.IsNumeric
-            || (SortColumn == NodeColumn.State && rankInputs != _lastRankInputs);
+            || (SortColumn == NodeColumn.State && rankInputs != _lastSortInputs);
         if (nodeSetChanged || _needsSort || (orderMayHaveChanged && second != _lastSortSecond))
         {
             _lastSortSecond = second;
-            _lastRankInputs = rankInputs;
+            _lastSortInputs = rankInputs;
             _needsSort = false;
-            _order.Sort(GetSortPosition);
-            SetRows(_order);
+            _sortedRows.Sort(GetSortPosition);
+            SetRows(_sortedRows);
         }
     }
 

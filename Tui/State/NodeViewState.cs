@@ -10,7 +10,7 @@ internal sealed class NodeViewState
 
     private readonly Clock _clock;
     private int _rangeIndex = ChartRange.DefaultIndex;
-    private DetailMetrics? _metrics;
+    private NodeDetailMetrics? _metrics;
     private IReadOnlyList<MetricDescriptorProto> _tableMetrics = [];
     private IReadOnlyList<ProcessEntry> _historicalProcesses = [];
     private (long AtMs, object?[] Parts) _historicalResponses = (0, []);
@@ -30,10 +30,10 @@ internal sealed class NodeViewState
     public IReadOnlyList<ChartSeries> Series { get; }
     public ChartRange Range => ChartRange.All[_rangeIndex];
     public NodeDetail? Detail { get; private set; }
-    public DetailMetrics? Metrics => HistoricalMetrics ?? _metrics;
+    public NodeDetailMetrics? Metrics => HistoricalMetrics ?? _metrics;
 
     /// <summary>The metric values at the selected point in time, or null when live values are shown.</summary>
-    public DetailMetrics? HistoricalMetrics { get; private set; }
+    public NodeDetailMetrics? HistoricalMetrics { get; private set; }
 
     public IReadOnlyList<ProcessEntry> Processes => _clock.SelectedTimeMs is null ? Detail?.Processes ?? [] : _historicalProcesses;
 
@@ -90,13 +90,13 @@ internal sealed class NodeViewState
             yield break;
         }
 
-        var chunks = _tableMetrics.Chunk(HistoryRequests.MaxSeriesPerQuery).ToArray();
+        var chunks = _tableMetrics.Chunk(NodeHistoryQueries.MaxSeriesPerQuery).ToArray();
         for (var i = 0; i < chunks.Length; i++)
         {
             var chunkIndex = i;
             yield return new SeedRequest(
                 $"values {id} {valuesAtMs} {chunkIndex}",
-                HistoryRequests.CreateValuesQuery(id, chunks[chunkIndex], valuesAtMs),
+                NodeHistoryQueries.CreateValuesQuery(id, chunks[chunkIndex], valuesAtMs),
                 response => HandleValuesResponse(id, valuesAtMs, chunkIndex, chunks.Length, response))
             { Timeout = HistoryTimeout, QueueName = "values" };
         }
@@ -140,18 +140,18 @@ internal sealed class NodeViewState
             return;
         }
 
-        _tableMetrics = _tableMetrics.Count > 0 ? _tableMetrics : HistoryRequests.SelectMetrics(detail.Metrics);
+        _tableMetrics = _tableMetrics.Count > 0 ? _tableMetrics : NodeHistoryQueries.SelectMetrics(detail.Metrics);
         Detail = detail;
-        _metrics = new DetailMetrics(detail);
+        _metrics = new NodeDetailMetrics(detail);
         Error = "";
         if (DiskMount is null && _metrics.Filesystems.Count > 0 && detail.Node?.Vitals is { } vitals)
         {
             // The seed selects the filesystem and excludes network mounts, so find the mount whose usage is closest to the reported value.
-            DiskMount = _metrics.Filesystems.MinBy(f => Math.Abs(f.Fraction - vitals.Disk))!.Mount;
+            DiskMount = _metrics.Filesystems.MinBy(f => Math.Abs(f.Utilization - vitals.Disk))!.Mount;
         }
     }
 
-    public void ApplyHistoricalValues(NodeDetail values) => HistoricalMetrics = new DetailMetrics(values);
+    public void ApplyHistoricalValues(NodeDetail values) => HistoricalMetrics = new NodeDetailMetrics(values);
 
     /// <summary>Returns to live values. The charts keep their data until the current history is loaded.</summary>
     public void ClearHistoricalValues() => HistoricalMetrics = null;
@@ -200,7 +200,7 @@ internal sealed class NodeViewState
         _historicalResponses.Parts[chunkIndex] = response;
         if (_historicalResponses.Parts.All(p => p is not null))
         {
-            ApplyHistoricalValues(HistoryRequests.CreateNodeDetail(_tableMetrics, _historicalResponses.Parts!));
+            ApplyHistoricalValues(NodeHistoryQueries.CreateNodeDetail(_tableMetrics, _historicalResponses.Parts!));
         }
     }
 

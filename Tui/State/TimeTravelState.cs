@@ -12,15 +12,15 @@ internal sealed class TimeTravelState(Clock clock)
     private FleetAt? _partialFleet;
 
     /// <summary>The selected time in Unix milliseconds, truncated to a whole second, or null when showing live data.</summary>
-    public long? AtMs => clock.SelectedTimeMs;
+    public long? SelectedTimeMs => clock.SelectedTimeMs;
 
-    public bool IsActive => AtMs is not null;
+    public bool IsActive => SelectedTimeMs is not null;
 
     /// <summary>The most recently loaded historical fleet, or null if none has been loaded.</summary>
     public FleetState? Fleet { get; private set; }
 
     /// <summary>Gets whether the fleet for the selected time has not been loaded yet.</summary>
-    public bool IsLoading => AtMs is { } atMs && Error.Length == 0 && Fleet?.TimeMs != atMs;
+    public bool IsLoading => SelectedTimeMs is { } atMs && Error.Length == 0 && Fleet?.TimeMs != atMs;
 
     public string Error { get; private set; } = "";
 
@@ -51,7 +51,7 @@ internal sealed class TimeTravelState(Clock clock)
     /// </summary>
     public SeedRequest? CreateRequest(Action<FleetAt> onLoaded)
     {
-        if (AtMs is not { } atMs || Fleet?.TimeMs == atMs)
+        if (SelectedTimeMs is not { } atMs || Fleet?.TimeMs == atMs)
         {
             return null;
         }
@@ -91,7 +91,7 @@ internal sealed class TimeTravelState(Clock clock)
 
     public void SetError(long atMs, string error)
     {
-        if (AtMs == atMs)
+        if (SelectedTimeMs == atMs)
         {
             Error = error;
         }

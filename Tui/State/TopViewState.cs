@@ -2,7 +2,7 @@ using ClusterMonitor.Tui.Fleet;
 
 namespace ClusterMonitor.Tui.State;
 
-internal readonly record struct TopSelection(MetricChoice Metric, ChartRange Range, TopBy Aggregation, bool LowestFirst, long? AtMs)
+internal readonly record struct TopSelection(MetricSelection Metric, ChartRange Range, TopBy Aggregation, bool LowestFirst, long? AtMs)
 {
     /// <summary>The maximum number of entries to request, which is more than a user is likely to scroll through.</summary>
     private const int MaxEntries = 200;
@@ -30,7 +30,7 @@ internal sealed class TopViewState
     private int _rangeIndex = 2;
     private int _aggregationIndex;
 
-    public MetricChoice Metric { get; set; } = MetricChoice.FromColumn(SummaryColumn.All[0]);
+    public MetricSelection Metric { get; set; } = MetricSelection.FromColumn(SummaryColumn.All[0]);
     public ChartRange Range => ChartRange.All[_rangeIndex];
     public TopBy Aggregation => TopAggregations.All[_aggregationIndex];
     public bool LowestFirst { get; private set; }
@@ -72,7 +72,7 @@ internal sealed class TopViewState
     public void CycleMetric(int offset)
     {
         var index = Metric.Column is { } column ? SummaryColumn.All.ToList().IndexOf(column) : offset > 0 ? -1 : 0;
-        Metric = MetricChoice.FromColumn(SummaryColumn.All[(index + offset + SummaryColumn.All.Count) % SummaryColumn.All.Count]);
+        Metric = MetricSelection.FromColumn(SummaryColumn.All[(index + offset + SummaryColumn.All.Count) % SummaryColumn.All.Count]);
     }
 
     public void CycleAggregation() => _aggregationIndex = (_aggregationIndex + 1) % TopAggregations.All.Length;

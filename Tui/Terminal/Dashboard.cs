@@ -14,7 +14,7 @@ internal sealed record DashboardOptions
     public bool IsOperator { get; init; } = true;
     public required string Version { get; init; }
     public required TimeProvider Time { get; init; }
-    public required Func<string, string?> Environment { get; init; }
+    public required Func<string, string?> GetEnvironmentVariable { get; init; }
 
     /// <summary>The color depth, or null to detect it from the environment.</summary>
     public ColorDepth? ColorDepthOverride { get; init; }
@@ -36,7 +36,7 @@ internal sealed record DashboardOptions
     public bool AllowSuspend { get; init; } = true;
 
     /// <summary>Determines whether quitting requires confirmation. If null, the dashboard quits immediately.</summary>
-    public Func<QuitDecision>? AskBeforeQuit { get; init; }
+    public Func<QuitDecision>? ConfirmQuit { get; init; }
 }
 
 internal static class Dashboard
@@ -51,14 +51,14 @@ internal static class Dashboard
     /// <exception cref="Hosting.UserError">The seed cannot be reached.</exception>
     public static async Task<ExitReason> RunAsync(Task<SeedLink> linkTask, DashboardOptions options, CancellationToken cancellationToken)
     {
-        var theme = Theme.Detect(options.Environment, options.ColorDepthOverride, options.GlyphTierOverride);
+        var theme = Theme.Detect(options.GetEnvironmentVariable, options.ColorDepthOverride, options.GlyphTierOverride);
         theme = new Theme(theme.Depth, theme.Tier, options.Themes.Find(options.Theme));
         var state = new AppState(
-            new Clock(options.Time) { ShowTimeZone = CurrentUser.MayBeRemote(options.Environment) },
+            new Clock(options.Time) { ShowTimeZone = CurrentUser.MayBeRemote(options.GetEnvironmentVariable) },
             options.SeedAddress,
             theme,
             ViewCatalog.Default,
-            options.AskBeforeQuit)
+            options.ConfirmQuit)
         { User = options.User, IsOperator = options.IsOperator, Themes = options.Themes };
         if (options.Preferences?.Read(out var error) is { } preferences)
         {
@@ -66,13 +66,13 @@ internal static class Dashboard
             state.Notice = (error, false);
         }
 
-        using var port = new TerminalPort();
+        using var port = new TerminalDevice();
         using var guard = new TerminalGuard();
-        var loop = new TerminalLoop(port, new AnsiWriter(theme.Depth, Theme.IsUtf8(options.Environment)), options);
-        using var signals = new TerminalSignals(loop, port, options.AllowSuspend);
+        var loop = new TerminalLoop(port, new AnsiWriter(theme.Depth, Theme.IsUtf8(options.GetEnvironmentVariable)), options);
+        using var signals = new TerminalSignalHandler(loop, port, options.AllowSuspend);
         using var registration = cancellationToken.Register(() =>
         {
-            port.Abandon(); // Release any write that is blocked on the terminal.
+            port.BeginShutdown(); // Release any write that is blocked on the terminal.
             loop.RequestExit(ExitReason.Terminated);
         });
         var pollerChannel = new SeedPollerChannel();

@@ -98,7 +98,7 @@ internal sealed class DashboardWindow : Runnable
         }
         else
         {
-            Input.OnMouse(_state, mouse, Frame.Width);
+            InputDispatcher.OnMouse(_state, mouse, Frame.Width);
             OnStateChanged();
         }
 
@@ -128,14 +128,14 @@ internal sealed class DashboardWindow : Runnable
             return; // The focused form field handles the paste event.
         }
 
-        Input.OnPaste(_state, e.Text);
+        InputDispatcher.OnPaste(_state, e.Text);
         OnStateChanged();
         e.Handled = true;
     }
 
     private void HandleKey(Key key)
     {
-        Input.OnKey(_state, key);
+        InputDispatcher.OnKey(_state, key);
         OnStateChanged();
     }
 

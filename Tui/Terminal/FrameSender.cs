@@ -9,7 +9,7 @@ namespace ClusterMonitor.Tui.Terminal;
 /// <param name="write">Writes bytes to the terminal. Returns false if the terminal is disconnected.</param>
 internal sealed class FrameSender(IOutputBuffer buffer, AnsiWriter writer, FrameSender.WriteCallback write, TimeProvider time)
 {
-    private readonly FlowControl _flowControl = new();
+    private readonly TerminalFlowController _flowControl = new();
     private bool _isFramePending;
 
     public delegate bool WriteCallback(ReadOnlySpan<byte> bytes);
@@ -55,7 +55,7 @@ internal sealed class FrameSender(IOutputBuffer buffer, AnsiWriter writer, Frame
 
         if (_flowControl.IsEnabled)
         {
-            writer.WriteRaw(FlowControl.StatusRequest);
+            writer.WriteRaw(TerminalFlowController.StatusRequest);
             _flowControl.OnRequestSent(time.GetUtcNow());
         }
 

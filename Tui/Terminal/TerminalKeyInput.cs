@@ -15,7 +15,7 @@ internal sealed class TerminalKeyInput : AnsiInput, IInput<char>
     private readonly Decoder _decoder = Encoding.UTF8.GetDecoder();
     private ConcurrentQueue<char> _queue = new();
 
-    public void ReadFrom(TerminalPort port)
+    public void ReadFrom(TerminalDevice port)
     {
         Span<byte> bytes = stackalloc byte[1024];
         Span<char> characters = stackalloc char[1024];

@@ -14,7 +14,7 @@ internal enum ExitReason
 /// Runs the window in the Terminal.Gui main loop on this process's terminal. The loop sleeps until input arrives or an update is posted,
 /// instead of polling 25 times per second.
 /// </summary>
-internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, DashboardOptions options)
+internal sealed class TerminalLoop(TerminalDevice port, AnsiWriter writer, DashboardOptions options)
 {
     private const string StatusResponseTerminator = "n";
 
@@ -108,7 +108,11 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
             .GetInputProcessor()
             .GetParser()
             .ExpectResponse(
-                StatusResponseTerminator, FlowControl.StatusOkValue, _ => _frameSender.OnResponseReceived(), null, persistent: true);
+                StatusResponseTerminator,
+                TerminalFlowController.StatusOkValue,
+                _ => _frameSender.OnResponseReceived(),
+                null,
+                persistent: true);
         port.Write(TerminalModes.GetSetupSequence(options.EnableMouse));
         _window.DrawComplete += (_, _) =>
         {
@@ -194,10 +198,10 @@ internal sealed class TerminalLoop(TerminalPort port, AnsiWriter writer, Dashboa
 
         switch (port.Wait(timeoutMs))
         {
-            case PortEvent.Input:
+            case TerminalWaitResult.Input:
                 _input.ReadFrom(port);
                 break;
-            case PortEvent.HangUp:
+            case TerminalWaitResult.HangUp:
                 port.Detach();
                 RequestExit(ExitReason.Hangup);
                 break;

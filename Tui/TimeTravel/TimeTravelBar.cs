@@ -6,7 +6,7 @@ internal static class TimeTravelBar
 {
     public static bool Draw(Screen screen, int y, AppState state, Theme theme)
     {
-        if (state.History.AtMs is not { } atMs)
+        if (state.TimeTravel.SelectedTimeMs is not { } atMs)
         {
             return false;
         }
@@ -15,9 +15,9 @@ internal static class TimeTravelBar
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var badgeStyle = theme.IsMonochrome
             ? new Style(0, 0, TextStyle.Reverse | TextStyle.Bold)
-            : new Style(theme.Panel, theme.Warn, TextStyle.Bold);
+            : new Style(theme.Panel, theme.Warning, TextStyle.Bold);
         var x = screen.DrawText(1, y, " HISTORY ", badgeStyle) + 1;
-        x = screen.DrawText(x, y, state.Clock.FormatTimestamp(atMs, buffer), new Style(theme.Warn).Bold) + 2;
+        x = screen.DrawText(x, y, state.Clock.FormatTimestamp(atMs, buffer), new Style(theme.Warning).Bold) + 2;
         x = screen.DrawText(
             x,
             y,
@@ -25,13 +25,13 @@ internal static class TimeTravelBar
             new Style(theme.Text),
             screen.Width - x - 1);
         x = screen.DrawText(x, y, " ago", new Style(theme.Text), screen.Width - x - 1) + 2;
-        if (state.History.Error.Length > 0)
+        if (state.TimeTravel.Error.Length > 0)
         {
-            screen.DrawField(x, y, state.History.Error, screen.Width - x - 1, new Style(theme.Bad));
+            screen.DrawField(x, y, state.TimeTravel.Error, screen.Width - x - 1, new Style(theme.Error));
             return true;
         }
 
-        if (state.History.IsLoading)
+        if (state.TimeTravel.IsLoading)
         {
             screen.Put(x - 1, y, theme.Ellipsis, new Style(theme.Muted));
         }
@@ -42,7 +42,7 @@ internal static class TimeTravelBar
 
     private static void DrawHints(Screen screen, int x, int y, Theme theme)
     {
-        foreach (var (key, label) in TimeKeys.Hints)
+        foreach (var (key, label) in TimeNavigationKeyHandler.Hints)
         {
             var width = key.Length + 1 + label.Length;
             if (x + width > screen.Width - 1)

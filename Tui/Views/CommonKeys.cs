@@ -11,24 +11,24 @@ namespace ClusterMonitor.Tui.Views;
 
 internal static class CommonKeys
 {
-    public static readonly ViewKey Help = new('?', "help", 0);
-    public static readonly ViewKey Quit = new('q', "quit", 0);
-    public static readonly ViewKey NextView = new(Key.Tab, "view", 0);
-    public static readonly ViewKey Command = new(':', "command", 0);
-    public static readonly ViewKey Filter = new('/', "filter", 0, static state => state.ShowPrompt(
+    public static readonly KeyboardShortcut Help = new('?', "help", 0);
+    public static readonly KeyboardShortcut Quit = new('q', "quit", 0);
+    public static readonly KeyboardShortcut NextView = new(Key.Tab, "view", 0);
+    public static readonly KeyboardShortcut Command = new(':', "command", 0);
+    public static readonly KeyboardShortcut Filter = new('/', "filter", 0, static state => state.ShowPrompt(
         new Prompt("filter", "web  rack=a7  state:down  cpu>80  !db") { OnTextChanged = state.FilterNodes }, state.Nodes.FilterText));
 
-    public static readonly ViewKey Time = new("←→", "time", 0);
-    public static readonly ViewKey Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
+    public static readonly KeyboardShortcut TimeNavigation = new("←→", "time", 0);
+    public static readonly KeyboardShortcut Compare = new('v', "compare", 0, static state => state.ShowView<CompareView>());
 
-    public static readonly ViewKey NewAlert = new(
+    public static readonly KeyboardShortcut NewAlert = new(
         'w', "new alert", 0, static state => state.Form = CreateRuleForm(state))
     { RequiresOperator = true };
 
-    public static readonly ViewKey AddNode =
+    public static readonly KeyboardShortcut AddNode =
         new('a', "add node", 0, static state => state.Form = new TokenForm()) { RequiresOperator = true };
 
-    public static readonly ViewKey Processes = new('p', "processes", 0, static state =>
+    public static readonly KeyboardShortcut Processes = new('p', "processes", 0, static state =>
     {
         if ((state.View is NodeView ? state.Node.Id : state.Nodes.Selected?.Id) is { } id)
         {
@@ -41,7 +41,7 @@ internal static class CommonKeys
     /// Opens the containers view. In the node view, only the containers of the open node are shown; otherwise, all nodes are included. The
     /// key is <c>d</c> for Docker.
     /// </summary>
-    public static readonly ViewKey Containers = new('d', "containers", 0, static state =>
+    public static readonly KeyboardShortcut Containers = new('d', "containers", 0, static state =>
     {
         var view = state.Views.OfType<ContainersView>().First();
         view.ApplyArgument(state, state.View is NodeView ? state.Fleet.Find(state.Node.Id)?.Name ?? "" : "");
@@ -73,7 +73,7 @@ internal static class CommonKeys
 
     public static void ReturnToLive(AppState state)
     {
-        if (state.History.IsActive)
+        if (state.TimeTravel.IsActive)
         {
             state.ReturnToLive();
         }
@@ -88,9 +88,9 @@ internal static class CommonKeys
         {
             TopView => state.Top.Metric,
             IMetricView metricView => metricView.Metric,
-            _ when state.View is NodesView && state.Nodes.SortColumn.IsNumeric => MetricChoice.Parse(state.Nodes.SortColumn.Key, out _),
+            _ when state.View is NodesView && state.Nodes.SortColumn.IsNumeric => MetricSelection.Parse(state.Nodes.SortColumn.Key, out _),
             _ => null,
-        } ?? MetricChoice.FromColumn(SummaryColumn.Cpu);
+        } ?? MetricSelection.FromColumn(SummaryColumn.Cpu);
         var rows = state.View is NodeView && state.Fleet.Find(state.Node.Id) is { } openNode
             ? [openNode]
             : state.Fleet.Rows.Where(r => r.HasCurrentMetrics);
@@ -101,5 +101,5 @@ internal static class CommonKeys
 
 internal interface IMetricView
 {
-    MetricChoice? Metric { get; }
+    MetricSelection? Metric { get; }
 }

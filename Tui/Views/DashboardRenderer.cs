@@ -33,7 +33,7 @@ internal static class DashboardRenderer
         var y = screen.DrawText(0, 0, state.Fleet.IsLoaded ? $"{upCount}/{state.Fleet.Count} up" : "connecting", new Style(theme.Text)) >= 0
             ? 1
             : 0;
-        screen.DrawText(0, y, "too small", new Style(theme.Warn));
+        screen.DrawText(0, y, "too small", new Style(theme.Warning));
         screen.DrawText(0, y + 1, "q quit", new Style(theme.Muted));
     }
 }

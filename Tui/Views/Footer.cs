@@ -18,11 +18,11 @@ internal static class Footer
         if (GetNotice(state) is { Text.Length: > 0 } notice)
         {
             screen.DrawField(
-                x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.IsSuccess ? theme.Good : theme.Warn));
+                x, y, notice.Text, MeasureWidth(notice.Text, screen.Width), new Style(notice.IsSuccess ? theme.Success : theme.Warning));
             x = GetKeyHintsStart(state, screen.Width);
         }
 
-        foreach (var key in OperatorKeys.GetAvailableKeys(state))
+        foreach (var key in OperatorKeyFilter.GetAvailableKeys(state))
         {
             if (x + MeasureWidth(key, theme) > screen.Width - 1)
             {
@@ -38,7 +38,7 @@ internal static class Footer
     public static Key? GetKeyAt(int x, int width, AppState state, Theme theme)
     {
         var start = state.Prompt is null ? GetKeyHintsStart(state, width) : width;
-        foreach (var key in OperatorKeys.GetAvailableKeys(state))
+        foreach (var key in OperatorKeyFilter.GetAvailableKeys(state))
         {
             var end = start + MeasureWidth(key, theme);
             if (end > width - 1 || x < start)
@@ -65,7 +65,7 @@ internal static class Footer
 
     private static int MeasureWidth(string notice, int width) => Math.Min(DisplayWidth.GetTextWidth(notice), width - 2);
 
-    private static int MeasureWidth(ViewKey key, Theme theme) =>
+    private static int MeasureWidth(KeyboardShortcut key, Theme theme) =>
         DisplayWidth.GetTextWidth(theme.FormatKeyName(key.Name)) + 1 + key.Label.Length;
 
     private static void DrawPrompt(Screen screen, int y, Prompt prompt, Theme theme)
@@ -75,7 +75,7 @@ internal static class Footer
         x = InputLineRenderer.Draw(screen, new Rect(x, y, screen.Width - x - 1, 1), prompt.Text, prompt.Cursor, theme);
         if (prompt.Error.Length > 0)
         {
-            screen.DrawField(x + 1, y, prompt.Error, Math.Min(prompt.Error.Length, screen.Width - x - 2), new Style(theme.Bad));
+            screen.DrawField(x + 1, y, prompt.Error, Math.Min(prompt.Error.Length, screen.Width - x - 2), new Style(theme.Error));
         }
         else if (prompt.Text.Length == 0)
         {

@@ -147,8 +147,8 @@ internal static class Header
     /// <summary>Draws a label that indicates whether the displayed data is live, if there is room, and returns the width used.</summary>
     private static int DrawLiveIndicator(Screen screen, int right, int left, AppState state, Theme theme)
     {
-        var (label, color) = state.History.IsActive ? ("now", theme.Muted)
-            : state.Connection == ConnectionStatus.Live ? ("live", theme.Good)
+        var (label, color) = state.TimeTravel.IsActive ? ("now", theme.Muted)
+            : state.Connection == ConnectionStatus.Live ? ("live", theme.Success)
             : ("", 0u);
         if (label.Length == 0 || right - label.Length - 3 - MeasureCounts(state, showLabels: false, StatePriority.Length) < left)
         {
@@ -196,11 +196,11 @@ internal static class Header
     {
         var (text, color) = state switch
         {
-            { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Bad),
-            { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warn),
+            { IsConnectionLost: true } => (FormatStaleMessage(state), theme.Error),
+            { LiveFleet.Seed.Warning.Length: > 0 } => ($"seed {state.LiveFleet.Seed.Name}: {state.LiveFleet.Seed.Warning}", theme.Warning),
             { LiveFleet.Seed.FramesShed: > 0 } =>
                 ($"{Quantity.Say(state.LiveFleet.Seed.FramesShed, "{sample}")} dropped in the last minute: "
-                    + $"an agent exceeded its rate limit", theme.Warn),
+                    + $"an agent exceeded its rate limit", theme.Warning),
             _ => ("", 0u),
         };
         if (text.Length == 0)
@@ -218,7 +218,7 @@ internal static class Header
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
         var age = Durations.Write(state.Clock.Now - state.LastFrameAt, buffer).ToString();
         var reasonSuffix = state.ConnectionError.Length > 0 ? ": " + state.ConnectionError : "";
-        return state.History.Fleet is not null
+        return state.TimeTravel.Fleet is not null
             ? $"seed {state.SeedAddress} unreachable for {age}{reasonSuffix}"
             : $"seed {state.SeedAddress} unreachable for {age}, data from "
                 + $"{state.Clock.FormatTimeOfDay(state.LiveFleet.TimeMs, buffer)}{reasonSuffix}";

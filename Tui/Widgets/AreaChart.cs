@@ -54,7 +54,7 @@ internal static class AreaChart
         }
 
         var inner = Panel.Draw(screen, area, theme, style.Title, noteBuffer[..length]);
-        var scale = style.Unit == ChartUnit.Percent ? 1 : NiceCeiling(GetMax(values));
+        var scale = style.Unit == ChartUnit.Percent ? 1 : RoundUpAxisMax(GetMax(values));
         if (DrawAxes(screen, inner, theme, style, scale, range, endLabel) is not { } plot)
         {
             return;
@@ -104,7 +104,7 @@ internal static class AreaChart
     }
 
     /// <summary>Rounds up to 1, 2 or 5 times a power of ten. Returns 1000 if the value is not positive.</summary>
-    public static double NiceCeiling(double value)
+    public static double RoundUpAxisMax(double value)
     {
         if (!(value > 0))
         {
@@ -196,7 +196,7 @@ internal static class AreaChart
             var right = GetDotHeight(values, plot, (cellX * 2) + 1, scale);
             if (left < 0 && right < 0)
             {
-                screen.Put(plot.X + cellX, plot.Bottom - 1, theme.Dot, new Style(theme.Faint));
+                screen.Put(plot.X + cellX, plot.Bottom - 1, theme.DotGlyph, new Style(theme.Faint));
                 continue;
             }
 
@@ -240,7 +240,7 @@ internal static class AreaChart
             var x = plot.Right - columns + i;
             if (double.IsNaN(value))
             {
-                screen.Put(x, plot.Bottom - 1, theme.Dot, new Style(theme.Faint));
+                screen.Put(x, plot.Bottom - 1, theme.DotGlyph, new Style(theme.Faint));
                 continue;
             }
 

@@ -18,7 +18,7 @@ internal static class LineChart
     {
         var inner = Panel.Draw(screen, area, theme, style.Title);
         var peak = lines.Select(l => AreaChart.GetMax(l.Values.Span)).DefaultIfEmpty().Max();
-        var scale = style.Unit == ChartUnit.Percent && peak <= 1.0001 ? 1 : AreaChart.NiceCeiling(peak);
+        var scale = style.Unit == ChartUnit.Percent && peak <= 1.0001 ? 1 : AreaChart.RoundUpAxisMax(peak);
         if (AreaChart.DrawAxes(screen, inner, theme, style, scale, range, endLabel) is not { } plot)
         {
             return;

@@ -11,17 +11,17 @@ namespace ClusterMonitor.Tui.Widgets;
 internal class RowList<T> : TableView, ITableSource
     where T : class
 {
-    private readonly Func<T, T, bool> _isSame;
+    private readonly Func<T, T, bool> _isSameItem;
     private T? _trackedItem;
     private bool _isUpdatingRows;
     private bool _isSelectionVisible;
 
-    /// <param name="isSame">
+    /// <param name="isSameItem">
     /// Determines whether two rows represent the same item. Used to preserve the selection when the rows are replaced.
     /// </param>
-    public RowList(Func<T, T, bool> isSame)
+    public RowList(Func<T, T, bool> isSameItem)
     {
-        _isSame = isSame;
+        _isSameItem = isSameItem;
         CollectionNavigator = null; // Disable type-ahead search, because letter keys are used as view shortcuts.
         FullRowSelect = true;
         MultiSelect = false;
@@ -144,7 +144,7 @@ internal class RowList<T> : TableView, ITableSource
     {
         for (var i = 0; i < Rows.Count; i++)
         {
-            if (_isSame(item, Rows[i]))
+            if (_isSameItem(item, Rows[i]))
             {
                 return i;
             }

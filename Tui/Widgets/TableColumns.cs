@@ -28,7 +28,7 @@ internal sealed class TableColumns(params Column[] columns)
         {
             if (_positions[i] is { IsVisible: true } position)
             {
-                var style = i == sortColumn ? new Style(theme.Accent).Bold : theme.Heading;
+                var style = i == sortColumn ? new Style(theme.Accent).Bold : theme.HeadingStyle;
                 var x = columns[i].RightAligned ? position.Right - columns[i].Title.Length : position.X;
                 var end = screen.DrawText(x, area.Y, columns[i].Title, style, position.Width);
                 if (i == sortColumn && sortIndicator != '\0')
@@ -39,7 +39,7 @@ internal sealed class TableColumns(params Column[] columns)
             }
         }
 
-        return area.CutTop(1).Below;
+        return area.SplitTop(1).Below;
     }
 
     /// <param name="list">The list to display, which is scrolled to keep its selected row visible.</param>

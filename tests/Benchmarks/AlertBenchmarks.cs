@@ -22,7 +22,7 @@ internal static class AlertBenchmarks
 
     private static Task Evaluate(int sampleCount, double level)
     {
-        var evaluator = new Evaluator(_ => null);
+        var evaluator = new RuleEvaluator(_ => null);
         evaluator.SetRules(RuleSetReader.Read(HoconReader.Read(CreateRulesConfig(), "bench.conf")), new ClockReading(0, 0));
         for (var n = 0; n < NodeCount; n++)
         {
@@ -38,7 +38,7 @@ internal static class AlertBenchmarks
             for (var n = 0; n < NodeCount; n++)
             {
                 evaluator.EvaluateSample(
-                    new NodeSampled(
+                    new NodeSampleReceived(
                         GetNodeName(n), 1, schema, new Sample(second * 1000L, values, []), vitals)
                     { ReceivedAtMs = now.WallMs }, now);
             }

@@ -144,7 +144,7 @@ internal sealed class HistoryBenchmark(SeriesSource source, string folder, int n
     {
         var cpu = Environment.CpuUsage.TotalTime;
         var originalTimeMs = seed.Clock.NowMs;
-        seed.Clock.NowMs = ArchiveTimes.Floor(originalTimeMs + HourMs - 1, HourMs) + (7 * 60_000);
+        seed.Clock.NowMs = ArchiveIntervals.Floor(originalTimeMs + HourMs - 1, HourMs) + (7 * 60_000);
 
         // The first event of each node is its schema. The query avoids columns stored after the message column, because reading them would
         // load the messages. The clock keeps advancing because the compactor revisits a node only after ten minutes.

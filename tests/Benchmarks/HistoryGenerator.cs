@@ -31,27 +31,27 @@ internal sealed class HistoryGenerator(string database)
     public void Run(int days, bool lastHourOnly)
     {
         var stopwatch = Stopwatch.StartNew();
-        var end = ArchiveTimes.Floor(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ArchiveTimes.HourMs);
+        var end = ArchiveIntervals.Floor(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), ArchiveIntervals.HourMs);
         var hours = days * 24;
         using var source = new SyntheticSampleSource(1, MetricCount);
         var session = new InMemoryHistorySession();
         var writer = new ArchiveWriter(_database);
-        for (var hour = end - (hours * ArchiveTimes.HourMs); hour < end; hour += ArchiveTimes.HourMs)
+        for (var hour = end - (hours * ArchiveIntervals.HourMs); hour < end; hour += ArchiveIntervals.HourMs)
         {
-            session.GenerateHour(source, hour, hour >= end - (24 * ArchiveTimes.HourMs) ? 1 : 10);
+            session.GenerateHour(source, hour, hour >= end - (24 * ArchiveIntervals.HourMs) ? 1 : 10);
             // Compact as of the end of the simulated hour. Retention eventually leaves only rollups for older days.
-            var hourEndMs = hour + ArchiveTimes.HourMs;
-            var change = new NodeCompaction(
+            var hourEndMs = hour + ArchiveIntervals.HourMs;
+            var change = new NodeCompactor(
                 session, new CompactionJob(TemplateNodeId, long.MaxValue / 2, session.SchemasByHash), Retention, Console.WriteLine)
                 .CreateChange(hourEndMs, hourEndMs)!;
             session.Apply(change);
-            writer.Write(change with { CompactedTo = 0 });
+            writer.Write(change with { CompactedToSequenceNr = 0 });
         }
 
         Console.WriteLine(
             FormattableString.Invariant($"Generated {days} day(s) of history for one node in {stopwatch.Elapsed.TotalSeconds:0} s"));
         session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveTimes.HourMs), lastHourOnly ? [] : session.Blocks);
+        CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveIntervals.HourMs), lastHourOnly ? [] : session.Blocks);
         Backdate(days);
         Console.WriteLine(FormattableString.Invariant(
             $"Generated history for all nodes in {stopwatch.Elapsed.TotalSeconds:0} s, {new FileInfo(database).Length / 1e9:0.0} GB"));
@@ -75,7 +75,7 @@ internal sealed class HistoryGenerator(string database)
         using (var insert = connection.CreateCommand())
         {
             insert.CommandText = "INSERT INTO hot VALUES (@nr, @message)";
-            var (nr, message) = (SqlHistory.AddParameter(insert, "@nr", 0L), SqlHistory.AddParameter(insert, "@message", 0L));
+            var (nr, message) = (SqlHistoryStore.AddParameter(insert, "@nr", 0L), SqlHistoryStore.AddParameter(insert, "@message", 0L));
             foreach (var (i, block) in hotBlocks.Index())
             {
                 (nr.Value, message.Value) = (i + 1L, block.ToByteArray());
@@ -106,7 +106,7 @@ internal sealed class HistoryGenerator(string database)
     /// </summary>
     private void Backdate(int days)
     {
-        var offsetMs = days * 24 * ArchiveTimes.HourMs;
+        var offsetMs = days * 24 * ArchiveIntervals.HourMs;
         var lastUpMs = new Dictionary<string, long>();
         UpdateTransitions(
             transition => lastUpMs[transition.NodeId] = Math.Max(
@@ -149,7 +149,7 @@ internal sealed class HistoryGenerator(string database)
             update(message);
             using var write = connection.CreateCommand();
             write.CommandText = $"UPDATE {table} SET {column} = @data WHERE rowid = {id}";
-            SqlHistory.AddParameter(write, "@data", message.ToByteArray());
+            SqlHistoryStore.AddParameter(write, "@data", message.ToByteArray());
             write.ExecuteNonQuery();
         }
     }
@@ -171,7 +171,7 @@ internal sealed class HistoryGenerator(string database)
         {
             _blocks.Clear();
             for (var blockStartMs = hourMs; blockStartMs < Math.Min(
-                hourMs + ArchiveTimes.HourMs, nowMs - (SamplesPerBlock * 1000L)); blockStartMs += SamplesPerBlock * stepSeconds * 1000L)
+                hourMs + ArchiveIntervals.HourMs, nowMs - (SamplesPerBlock * 1000L)); blockStartMs += SamplesPerBlock * stepSeconds * 1000L)
             {
                 var samples = new List<Sample>();
                 for (var i = 0; i < SamplesPerBlock; i++)

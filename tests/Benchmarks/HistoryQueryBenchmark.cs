@@ -20,9 +20,9 @@ internal sealed class HistoryQueryBenchmark(string database)
     /// <summary>Runs the queries against the database of a stopped seed.</summary>
     public async Task Run()
     {
-        var journal = new SqlHistory(HistoryDatabase.CreateSqlite($"Data Source={database}"), Console.WriteLine);
+        var journal = new SqlHistoryStore(HistoryDatabase.CreateSqlite($"Data Source={database}"), Console.WriteLine);
         var nodes = LoadContexts(journal);
-        var now = nodes.Max(n => n.NewestMs) + 1;
+        var now = nodes.Max(n => n.NewestTimestampMs) + 1;
         var reader = new HistoryReader(journal, Console.WriteLine);
         var serializer = new MonitorSerializer(null!);
         var (points, bytes) = (0L, 0L);
@@ -40,7 +40,7 @@ internal sealed class HistoryQueryBenchmark(string database)
             var query = new HistoryQuery
             {
                 Node = node.Name,
-                FromMs = now - ArchiveTimes.HourMs,
+                FromMs = now - ArchiveIntervals.HourMs,
                 ToMs = now,
                 StepMs = 1000,
                 Selectors = { new MetricSelector { Metric = "system.cpu.utilization" } },
@@ -60,13 +60,13 @@ internal sealed class HistoryQueryBenchmark(string database)
                 + $"{(GC.CollectionCount(0) - collections) * 1000.0 / Iterations:0} GCs per 1,000 queries"));
     }
 
-    private static List<HistoryContext> LoadContexts(SqlHistory journal)
+    private static List<HistoryContext> LoadContexts(SqlHistoryStore journal)
     {
         using var session = journal.Open();
         var contexts = new List<HistoryContext>();
         foreach (var id in LoadNodeIds(journal))
         {
-            var index = new HotIndex();
+            var index = new JournalBlockIndex();
             var lastSequenceNr = 0L;
             foreach (var block in session.ReadBlocks(id, [new SequenceRange(1, long.MaxValue)]))
             {
@@ -78,16 +78,16 @@ internal sealed class HistoryQueryBenchmark(string database)
             contexts.Add(
                 new HistoryContext(id, id, schemas.ToDictionary(s => s.Hash), schemas[0], index.Find(0, long.MaxValue, lastSequenceNr), [])
                 {
-                    OldestMs = index.FirstMs,
-                    NewestMs = index.LastMs,
-                    NowMs = index.LastMs,
+                    OldestTimestampMs = index.FirstTimestampMs,
+                    NewestTimestampMs = index.LastTimestampMs,
+                    NowMs = index.LastTimestampMs,
                 });
         }
 
         return contexts;
     }
 
-    private static List<string> LoadNodeIds(SqlHistory journal)
+    private static List<string> LoadNodeIds(SqlHistoryStore journal)
     {
         using var connection = journal.Database.Open();
         using var command = connection.CreateCommand();

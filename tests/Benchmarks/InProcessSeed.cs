@@ -27,19 +27,19 @@ internal sealed class InProcessSeed
     {
         _system = system;
         Clock = clock;
-        Journal = new SqlHistory(HistoryDatabase.CreateSqlite($"Data Source={database}"), log);
+        Journal = new SqlHistoryStore(HistoryDatabase.CreateSqlite($"Data Source={database}"), log);
         var identity = new SeedIdentity("bench", "", "0", 0, 1);
         var journal = Journal;
         var membership = system.ActorOf(Props.Create(() => new FakeMembership()), SeedPaths.Membership);
         var fleet = system.ActorOf(Props.Create(() => new FleetProjection(identity, membership, clock, null)), SeedPaths.Fleet);
-        var dependencies = new NodesDependencies(membership, fleet, journal, clock)
+        var dependencies = new NodeRegistryDependencies(membership, fleet, journal, clock)
         {
             Archive = system.ActorSelection("/user/" + SeedPaths.Archive),
             Alerts = ActorRefs.Nobody,
             Checks = ActorRefs.Nobody,
             ProxyFactory = null,
         };
-        var settings = new NodesSettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
+        var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
         var nodes = system.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);
         var archiveSettings = new ArchiveSettings(
             new ArchiveRetention(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
@@ -54,7 +54,7 @@ internal sealed class InProcessSeed
 
     public ManualWallClock Clock { get; }
 
-    public SqlHistory Journal { get; }
+    public SqlHistoryStore Journal { get; }
 
     public IActorRef Nodes { get; }
 
@@ -72,7 +72,7 @@ internal sealed class InProcessSeed
         var folder = new DataFolder(Path.GetDirectoryName(database)!);
         var persistence = AkkaConfig.ForSeed(SettingsLoader.Load(storage, HoconObject.Empty), folder).GetConfig("akka.persistence");
         var config = ConfigurationFactory.ParseString($"akka.loglevel = WARNING\nakka.persistence {{ {persistence} }}");
-        return new InProcessSeed(ActorSystem.Create("clustermonitor", MonitorSystem.CreateSetup(config)), database, clock, log);
+        return new InProcessSeed(ActorSystem.Create("clustermonitor", ActorSystemFactory.CreateSetup(config)), database, clock, log);
     }
 
     /// <summary>Starts one agent per node ID and waits until each agent has joined.</summary>

@@ -29,8 +29,8 @@ internal static class SyntheticFleet
         };
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
         var folder = new DataFolder(dataPath);
-        folder.Create(folder.SeedDirectory);
-        using var log = ProgramLog.ToStandardError(context, settings);
+        folder.CreateSubdirectory(folder.SeedDirectory);
+        using var log = ProgramLog.CreateForStandardError(context, settings);
         var options = SeedOptions.Load(context, settings, folder) with { Web = null };
         var seed = await SeedHost.StartAsync(options, log, new SeedHostEvents(OnListening: _ => { }, OnReady: _ => { }));
         var fleet = await seed.System.ActorSelection("/user/" + SeedPaths.Fleet).ResolveOne(TimeSpan.FromSeconds(20));
@@ -50,8 +50,9 @@ internal static class SyntheticFleet
             {
                 var collected = node.Source.Collect();
                 var sample = new Sample(nowMs / 1000 * 1000, collected.Values, []);
-                var vitals = VitalsReader.ForSchema(collected.Schema).Read(sample, previousSamples[n]);
-                fleet.Tell(new NodeSampled(node.Id, 1, collected.Schema, previousSamples[n] = sample, vitals) { ReceivedAtMs = nowMs });
+                var vitals = NodeSummaryReader.ForSchema(collected.Schema).Read(sample, previousSamples[n]);
+                fleet.Tell(
+                    new NodeSampleReceived(node.Id, 1, collected.Schema, previousSamples[n] = sample, vitals) { ReceivedAtMs = nowMs });
             }
         }
     }

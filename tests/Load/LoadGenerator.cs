@@ -125,7 +125,7 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
             var interval = TimeSpan.FromSeconds(1.0 / loadOptions.FloodRate);
             system.Scheduler.Advanced.ScheduleRepeatedly(interval, interval, () =>
             {
-                if (state.Latest is { } latest)
+                if (state.LatestSample is { } latest)
                 {
                     uplink.Tell(latest, ActorRefs.NoSender);
                 }
@@ -140,7 +140,7 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
                     Interlocked.Increment(ref _accepted);
                     ReleaseStartupSlot();
                     break;
-                case UplinkReport.Lost:
+                case UplinkReport.ConnectionLost:
                     Interlocked.Increment(ref _lostLinks);
                     break;
                 case UplinkReport.Refused:
@@ -178,7 +178,7 @@ internal sealed class LoadGenerator(LoadOptions loadOptions, TimeProvider time, 
         return JsonSerializer.Serialize(new
         {
             nodes = loadOptions.Nodes,
-            metrics = _agents.FirstOrDefault()?.Latest?.Schema.Count ?? 0,
+            metrics = _agents.FirstOrDefault()?.LatestSample?.Schema.Count ?? 0,
             seconds = Math.Round(elapsed.TotalSeconds, 1),
             accepted = _accepted,
             lost_links = _lostLinks,

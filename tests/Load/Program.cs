@@ -56,7 +56,7 @@ runner.Root.SetHandler(async run =>
     };
     using var stop = new CancellationTokenSource();
     using var signals = new ProgramSignals(_ => stop.Cancel());
-    using var log = ProgramLog.ToStandardError(run.Context, run.Settings);
+    using var log = ProgramLog.CreateForStandardError(run.Context, run.Settings);
     await run.Context.Out.WriteLineAsync(await new LoadGenerator(loadOptions, run.Context.Time, log).RunAsync(stop.Token));
     return ExitCodes.Success;
 });

@@ -35,7 +35,7 @@ internal static class QueryBenchmarkCommand
         {
             var address = run.Arguments.GetRequiredValue(seed);
             var certificate = new DataFolder(run.Settings.GetString("monitor.data")).DashboardCertificate;
-            var system = MonitorSystem.Start(AkkaConfig.ForDashboard(run.Settings, certificate, "127.0.0.1"), log: null);
+            var system = ActorSystemFactory.Start(AkkaConfig.ForDashboard(run.Settings, certificate, "127.0.0.1"), log: null);
             var router = system.ActorSelection($"akka.ssl.tcp://{AkkaConfig.SystemName}@{address}/user/dashboards");
             var benchmark = new QueryBenchmark(router, run.Context.Time, new Random(1));
             var report = await benchmark.RunAsync(

@@ -59,7 +59,7 @@ internal sealed class RecordingSampleSource(ISampleSource inner, int nodeNumber,
             _loadAverageIndex = Enumerable.Range(0, schema.Count).First(c => schema.Descriptors[c].Name == "system.cpu.load_average.1m");
         }
 
-        var second = state.LastSecondMs / 1000;
+        var second = state.LastSampleTimeMs / 1000;
         var hundredths = (((second % 900) + 100) * 100) + nodeNumber;
         collected.Values[_loadAverageIndex] = hundredths;
         LogNewAcks();

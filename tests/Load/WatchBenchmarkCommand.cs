@@ -25,7 +25,7 @@ internal static class WatchBenchmarkCommand
         subcommand.SetHandler(async run =>
         {
             var certificate = new DataFolder(run.Settings.GetString("monitor.data")).DashboardCertificate;
-            var system = MonitorSystem.Start(AkkaConfig.ForDashboard(run.Settings, certificate, "127.0.0.1"), log: null);
+            var system = ActorSystemFactory.Start(AkkaConfig.ForDashboard(run.Settings, certificate, "127.0.0.1"), log: null);
             var router = system.ActorSelection(
                 $"akka.ssl.tcp://{AkkaConfig.SystemName}@{run.Arguments.GetRequiredValue(seed)}/user/dashboards");
             var benchmark = new FreshnessBenchmark(run.Context.Time);

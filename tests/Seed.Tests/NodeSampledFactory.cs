@@ -1,20 +1,20 @@
 namespace ClusterMonitor.Seed.Tests;
 
-/// <summary>Creates partially populated <see cref="NodeSampled"/> messages for actor tests.</summary>
+/// <summary>Creates partially populated <see cref="NodeSampleReceived"/> messages for actor tests.</summary>
 internal static class NodeSampledFactory
 {
     private static readonly MetricSchema EmptySchema = new([]);
 
     /// <summary>Creates a message with the fields that the fleet actor reads.</summary>
-    public static NodeSampled FromVitals(string nodeId, NodeVitals vitals) =>
+    public static NodeSampleReceived FromVitals(string nodeId, NodeVitals vitals) =>
         new(nodeId, 1, EmptySchema, new Sample(vitals.TimeMs, [], []), vitals);
 
     /// <summary>Creates a message with the fields that the membership actor reads.</summary>
-    public static NodeSampled Create(string nodeId, ulong incarnation, long atMs, long skewMs) =>
-        new(nodeId, incarnation, EmptySchema, new Sample(atMs, [], []), new NodeVitals()) { ReceivedAtMs = atMs, SkewMs = skewMs };
+    public static NodeSampleReceived Create(string nodeId, ulong incarnation, long atMs, long skewMs) =>
+        new(nodeId, incarnation, EmptySchema, new Sample(atMs, [], []), new NodeVitals()) { ReceivedAtMs = atMs, ClockSkewMs = skewMs };
 
     /// <summary>Creates a message with the fields that the alerts actor reads.</summary>
-    public static NodeSampled Create(
+    public static NodeSampleReceived Create(
         string nodeId, MetricSchema schema, Sample sample, IReadOnlyList<string> failedCollectors, long atMs) =>
             new(nodeId, 1, schema, sample, new NodeVitals()) { ReceivedAtMs = atMs, FailedCollectors = failedCollectors };
 }

@@ -12,7 +12,7 @@ internal static class TestCli
         TimeProvider.System,
         new Random(1),
         new Dictionary<string, string>(),
-        Terminals.None);
+        TerminalStatus.None);
 
     /// <summary>Runs a seed command in process and captures its output.</summary>
     /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
@@ -20,7 +20,7 @@ internal static class TestCli
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var error = new StringWriter { NewLine = "\n" };
-        var terminals = Terminals.None with { Input = terminalInput?.Count > 0 };
+        var terminals = TerminalStatus.None with { IsInputTerminal = terminalInput?.Count > 0 };
         var context = new ProgramContext(
             "Seed", output, error, TimeProvider.System, new Random(1), new Dictionary<string, string>(), terminals)
         {

@@ -18,7 +18,7 @@ internal static class TestJournal
         command.ExecuteNonQuery();
     }
 
-    public static ActorSystemSetup CreateSetup(string provider, string connection) => MonitorSystem.CreateSetup(
+    public static ActorSystemSetup CreateSetup(string provider, string connection) => ActorSystemFactory.CreateSetup(
         ConfigurationFactory.ParseString($$"""
         akka.loggers = []
         akka.stdout-loglevel = OFF

@@ -13,7 +13,7 @@ internal static class TestSeed
         {
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,
-            Seeds = new SeedList(SeedRoster.Empty),
+            Seeds = new SeedRosterStore(SeedRoster.Empty),
             Outputs = [],
             Web = null,
             StatusPage = null,

@@ -25,7 +25,8 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
         var stream = new ManagedTlsStream(socket);
         try
         {
-            await stream.HandshakeAsync(new Client(host, identity, der => IsTrusted(der, policy, validateCertificate)), cancellationToken)
+            await stream.HandshakeAsync(
+                new BouncyCastleClient(host, identity, der => IsTrusted(der, policy, validateCertificate)), cancellationToken)
                 .ConfigureAwait(false);
             return stream;
         }
@@ -44,7 +45,7 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
         using var certificate = X509CertificateLoader.LoadCertificate(der);
         var isValid = policy is not null && IsWithinValidityPeriod(certificate)
             && policy.CustomTrustStore.Any(
-                caCertificate => IsWithinValidityPeriod(caCertificate) && ManagedSecurity.IsSignedBy(certificate, caCertificate));
+                caCertificate => IsWithinValidityPeriod(caCertificate) && ManagedCryptoProvider.IsSignedBy(certificate, caCertificate));
         return validateCertificate(
             certificate, certificate, null, isValid ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors);
 
@@ -53,9 +54,10 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
             && policy.VerificationTime <= candidate.NotAfter.ToUniversalTime();
     }
 
-    private sealed class Client(string host, ManagedIdentity? identity, Func<byte[], bool> isTrusted) : DefaultTlsClient(SharedCrypto)
+    private sealed class BouncyCastleClient(string host, ManagedIdentity? identity, Func<byte[], bool> isTrusted)
+        : DefaultTlsClient(SharedCrypto)
     {
-        public override TlsAuthentication GetAuthentication() => new Authentication(m_context, identity, isTrusted);
+        public override TlsAuthentication GetAuthentication() => new CertificateAuthentication(m_context, identity, isTrusted);
 
         protected override ProtocolVersion[] GetSupportedVersions() => ProtocolVersion.TLSv13.Only();
 
@@ -69,7 +71,8 @@ internal sealed class ManagedTlsClient(ManagedIdentity? identity) : TlsClient
             IPAddress.TryParse(host, out _) ? null : [new ServerName(NameType.host_name, Encoding.ASCII.GetBytes(host))];
     }
 
-    private sealed class Authentication(TlsContext context, ManagedIdentity? identity, Func<byte[], bool> isTrusted) : TlsAuthentication
+    private sealed class CertificateAuthentication(TlsContext context, ManagedIdentity? identity, Func<byte[], bool> isTrusted)
+        : TlsAuthentication
     {
         public void NotifyServerCertificate(TlsServerCertificate serverCertificate)
         {

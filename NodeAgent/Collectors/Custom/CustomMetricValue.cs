@@ -11,7 +11,7 @@ internal readonly record struct CustomMetricValue(MetricDescriptor Metric, doubl
 internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetricValue> Values, string? Error = null)
 {
     /// <summary>Gets the source name, sanitized for display because file names are untrusted.</summary>
-    public string Name { get; } = SafeName.Sanitize(Name);
+    public string Name { get; } = NameSanitizer.Sanitize(Name);
 
     /// <summary>Gets the number of series that were dropped because the limit was exceeded.</summary>
     public int DroppedCount { get; init; }
@@ -20,7 +20,7 @@ internal sealed record CustomMetricSource(string Name, ImmutableArray<CustomMetr
     public DateTimeOffset? LastWriteTime { get; init; }
 
     /// <summary>Formats an error with the source name for the node view and the log.</summary>
-    public string FormatError(string error) => $"{SafeName.Sanitize(Name, 60)} ({error})";
+    public string FormatError(string error) => $"{NameSanitizer.Sanitize(Name, 60)} ({error})";
 }
 
 /// <summary>Compares series by name and labels, ignoring type, unit and scale.</summary>

@@ -3,8 +3,8 @@ namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 /// <summary>Collects user-defined metrics from directories and from a socket.</summary>
 /// <param name="folders">The metric directories. The collector takes ownership of this instance.</param>
 /// <param name="socketPath">The socket path, or null to disable the socket. The socket is created only if its directory exists.</param>
-internal sealed class CustomMetricsCollector(MetricFolders folders, string? socketPath, ILocalPrograms programs, TimeProvider time)
-    : ICollector, ISlowCounters
+internal sealed class CustomMetricsCollector(MetricFolderSet folders, string? socketPath, IProgramRunner programs, TimeProvider time)
+    : ICollector, ISlowCounterSource
 {
     private const string AgeMetricName = "own_metrics_age_seconds";
     private const int MaxErrors = 20;
@@ -17,7 +17,7 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
     private readonly CustomSeriesSet _seriesSet = new();
     private MetricSocket? _socket;
     private IReadOnlyList<CustomMetricSource> _socketSources = [];
-    private bool _isInUse;
+    private bool _hasSourcesOrSeries;
 
     public string Name => "own-metrics";
 
@@ -36,7 +36,7 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
             ? Listen(socketPath)
             : _socket?.GetSourcesIfChanged();
         _socketSources = updatedSources ?? _socketSources;
-        if (folders.Poll(tick.Number) || updatedSources is not null || (_isInUse && tick.Number % RefreshIntervalTicks == 0))
+        if (folders.Poll(tick.Number) || updatedSources is not null || (_hasSourcesOrSeries && tick.Number % RefreshIntervalTicks == 0))
         {
             Refresh(tick.Number);
         }
@@ -82,7 +82,7 @@ internal sealed class CustomMetricsCollector(MetricFolders folders, string? sock
         }
 
         Errors = errors.SequenceEqual(Errors) ? Errors : errors;
-        _isInUse = sources.Count > 0 || !Descriptors.IsEmpty;
+        _hasSourcesOrSeries = sources.Count > 0 || !Descriptors.IsEmpty;
     }
 
     /// <summary>

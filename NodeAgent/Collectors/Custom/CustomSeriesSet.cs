@@ -15,9 +15,9 @@ internal sealed class CustomSeriesSet
     private static readonly RateLimit GlobalLimit = new(Burst: 12, Interval: 300);
 
     private readonly Dictionary<MetricDescriptor, SeriesState> _seriesByMetric = new(SeriesIdentityComparer.Instance);
-    private readonly Dictionary<string, long> _sourceRefilledAt = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _refillTickBySource = new(StringComparer.Ordinal);
     private List<SeriesState> _orderedSeries = [];
-    private long _refilledAt;
+    private long _globalRefillTick;
     private long _lastChangeTick = -BatchIntervalTicks;
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
@@ -48,12 +48,12 @@ internal sealed class CustomSeriesSet
                     continue;
                 }
 
-                var isInRange = ValueScale.IsInRange(value.Value);
+                var isInRange = ValueScaler.IsInRange(value.Value);
                 error ??= isInRange ? null : $"{value.Metric.Name} is out of range: the absolute value must be less than 1e30";
                 if (UpdateSeries(isInRange ? value : value with { Value = double.NaN }, tick) is { } newSeries)
                 {
                     pending.Add(newSeries);
-                    isIncomplete |= !IsStored(newSeries);
+                    isIncomplete |= !FitsExistingSeries(newSeries);
                 }
             }
 
@@ -80,7 +80,7 @@ internal sealed class CustomSeriesSet
     {
         for (var c = 0; c < _orderedSeries.Count; c++)
         {
-            values[c] = ValueScale.ToStored(_orderedSeries[c].Value, _orderedSeries[c].Scale);
+            values[c] = ValueScaler.ToStoredValue(_orderedSeries[c].Value, _orderedSeries[c].Scale);
         }
     }
 
@@ -95,25 +95,25 @@ internal sealed class CustomSeriesSet
             series.ReadAt = value.ReadAt;
             series.LastSeenTick = tick;
             if (series.Metric.Kind == value.Metric.Kind && series.Metric.Unit == value.Metric.Unit
-                && ValueScale.CanRepresent(value.Value, series.Scale))
+                && ValueScaler.CanRepresent(value.Value, series.Scale))
             {
                 return null;
             }
         }
 
         return new SeriesState(
-            value.Metric, ValueScale.ChooseScale(value.Value))
+            value.Metric, ValueScaler.ChooseScale(value.Value))
         { Value = value.Value, ReadAt = value.ReadAt, LastSeenTick = tick };
     }
 
     /// <summary>Returns true if the existing series can hold the value. Rounding while a scale change is pending is not an error.</summary>
-    private bool IsStored(SeriesState pending) => _seriesByMetric.TryGetValue(pending.Metric, out var current)
+    private bool FitsExistingSeries(SeriesState pending) => _seriesByMetric.TryGetValue(pending.Metric, out var current)
         && current.Metric.Kind == pending.Metric.Kind
-        && (double.IsNaN(pending.Value) || ValueScale.ToStored(pending.Value, current.Scale) != MetricValue.Missing);
+        && (double.IsNaN(pending.Value) || ValueScaler.ToStoredValue(pending.Value, current.Scale) != MetricValue.Missing);
 
     private bool IsChangeAllowed(long tick, List<CustomMetricSource> waitingSources) =>
-        GlobalLimit.HasToken(_refilledAt, tick)
-            && waitingSources.Exists(s => PerSourceLimit.HasToken(_sourceRefilledAt.GetValueOrDefault(s.Name), tick));
+        GlobalLimit.HasToken(_globalRefillTick, tick)
+            && waitingSources.Exists(s => PerSourceLimit.HasToken(_refillTickBySource.GetValueOrDefault(s.Name), tick));
 
     private bool IsCleanupDue(long tick) =>
         tick - _lastChangeTick >= CleanupIntervalTicks && _orderedSeries.Exists(c => tick - c.LastSeenTick > RetentionTicks);
@@ -124,15 +124,15 @@ internal sealed class CustomSeriesSet
     /// </summary>
     private void ConsumeTokens(long tick, List<CustomMetricSource> waitingSources)
     {
-        _refilledAt = GlobalLimit.Consume(_refilledAt, tick);
-        foreach (var (name, _) in _sourceRefilledAt.Where(s => s.Value <= tick).ToList())
+        _globalRefillTick = GlobalLimit.Consume(_globalRefillTick, tick);
+        foreach (var (name, _) in _refillTickBySource.Where(s => s.Value <= tick).ToList())
         {
-            _sourceRefilledAt.Remove(name);
+            _refillTickBySource.Remove(name);
         }
 
         foreach (var source in waitingSources)
         {
-            _sourceRefilledAt[source.Name] = PerSourceLimit.Consume(_sourceRefilledAt.GetValueOrDefault(source.Name), tick);
+            _refillTickBySource[source.Name] = PerSourceLimit.Consume(_refillTickBySource.GetValueOrDefault(source.Name), tick);
         }
     }
 
@@ -163,9 +163,9 @@ internal sealed class CustomSeriesSet
     /// <summary>A token bucket whose state is represented by the tick at which the bucket is full again.</summary>
     private readonly record struct RateLimit(int Burst, int Interval)
     {
-        public bool HasToken(long refilledAt, long tick) => refilledAt <= tick + ((Burst - 1) * Interval);
+        public bool HasToken(long refillTick, long tick) => refillTick <= tick + ((Burst - 1) * Interval);
 
-        public long Consume(long refilledAt, long tick) => Math.Min(Math.Max(refilledAt, tick) + Interval, tick + (Burst * Interval));
+        public long Consume(long refillTick, long tick) => Math.Min(Math.Max(refillTick, tick) + Interval, tick + (Burst * Interval));
     }
 
     private sealed class SeriesState(MetricDescriptor metric, int scale)

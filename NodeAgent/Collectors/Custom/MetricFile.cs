@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 
 /// <summary>Reads a <c>*.prom</c> file in the format of the node_exporter textfile collector.</summary>
-internal sealed class MetricFile(string path, ILocalPrograms programs)
+internal sealed class MetricFile(string path, IProgramRunner programs)
 {
     /// <summary>
     /// The maximum combined size of the large files in a directory. Parsing allocates several times the file size before
@@ -12,12 +12,12 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
     public const long MaxDirectoryBytes = 8 << 20;
 
     // Files up to this size are exempt from the limit so that large files cannot displace them.
-    private const int SmallFileBytes = 32 * 1024;
+    private const int SmallFileThresholdBytes = 32 * 1024;
 
     private const string BudgetExceededMessage =
         "skipped: files larger than 32 KiB in this directory exceed the combined limit of 8 MiB; remove files or reduce their size";
 
-    private (DateTime Written, long Length, bool IsMatch)? _lastStamp;
+    private (DateTime Written, long Length, bool IsMatch)? _lastFileState;
 
     /// <summary>Parses the file if it has changed or <paramref name="force"/> is true; otherwise, returns null.</summary>
     /// <param name="remainingBytes">
@@ -31,10 +31,10 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
             // Use the handle to get the metadata of a symbolic link's target. FileInfo would describe the link itself.
             using var file = programs.OpenRead(path);
             var length = RandomAccess.GetLength(file);
-            var cost = length is > SmallFileBytes and <= OpenMetricsParser.MaxBytes ? length : 0;
+            var cost = length is > SmallFileThresholdBytes and <= OpenMetricsParser.MaxBytes ? length : 0;
             var stamp = (Written: File.GetLastWriteTimeUtc(file), Length: length, IsMatch: cost <= remainingBytes);
             remainingBytes -= stamp.IsMatch ? cost : 0;
-            if (stamp == _lastStamp && !force)
+            if (stamp == _lastFileState && !force)
             {
                 return null;
             }
@@ -43,12 +43,12 @@ internal sealed class MetricFile(string path, ILocalPrograms programs)
             var source = stamp.Length > OpenMetricsParser.MaxBytes ? new CustomMetricSource(name, [], OpenMetricsParser.TooLargeMessage)
                 : !stamp.IsMatch ? new CustomMetricSource(name, [], BudgetExceededMessage)
                 : OpenMetricsParser.Parse(name, ReadAll(file, stamp.Length), readAt, includeTextInErrors: IsWorldReadable(file));
-            _lastStamp = stamp;
+            _lastFileState = stamp;
             return source with { LastWriteTime = stamp.Written };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
-            _lastStamp = null;
+            _lastFileState = null;
             var error = e is NotSupportedException ? "not a regular file"
                 : !File.Exists(path) ? null // The file was deleted after the directory was listed.
                 : FileStamp.FromPath(path) == default ? "the symbolic link target is missing or inaccessible"

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 /// Scans a directory for <c>*.prom</c> files and, if allowed, metric programs. Each scan runs on a dedicated thread because file system
 /// calls can hang.
 /// </summary>
-internal sealed class MetricFolder(string path, bool allowPrograms, MetricSourceStore store, ILocalPrograms programs, TimeProvider time)
+internal sealed class MetricFolder(string path, bool allowPrograms, MetricSourceStore store, IProgramRunner programs, TimeProvider time)
 {
     public const int MaxSources = 200;
 
@@ -104,7 +104,7 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
             {
                 // A failure in one entry must not abort the scan.
                 RemoveSource(name);
-                store.Set(path, name, new CustomMetricSource(name, [], SafeName.Sanitize(e.Message)));
+                store.Set(path, name, new CustomMetricSource(name, [], NameSanitizer.Sanitize(e.Message)));
             }
         }
 
@@ -133,12 +133,12 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
         {
             return e is UnauthorizedAccessException
                 ? "cannot list the directory: permission denied for the agent user"
-                : SafeName.Sanitize(e.Message);
+                : NameSanitizer.Sanitize(e.Message);
         }
 
         return skippedCount == 0 ? null : string.Create(
             CultureInfo.InvariantCulture,
-            $"skipped {skippedCount} file(s) after {SafeName.Sanitize(names.Max!, 60)}: the limit is {MaxSources} files");
+            $"skipped {skippedCount} file(s) after {NameSanitizer.Sanitize(names.Max!, 60)}: the limit is {MaxSources} files");
     }
 
     private void UpdateSource(string name, long tick, ref long remainingBytes, CancellationToken cancellationToken)
@@ -152,10 +152,10 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
                 store.Set(path, name, source);
             }
         }
-        else if (TrustedPath.Validate(file) is { } trustError)
+        else if (TrustedPathValidator.Validate(file) is { } trustError)
         {
             RemoveSource(name);
-            store.Set(path, name, new CustomMetricSource(name, [], $"skipped: {SafeName.Sanitize(trustError)}"));
+            store.Set(path, name, new CustomMetricSource(name, [], $"skipped: {NameSanitizer.Sanitize(trustError)}"));
         }
         else
         {

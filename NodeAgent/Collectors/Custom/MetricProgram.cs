@@ -8,11 +8,11 @@ namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 /// if it times out.
 /// </summary>
 /// <param name="publish">The callback that receives the result of each run. It can be invoked on any thread.</param>
-internal sealed class MetricProgram(string path, Action<CustomMetricSource> publish, ILocalPrograms programs, TimeProvider time)
+internal sealed class MetricProgram(string path, Action<CustomMetricSource> publish, IProgramRunner programs, TimeProvider time)
     : IDisposable
 {
     private const int MaxErrorBytes = 1024;
-    private const int SmallOutputBytes = 32 * 1024;
+    private const int SmallOutputThresholdBytes = 32 * 1024;
 
     // ENOENT, ENOEXEC and EACCES from execve(2).
     private const int FileNotFoundErrno = 2;
@@ -23,9 +23,9 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(30);
 
-    // Limits the memory used for buffered output. A program that writes more than SmallOutputBytes blocks on its pipe until a slot is
-    // available.
-    private static readonly SemaphoreSlim LargeOutputSlots = new(4);
+    // Limits the memory used for buffered output. A program that writes more than SmallOutputThresholdBytes blocks on its pipe until a slot
+    // is available.
+    private static readonly SemaphoreSlim LargeOutputSemaphore = new(4);
 
     private readonly string _name = Path.GetFileName(path);
     private readonly TimeSpan _interval = ParseInterval(Path.GetFileName(path));
@@ -79,7 +79,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         _disposeCts.Dispose();
     }
 
-    private static string Sanitize(string text) => SafeName.Sanitize(CredentialRedactor.Redact(text), 120);
+    private static string Sanitize(string text) => NameSanitizer.Sanitize(CredentialRedactor.Redact(text), 120);
 
     private string FormatStartError(Win32Exception e) => OperatingSystem.IsWindows() ? Sanitize(e.Message) : e.NativeErrorCode switch
     {
@@ -149,9 +149,9 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
                     return new CustomMetricSource(_name, [], OpenMetricsParser.TooLargeMessage);
                 }
 
-                if (length == SmallOutputBytes)
+                if (length == SmallOutputThresholdBytes)
                 {
-                    await LargeOutputSlots.WaitAsync(cancellationToken).ConfigureAwait(false);
+                    await LargeOutputSemaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
                     hasSlot = true;
                 }
 
@@ -173,7 +173,7 @@ internal sealed class MetricProgram(string path, Action<CustomMetricSource> publ
         {
             if (hasSlot)
             {
-                LargeOutputSlots.Release();
+                LargeOutputSemaphore.Release();
             }
         }
     }

@@ -36,7 +36,7 @@ internal sealed class MetricSocket : IDisposable
     /// <summary>Opens the socket. Returns null if the socket directory does not exist.</summary>
     /// <exception cref="IOException">The socket is in use by another agent.</exception>
     /// <exception cref="SocketException">The directory is not writable or the path is too long.</exception>
-    public static MetricSocket? Open(string path, ILocalPrograms programs, TimeProvider time)
+    public static MetricSocket? Open(string path, IProgramRunner programs, TimeProvider time)
     {
         var socket = new MetricSocket(time);
         socket._listener = programs.Listen(path, MaxMessageBytes, socket.HandleMessage);

@@ -42,7 +42,7 @@ internal sealed class MetricSourceStore
     {
         lock (_entries)
         {
-            return _entries.GetValueOrDefault((folder, name))?.TrimmedTo is { } share && !_fairShare.FitsIn(share);
+            return _entries.GetValueOrDefault((folder, name))?.AppliedLimit is { } share && !_fairShare.FitsIn(share);
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class MetricSourceStore
         {
             entry.Source = SeriesBudget.Trim(entry.Source, _fairShare);
             entry.Size = SeriesSize.Measure(entry.Source);
-            entry.TrimmedTo = _fairShare;
+            entry.AppliedLimit = _fairShare;
         }
 
         Interlocked.Increment(ref _version);
@@ -77,6 +77,6 @@ internal sealed class MetricSourceStore
 
         public SeriesSize Size { get; set; } = requestedSize;
 
-        public SeriesSize? TrimmedTo { get; set; }
+        public SeriesSize? AppliedLimit { get; set; }
     }
 }

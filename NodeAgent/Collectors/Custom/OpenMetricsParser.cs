@@ -324,7 +324,7 @@ internal static partial class OpenMetricsParser
         ? text
         : EscapeRegex().Replace(text, e => e.Value[1] switch { 'n' => "\n", '\\' or '"' => e.Value[1..], _ => e.Value });
 
-    private static string Sanitize(string text) => SafeName.Sanitize(text);
+    private static string Sanitize(string text) => NameSanitizer.Sanitize(text);
 
     private static string GetExcerpt(string text)
     {

@@ -21,10 +21,10 @@ internal enum JobSource
 }
 
 /// <summary>The state of a job's systemd timer. Times are in Unix milliseconds.</summary>
-/// <param name="NextMs">The next trigger time, or 0 if none is scheduled.</param>
-/// <param name="DueMs">The deadline for the next run to start, or 0 if no further run is expected.</param>
+/// <param name="NextTriggerMs">The next trigger time, or 0 if none is scheduled.</param>
+/// <param name="DueAtMs">The deadline for the next run to start, or 0 if no further run is expected.</param>
 /// <param name="LastRun">The most recent run, or null if the job has not run since boot.</param>
-internal sealed record TimerStatus(long NextMs, long DueMs, JobRun? LastRun)
+internal sealed record TimerStatus(long NextTriggerMs, long DueAtMs, JobRun? LastRun)
 {
     /// <summary>Gets a value indicating whether the timer is enabled but inactive.</summary>
     public bool IsStopped { get; init; }
@@ -46,7 +46,7 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     private const long TimerToleranceMs = 5 * 60_000;
 
     /// <summary>Gets the start time of the first observed run.</summary>
-    public long FirstStartMs { get; init; }
+    public long FirstStartTimeMs { get; init; }
 
     /// <summary>Gets the longest observed interval between two consecutive starts.</summary>
     public long MaxIntervalMs { get; init; }
@@ -58,7 +58,7 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     public long ExpectedIntervalMs { get; init; }
 
     /// <summary>Gets the latest start time, adjusted for any later wall clock jumps.</summary>
-    public long? LastStartMs { get; init; }
+    public long? LastStartTimeMs { get; init; }
 
     public JobSource Source { get; init; }
 
@@ -93,16 +93,16 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     public Job With(JobRun run)
     {
         var otherRuns = Runs.RemoveAll(r => r.StartedMs == run.StartedMs || (r.EndedMs == 0 && run.EndedMs > 0));
-        var intervalMs = LastStartMs is { } last ? Math.Max(0, run.StartedMs - last) : 0;
+        var intervalMs = LastStartTimeMs is { } last ? Math.Max(0, run.StartedMs - last) : 0;
 
         // A long run can end after a later run has started. However, if the latest start time is after this run's end time, the clock was
         // set back.
-        var overlaps = LastStartMs > run.StartedMs && LastStartMs <= run.EndedMs;
+        var overlaps = LastStartTimeMs > run.StartedMs && LastStartTimeMs <= run.EndedMs;
         return this with
         {
             Runs = [.. otherRuns.Add(run).TakeLast(MaxRuns)],
-            FirstStartMs = FirstStartMs == 0 ? run.StartedMs : Math.Min(FirstStartMs, run.StartedMs),
-            LastStartMs = overlaps ? LastStartMs : run.StartedMs,
+            FirstStartTimeMs = FirstStartTimeMs == 0 ? run.StartedMs : Math.Min(FirstStartTimeMs, run.StartedMs),
+            LastStartTimeMs = overlaps ? LastStartTimeMs : run.StartedMs,
             MaxIntervalMs = Math.Max(MaxIntervalMs, intervalMs),
             ExpectedIntervalMs = Math.Max(ExpectedIntervalMs, Math.Min(MaxIntervalMs, intervalMs)),
         };
@@ -127,9 +127,9 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
     /// <summary>Shifts the timestamps used for deadlines so that a wall clock jump does not count as elapsed time.</summary>
     public Job AdjustForClockStep(long stepMs) => this with
     {
-        FirstStartMs = FirstStartMs == 0 ? 0 : Math.Max(1, FirstStartMs + stepMs),
-        LastStartMs = LastStartMs + stepMs,
-        Timer = Timer is { DueMs: > 0 } ? Timer with { DueMs = Timer.DueMs + stepMs } : Timer,
+        FirstStartTimeMs = FirstStartTimeMs == 0 ? 0 : Math.Max(1, FirstStartTimeMs + stepMs),
+        LastStartTimeMs = LastStartTimeMs + stepMs,
+        Timer = Timer is { DueAtMs: > 0 } ? Timer with { DueAtMs = Timer.DueAtMs + stepMs } : Timer,
     };
 
     /// <summary>
@@ -142,11 +142,13 @@ internal sealed record Job(string Name, ImmutableArray<JobRun> Runs)
         {
             // A run can take longer than the timer's interval. It is considered hung only if it also takes twice as long as the longest
             // recent successful run.
-            var hangDeadlineMs = LastRun is { EndedMs: 0 } ? LastStartMs + (2 * Runs.Max(r => r.ExitCode == 0 ? r.DurationMs : 0)) : null;
-            return Timer is { DueMs: > 0 } ? Math.Max(0, nowMs - Math.Max(Timer.DueMs, hangDeadlineMs ?? 0) - TimerToleranceMs) : null;
+            var hangDeadlineMs = LastRun is { EndedMs: 0 }
+                ? LastStartTimeMs + (2 * Runs.Max(r => r.ExitCode == 0 ? r.DurationMs : 0))
+                : null;
+            return Timer is { DueAtMs: > 0 } ? Math.Max(0, nowMs - Math.Max(Timer.DueAtMs, hangDeadlineMs ?? 0) - TimerToleranceMs) : null;
         }
 
-        return Runs.Length < MinRunsForBaseline || nowMs - FirstStartMs < LearningPeriodMs || LastStartMs is not { } lastStart
+        return Runs.Length < MinRunsForBaseline || nowMs - FirstStartTimeMs < LearningPeriodMs || LastStartTimeMs is not { } lastStart
             ? null
             : Math.Max(0, nowMs - lastStart - (ExpectedIntervalMs * 3 / 2));
     }

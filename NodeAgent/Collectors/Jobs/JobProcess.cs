@@ -14,17 +14,17 @@ internal sealed unsafe partial class JobProcess : IDisposable
     private const int SigInt = 2;
     private const int SigQuit = 3;
     private const int SigChld = 17;
-    private const int StandardError = 2;
+    private const int StandardErrorFd = 2;
     private const int InterruptedErrno = 4; // EINTR
     private const int TryAgainErrno = 11; // EAGAIN
-    private const int GetDescriptorFlags = 1; // F_GETFD
-    private const int SetDescriptorFlags = 2; // F_SETFD
+    private const int FcntlGetFd = 1; // F_GETFD
+    private const int FcntlSetFd = 2; // F_SETFD
     private const int CloseOnExec = 1; // FD_CLOEXEC
-    private const int EventCloseOnExec = 0x80000; // EFD_CLOEXEC
-    private const int SetDumpable = 4; // PR_SET_DUMPABLE
-    private const short Readable = 0x1; // POLLIN
-    private const short Writable = 0x4; // POLLOUT
-    private const short HungUp = 0x10; // POLLHUP
+    private const int EventFdCloseOnExec = 0x80000; // EFD_CLOEXEC
+    private const int PrSetDumpable = 4; // PR_SET_DUMPABLE
+    private const short PollIn = 0x1; // POLLIN
+    private const short PollOut = 0x4; // POLLOUT
+    private const short PollHup = 0x10; // POLLHUP
 
     // This matches the default /proc/sys/fs/pipe-max-size, so one read drains the pipe.
     private const int BufferBytes = 1 << 20;
@@ -57,12 +57,12 @@ internal sealed unsafe partial class JobProcess : IDisposable
     /// Gets a value indicating whether standard error is open. After <c>2&gt;&amp;-</c>, descriptor 2 refers to a file opened by the
     /// runtime.
     /// </summary>
-    public static bool HasStandardError => fcntl(StandardError, GetDescriptorFlags, 0) == 0;
+    public static bool HasStandardError => fcntl(StandardErrorFd, FcntlGetFd, 0) == 0;
 
     /// <summary>Terminates this process with a signal, without a core dump, so that the parent sees how the command exited.</summary>
-    public static void Raise(int signalNumber)
+    public static void RaiseSignal(int signalNumber)
     {
-        _ = prctl(SetDumpable, 0, 0, 0, 0);
+        _ = prctl(PrSetDumpable, 0, 0, 0, 0);
         _ = signal(signalNumber, 0);
         _ = raise(signalNumber);
     }
@@ -70,13 +70,14 @@ internal sealed unsafe partial class JobProcess : IDisposable
     /// <summary>Runs the command and returns when it exits, even if its background processes are still running.</summary>
     /// <param name="assignmentCount">The number of leading <c>NAME=value</c> arguments to add to the environment.</param>
     /// <exception cref="Win32Exception">The command cannot be started.</exception>
-    public ChildExit Run(string[] command, int assignmentCount, IReadOnlyDictionary<string, string> environment, JobOutput stderr)
+    public ChildExitStatus Run(
+        string[] command, int assignmentCount, IReadOnlyDictionary<string, string> environment, JobOutputBuffer stderr)
     {
         // Read the original values from /proc, because the environment is modified at startup and .NET strings lose bytes that are not
         // valid UTF-8.
         var managed = ChildStartInfo.Create(command, environment);
         var arguments = GetRawArguments(managed.Command);
-        var variables = ReadProcList("environ") ?? [.. managed.Environment];
+        var variables = ReadProcSelfEntries("environ") ?? [.. managed.Environment];
         foreach (var assignment in arguments.Take(assignmentCount))
         {
             var prefix = assignment[..(Array.IndexOf(assignment, (byte)'=') + 1)];
@@ -86,12 +87,12 @@ internal sealed unsafe partial class JobProcess : IDisposable
 
         var startInfo = new ChildStartInfo(arguments[assignmentCount..], variables)
         {
-            Input = ChildStream.Inherit,
-            Output = ChildStream.Inherit,
-            Error = ChildStream.Pipe,
-            ShellFallback = true,
+            Input = ChildStreamMode.Inherit,
+            Output = ChildStreamMode.Inherit,
+            Error = ChildStreamMode.Pipe,
+            UseShellFallback = true,
             InheritSignals = true,
-            InheritNetRaw = true,
+            InheritNetRawCapability = true,
         };
         using var child = ChildProcess.Start(startInfo);
         lock (_lock)
@@ -112,14 +113,14 @@ internal sealed unsafe partial class JobProcess : IDisposable
 
     private static List<byte[]> GetRawArguments(IReadOnlyList<byte[]> decoded)
     {
-        var raw = ReadProcList("cmdline")?.TakeLast(decoded.Count).ToList();
+        var raw = ReadProcSelfEntries("cmdline")?.TakeLast(decoded.Count).ToList();
         return raw?.Count == decoded.Count && raw.Zip(decoded).All(a => !Utf8.IsValid(a.First) || a.First.SequenceEqual(a.Second))
             ? raw
             : [.. decoded];
     }
 
     /// <summary>Returns the NUL-terminated entries of a file in /proc/self, or null if /proc is unavailable.</summary>
-    private static List<byte[]>? ReadProcList(string name)
+    private static List<byte[]>? ReadProcSelfEntries(string name)
     {
         try
         {
@@ -139,14 +140,14 @@ internal sealed unsafe partial class JobProcess : IDisposable
     }
 
     /// <summary>Copies standard error until the command exits. Returns false if another process still has the pipe open.</summary>
-    private static bool CopyStandardError(ChildProcess child, JobOutput stderr)
+    private static bool CopyStandardError(ChildProcess child, JobOutputBuffer stderr)
     {
         // The descriptor stays open until this process exits, because the continuation may run after this method returns.
-        var exitEventFd = eventfd(0, EventCloseOnExec);
+        var exitEventFd = eventfd(0, EventFdCloseOnExec);
         _ = child.Exited.ContinueWith(_ => eventfd_write(exitEventFd, 1), TaskScheduler.Default);
         var pipe = (int)child.StandardError.SafePipeHandle.DangerousGetHandle();
         var buffer = new byte[BufferBytes];
-        var files = stackalloc PollFile[] { new(pipe, Readable), new(exitEventFd, Readable) };
+        var files = stackalloc PollFd[] { new(pipe, PollIn), new(exitEventFd, PollIn) };
         for (var hasExited = false; !hasExited;)
         {
             // Check before polling so that the last iteration reads all of the command's output.
@@ -167,7 +168,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
             }
         }
 
-        return Poll(files, 1, 0) > 0 && files[0].Returned == HungUp;
+        return Poll(files, 1, 0) > 0 && files[0].Returned == PollHup;
     }
 
     /// <summary>
@@ -176,10 +177,10 @@ internal sealed unsafe partial class JobProcess : IDisposable
     /// </summary>
     private static void WriteStandardError(byte* bytes, nint length)
     {
-        var output = new PollFile(StandardError, Writable);
+        var output = new PollFd(StandardErrorFd, PollOut);
         while (length > 0 && HasStandardError)
         {
-            var written = write(StandardError, bytes, length);
+            var written = write(StandardErrorFd, bytes, length);
             if (written >= 0)
             {
                 bytes += written;
@@ -200,18 +201,18 @@ internal sealed unsafe partial class JobProcess : IDisposable
         // The relay must not hold inherited descriptors, such as a flock(1) lock.
         foreach (var path in Directory.Exists("/proc/self/fd") ? Directory.GetFileSystemEntries("/proc/self/fd") : [])
         {
-            if (int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture) is > StandardError and var descriptor)
+            if (int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture) is > StandardErrorFd and var descriptor)
             {
-                _ = fcntl(descriptor, SetDescriptorFlags, CloseOnExec);
+                _ = fcntl(descriptor, FcntlSetFd, CloseOnExec);
             }
         }
 
         var startInfo = ChildStartInfo.Create(["/bin/sh", "-c", RelayScript], [new("PATH", "/usr/bin:/bin")]) with
         {
             InputHandle = pipe,
-            Error = HasStandardError ? ChildStream.Inherit : ChildStream.Null,
+            Error = HasStandardError ? ChildStreamMode.Inherit : ChildStreamMode.Null,
             WorkingDirectory = "/",
-            NewProcessGroup = true,
+            CreateNewProcessGroup = true,
         };
         try
         {
@@ -228,7 +229,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
         }
     }
 
-    private static int Poll(PollFile* files, nuint count, int timeoutMs)
+    private static int Poll(PollFd* files, nuint count, int timeoutMs)
     {
         int readyCount;
         do
@@ -243,7 +244,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
     /// <summary>
     /// Determines whether this process group is in the foreground of a terminal by comparing the pgrp and tpgid fields of proc_pid_stat(5).
     /// </summary>
-    private static bool IsInForeground() => ReadProcList("stat") is [var stat]
+    private static bool IsInForeground() => ReadProcSelfEntries("stat") is [var stat]
         && Encoding.UTF8.GetString(stat).Split(") ")[^1].Split(' ') is [_, _, var processGroup, _, _, var foregroundGroup, ..]
         && processGroup == foregroundGroup;
 
@@ -265,7 +266,7 @@ internal sealed unsafe partial class JobProcess : IDisposable
     }
 
     [LibraryImport("libc", SetLastError = true)]
-    private static partial int poll(PollFile* files, nuint count, int timeoutMs);
+    private static partial int poll(PollFd* files, nuint count, int timeoutMs);
 
     [LibraryImport("libc")]
     private static partial nint read(int file, byte* buffer, nint count);
@@ -292,5 +293,5 @@ internal sealed unsafe partial class JobProcess : IDisposable
     private static partial int prctl(int option, nuint a, nuint b, nuint c, nuint d);
 
     // Matches the layout of struct pollfd.
-    private readonly record struct PollFile(int File, short Events, short Returned = 0);
+    private readonly record struct PollFd(int File, short Events, short Returned = 0);
 }

@@ -22,7 +22,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
 
     private readonly Lock _lock = new();
     private readonly SortedDictionary<JobSource, (string Text, long Time)> _errors = [];
-    private ImmutableSortedDictionary<string, Job> _jobs = JobFile.Read(path, timeProvider.GetUtcNow().ToUnixTimeMilliseconds(), log);
+    private ImmutableSortedDictionary<string, Job> _jobs = JobStateFile.Read(path, timeProvider.GetUtcNow().ToUnixTimeMilliseconds(), log);
     private long? _clockOffsetMs;
 
     public IReadOnlyCollection<Job> All
@@ -70,11 +70,13 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             }
 
             var job = _jobs.GetValueOrDefault(name) ?? new Job(name, []) { Source = source };
-            var startedMs = durationMs > 0 ? Math.Max(0, now - durationMs) : job.LastRun is { EndedMs: 0 } ? job.LastStartMs ?? now : now;
+            var startedMs = durationMs > 0
+                ? Math.Max(0, now - durationMs)
+                : job.LastRun is { EndedMs: 0 } ? job.LastStartTimeMs ?? now : now;
             _jobs = _jobs.SetItem(name, job.With(isStart
                 ? new JobRun(now, 0, 0)
-                : new JobRun(startedMs, now, exitCode, SafeName.Sanitize(Encoding.UTF8.GetBytes(CredentialRedactor.Redact(output))))));
-            JobFile.Write(path, _jobs.Values, log);
+                : new JobRun(startedMs, now, exitCode, NameSanitizer.Sanitize(Encoding.UTF8.GetBytes(CredentialRedactor.Redact(output))))));
+            JobStateFile.Write(path, _jobs.Values, log);
             return null;
         }
     }
@@ -88,7 +90,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             {
                 _jobs = _jobs.Remove(name);
                 _errors.Remove(job.Source);
-                JobFile.Write(path, _jobs.Values, log);
+                JobStateFile.Write(path, _jobs.Values, log);
             }
         }
     }
@@ -120,7 +122,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             _jobs = _jobs.RemoveRange(_jobs.Values.Where(j => j.HasTimer && !timers.ContainsKey(j.Name)).Select(j => j.Name));
             if (!GetPersistedRuns(_jobs).SequenceEqual(GetPersistedRuns(previous)))
             {
-                JobFile.Write(path, _jobs.Values, log);
+                JobStateFile.Write(path, _jobs.Values, log);
             }
         }
 
@@ -130,7 +132,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
 
     private string Reject(JobSource source, string name, string error)
     {
-        SetError(source, $"rejected \"{SafeName.Sanitize(name, 60)}\": {error}");
+        SetError(source, $"rejected \"{NameSanitizer.Sanitize(name, 60)}\": {error}");
         return error;
     }
 
@@ -147,7 +149,7 @@ internal sealed class JobRegistry(string? path, TimeProvider timeProvider, Actio
             {
                 _jobs = _jobs.SetItem(name, job.AdjustForClockStep(stepMs));
             }
-            else if (job.Timer is null && now - (job.LastStartMs ?? 0) > Retention.TotalMilliseconds)
+            else if (job.Timer is null && now - (job.LastStartTimeMs ?? 0) > Retention.TotalMilliseconds)
             {
                 _jobs = _jobs.Remove(name);
             }

@@ -7,7 +7,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
 /// Carries run reports from <c>NodeAgent job</c> to the local agent, as one JSON object per message. Any local user can send reports.
 /// </summary>
 /// <param name="socketPath">The socket path, which identifies a named pipe on Windows.</param>
-internal sealed class JobReportSocket(ILocalPrograms programs, string socketPath)
+internal sealed class JobReportSocket(IProgramRunner programs, string socketPath)
 {
     public const string SocketPathKey = "monitor.agent.jobs-socket";
 

@@ -24,7 +24,7 @@ internal sealed class LiveJobTable(JobRegistry jobs) : ILiveTable
                         InTrouble = !HealthyStates.Contains(job.GetState(now)),
                         StartedMs = job.LastRun?.StartedMs ?? 0,
                         DurationMs = job.LastRun?.DurationMs ?? 0,
-                        NextMs = job.Timer?.NextMs ?? 0,
+                        NextMs = job.Timer?.NextTriggerMs ?? 0,
                         Output = job.LastCompletedRun?.Output ?? "",
                     })
                     .OrderByDescending(w => w.InTrouble)

@@ -17,21 +17,21 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
     private const int RetryIntervalTicks = 600;
     private const int StartupGraceTicks = 60;
 
-    private HelperReading<DiskHealth>? _request;
+    private CachedHelperQuery<DiskHealth>? _healthQuery;
     private long _requestedAtTick;
     private long _measuredAtTick;
-    private string? _devices;
+    private string? _lastDeviceList;
     private bool _needsRetry;
     private bool _isAvailable = true;
     private List<DiskHealth>? _disks;
 
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         Update(tick);
         if (_disks is null)
         {
             // Report the series before the first response so that an agent restart does not resolve a firing alert.
-            foreach (var part in _isAvailable ? inventory.GetExpected(PartType) : [])
+            foreach (var part in _isAvailable ? inventory.GetExpectedParts(PartType) : [])
             {
                 readings.AddHealth(PartType, part.Name, null, GetSerialAttribute(GetSerial(part)));
             }
@@ -45,18 +45,21 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
             var serial = GetSerialAttribute(disk.SerialNumber);
             (string, string)[] attributes = [("device", disk.Name), .. serial];
             readings.AddHealth(
-                PartType, disk.Name, disk.IsHealthy is { } isHealthy ? isHealthy ? PartState.Good : PartState.Failed : null, serial);
+                PartType,
+                disk.Name,
+                disk.IsHealthy is { } isHealthy ? isHealthy ? HardwareState.Good : HardwareState.Failed : null,
+                serial);
             var percentRemaining = disk.RemainingLifePercent ?? MetricValue.Missing;
             readings.AddGauge("hw.physical_disk.endurance_utilization", "1", -2, percentRemaining, [.. attributes, ("state", "remaining")]);
             readings.AddCounter("hw.errors", "{error}", 0, disk.ErrorCount ?? MetricValue.Missing, [("type", PartType), .. attributes]);
         }
 
-        var expected = inventory.GetExpected(PartType);
+        var expected = inventory.GetExpectedParts(PartType);
         var present = _disks.Where(d => (!d.IsRemovable && IsIdentified(d)) || expected.Contains(ToKnownPart(d))).Select(ToKnownPart);
         var missing = inventory.Track(PartType, [.. present], tick);
 
         // The kernel may still be discovering disks shortly after boot.
-        var isStarting = tick < StartupGraceTicks || (tick < 2 * StartupGraceTicks && _request is not null);
+        var isStarting = tick < StartupGraceTicks || (tick < 2 * StartupGraceTicks && _healthQuery is not null);
         foreach (var (part, state) in missing)
         {
             var name = _disks.Exists(d => d.Name == part.Name) ? $"{part.Id} (was {part.Name})" : part.Name;
@@ -69,37 +72,37 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
     private static bool IsIdentified(DiskHealth disk) =>
         disk.SerialNumber is not null || (disk.IsHealthy is not null && !disk.IsUnresponsive);
 
-    private static KnownPart ToKnownPart(DiskHealth disk) => new(disk.SerialNumber ?? disk.Name, disk.Name);
+    private static ExpectedHardwarePart ToKnownPart(DiskHealth disk) => new(disk.SerialNumber ?? disk.Name, disk.Name);
 
-    private static string? GetSerial(KnownPart part) => part.Id == part.Name ? null : part.Id;
+    private static string? GetSerial(ExpectedHardwarePart part) => part.Id == part.Name ? null : part.Id;
 
     private static (string, string)[] GetSerialAttribute(string? serial) => serial is null ? [] : [("serial", serial)];
 
     private void Update(long tick)
     {
-        if (_request is null)
+        if (_healthQuery is null)
         {
             var blockPath = $"{root}/sys/block";
             var devices = string.Join(' ', Sysfs.GetDirectories(blockPath, "sd*").Concat(Sysfs.GetDirectories(blockPath, "nvme*")));
-            if (devices == _devices && tick - _requestedAtTick < (_needsRetry ? RetryIntervalTicks : PollIntervalTicks))
+            if (devices == _lastDeviceList && tick - _requestedAtTick < (_needsRetry ? RetryIntervalTicks : PollIntervalTicks))
             {
                 return;
             }
 
-            _devices = devices;
+            _lastDeviceList = devices;
             _requestedAtTick = tick;
-            _request = new HelperReading<DiskHealth>(helper, "disks", DiskHealth.Parse, intervalTicks: int.MaxValue);
+            _healthQuery = new CachedHelperQuery<DiskHealth>(helper, "disks", DiskHealth.Parse, intervalTicks: int.MaxValue);
         }
 
-        if (_request.GetLatest(tick) is not var (disks, error))
+        if (_healthQuery.GetLatest(tick) is not var (disks, error))
         {
             IsResponsePending = true;
             return;
         }
 
-        _request = null;
+        _healthQuery = null;
         // Clear the device list so that the query is retried after the helper is installed.
-        _devices = helper.IsAvailable ? _devices : null;
+        _lastDeviceList = helper.IsAvailable ? _lastDeviceList : null;
         _needsRetry = error is not null || (disks?.Any(d => d.IsUnresponsive) ?? false);
         SetError(error);
         if (error is null)
@@ -118,8 +121,8 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
     {
         var previous = _disks ?? [];
         List<DiskHealth> disks = [.. response.Select(
-            d => d with { SerialNumber = d.SerialNumber is null ? null : SafeName.Sanitize(d.SerialNumber, 60) })];
-        var unmatched = previous.Where(IsIdentified).Select(ToKnownPart).Concat(inventory.GetExpected(PartType)).DistinctBy(p => p.Id)
+            d => d with { SerialNumber = d.SerialNumber is null ? null : NameSanitizer.Sanitize(d.SerialNumber, 60) })];
+        var unmatched = previous.Where(IsIdentified).Select(ToKnownPart).Concat(inventory.GetExpectedParts(PartType)).DistinctBy(p => p.Id)
             .Where(part => !disks.Exists(d => IsIdentified(d) && ToKnownPart(d).Id == part.Id))
             .ToList();
         Match((disk, part) =>
@@ -129,7 +132,7 @@ internal sealed class DiskHealthCollector(string root, HelperClient helper, Hard
         Match((disk, part) => !disk.IsRemovable && disks.Exists(d => d.Name == part.Name));
         return [.. disks.OrderBy(d => d.Name, StringComparer.Ordinal)];
 
-        void Match(Func<DiskHealth, KnownPart, bool> isMatch)
+        void Match(Func<DiskHealth, ExpectedHardwarePart, bool> isMatch)
         {
             for (var i = 0; i < disks.Count; i++)
             {

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed class FanCollector(string sysPath, HardwareInventory inventory) : LowFrequencyCollector("fan", 30)
 {
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         foreach (var chip in Sysfs.GetDirectories($"{sysPath}/class/hwmon", "hwmon*"))
         {
@@ -20,7 +20,7 @@ internal sealed class FanCollector(string sysPath, HardwareInventory inventory) 
                 var hasAlarm = Sysfs.ReadNumber($"{fanPrefix}_alarm") > 0 || Sysfs.ReadNumber($"{fanPrefix}_fault") > 0;
                 var hasBeenHealthy = inventory.UpdateBestState("fan", name, speed > 0 && !hasAlarm ? 1 : 0) > 0;
                 readings.AddGauge("hw.fan.speed", "rpm", 0, speed, ("type", "fan"), ("device", name));
-                readings.AddHealth("fan", name, hasBeenHealthy && hasAlarm ? PartState.Failed : PartState.Good);
+                readings.AddHealth("fan", name, hasBeenHealthy && hasAlarm ? HardwareState.Failed : HardwareState.Good);
             }
         }
     }

@@ -84,14 +84,14 @@ internal sealed class FilesystemCollector(string root) : ICollector
         _mountInfo = mountInfo.ToArray();
         var mounts = MountTable.Parse(mountInfo, root);
         if (mounts
-            .Select(m => (m.Mountpoint, m.Device, m.Type, m.CanHang))
-            .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanHang))))
+            .Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely))
+            .SequenceEqual(_mounts.Select(m => (m.Mountpoint, m.Device, m.Type, m.CanBlockIndefinitely))))
         {
             return;
         }
 
         _mounts = mounts;
-        _backgroundReaders = [.. mounts.Select(m => m.CanHang ? CreateBackgroundReader(m.Path) : null)];
+        _backgroundReaders = [.. mounts.Select(m => m.CanBlockIndefinitely ? CreateBackgroundReader(m.Path) : null)];
         _values = new long[mounts.Count * SeriesPerMount];
         Descriptors = [.. mounts.SelectMany(CreateDescriptors)];
     }

@@ -10,15 +10,15 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
     private const string IntelVendorId = "0x8086";
 
     private readonly Dictionary<string, long> _previousCounters = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _offBusAddresses = new(StringComparer.Ordinal);
-    private readonly GpuPresence _presence = new(sysPath, inventory, "gpu");
+    private readonly HashSet<string> _unreachableGpuAddresses = new(StringComparer.Ordinal);
+    private readonly GpuPresenceTracker _presenceTracker = new(sysPath, inventory, "gpu");
 
     /// <summary>Returns true if a device is in runtime suspend or is entering it.</summary>
     /// <param name="device">The device's sysfs directory.</param>
     public static bool IsSuspended(string device) =>
         KernelFile.ReadTextOrNull($"{device}/power/runtime_status") is "suspended" or "suspending";
 
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         var gpus = new List<GpuReading>();
         foreach (var card in Sysfs.GetDirectories($"{sysPath}/class/drm", "card*"))
@@ -35,31 +35,35 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
                 continue; // NVIDIA GPUs are read through NVML. Devices from other vendors are display-only.
             }
 
-            var name = SafeName.MakeUnique(
+            var name = NameSanitizer.MakeUnique(
                 KernelFile.ReadTextOrNull($"{device}/product_name") ?? (vendor == AmdVendorId ? "AMD GPU" : "Intel GPU"),
                 gpus.ConvertAll(g => g.Name));
             var address = Path.GetFileName(new DirectoryInfo(device).LinkTarget ?? card);
             var isSuspended = IsSuspended(device);
-            if (!isSuspended && IsOffBus(device))
+            if (!isSuspended && HasFallenOffBus(device))
             {
                 // A GPU that is being reset also appears to be off the bus, so report a failure only on the second consecutive reading.
                 gpus.Add(
-                    new GpuReading(name) { Address = address, State = _offBusAddresses.Add(address) ? PartState.Good : PartState.Failed });
+                    new GpuReading(name)
+                    {
+                        PciAddress = address,
+                        State = _unreachableGpuAddresses.Add(address) ? HardwareState.Good : HardwareState.Failed,
+                    });
                 continue;
             }
 
-            _offBusAddresses.Remove(address);
+            _unreachableGpuAddresses.Remove(address);
             var gpu = isSuspended ? new GpuReading(name) : vendor == AmdVendorId ? ReadAmd(name, device) : ReadIntel(name, card, elapsed);
-            gpus.Add(gpu with { Address = address, State = PartState.Good });
+            gpus.Add(gpu with { PciAddress = address, State = HardwareState.Good });
         }
 
         gpus.ForEach(gpu => gpu.AddTo(readings));
-        _presence.AddMissing(readings, gpus, tick);
+        _presenceTracker.AddMissingGpus(readings, gpus, tick);
     }
 
     // A device that has fallen off the PCI bus keeps its sysfs files, but its vendor ID reads as ffff. SR-IOV virtual functions also report
     // ffff.
-    private static bool IsOffBus(string device)
+    private static bool HasFallenOffBus(string device)
     {
         try
         {
@@ -97,7 +101,7 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
         {
             Utilization = Sysfs.ReadNumber($"{device}/gpu_busy_percent") is >= 0 and var percent ? percent * 100 : MetricValue.Missing,
             Memory = (used, limit),
-            Microwatts = power >= 0 ? power : Sysfs.ReadNumber($"{hwmonPath}/power1_input"),
+            PowerMicrowatts = power >= 0 ? power : Sysfs.ReadNumber($"{hwmonPath}/power1_input"),
         };
     }
 
@@ -122,7 +126,7 @@ internal sealed class GpuCollector(string sysPath, HardwareInventory inventory) 
         return new GpuReading(name)
         {
             Utilization = maxUtilization,
-            Microwatts = energy is { } used ? (long)(used / elapsed.TotalSeconds) : MetricValue.Missing,
+            PowerMicrowatts = energy is { } used ? (long)(used / elapsed.TotalSeconds) : MetricValue.Missing,
         };
     }
 

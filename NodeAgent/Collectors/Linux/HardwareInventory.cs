@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// An identifier that is stable across reboots, such as a UUID, serial number or PCI address. Falls back to the name.
 /// </param>
 /// <param name="Name">The value of the <c>device</c> attribute in the part's metrics.</param>
-internal sealed record KnownPart(string Id, string Name);
+internal sealed record ExpectedHardwarePart(string Id, string Name);
 
 /// <summary>
 /// Tracks the hardware parts seen on this host and the best state of each. A part that disappears is reported as failed, but one that was
@@ -33,8 +33,8 @@ internal sealed class HardwareInventory(string? path = null)
     }
 
     /// <summary>Returns the parts of the specified type that are expected to be present.</summary>
-    public List<KnownPart> GetExpected(string type) =>
-        [.. GetAll().Where(p => p.Type == type && p.Name is not null).Select(p => new KnownPart(p.Id, p.Name!))];
+    public List<ExpectedHardwarePart> GetExpectedParts(string type) =>
+        [.. GetAll().Where(p => p.Type == type && p.Name is not null).Select(p => new ExpectedHardwarePart(p.Id, p.Name!))];
 
     /// <summary>Records the current state of a part and returns the highest state observed so far.</summary>
     public long UpdateBestState(string type, string id, long currentState)
@@ -44,7 +44,7 @@ internal sealed class HardwareInventory(string? path = null)
         if (isKnown ? currentState > part.Best : _parts.Count < MaxParts)
         {
             _parts[(type, id)] = (currentState, part.Name);
-            TrySave();
+            SaveIgnoringErrors();
         }
 
         return Math.Max(part.Best, currentState);
@@ -52,15 +52,15 @@ internal sealed class HardwareInventory(string? path = null)
 
     /// <summary>Records the parts that are present and returns those that are missing.</summary>
     /// <param name="graceTicks">The number of ticks for which a missing part has an unknown state before it is reported as failed.</param>
-    public IReadOnlyList<(KnownPart Part, PartState? State)> Track(
-        string type, IReadOnlyList<KnownPart> present, long tick, int graceTicks = 0)
+    public IReadOnlyList<(ExpectedHardwarePart Part, HardwareState? State)> Track(
+        string type, IReadOnlyList<ExpectedHardwarePart> present, long tick, int graceTicks = 0)
     {
         if (present.Count == 0 && _lastWriteTime is not null && !_parts.Any(p => p.Key.Type == type))
         {
             return [];
         }
 
-        var missing = GetExpected(type).FindAll(known => !present.Any(p => p.Id == known.Id));
+        var missing = GetExpectedParts(type).FindAll(known => !present.Any(p => p.Id == known.Id));
         var hasChanged = false;
         foreach (var part in present.DistinctBy(p => p.Id))
         {
@@ -85,13 +85,13 @@ internal sealed class HardwareInventory(string? path = null)
 
         if (hasChanged)
         {
-            TrySave();
+            SaveIgnoringErrors();
         }
 
         return missing.ConvertAll(part =>
         {
             _missingSince.TryAdd((type, part.Id), tick);
-            PartState? state = tick - _missingSince[(type, part.Id)] >= graceTicks ? PartState.Failed : null;
+            HardwareState? state = tick - _missingSince[(type, part.Id)] >= graceTicks ? HardwareState.Failed : null;
 
             // The kernel reuses device names, so distinguish the failed part from the device that now has its name.
             return (present.Any(p => p.Name == part.Name) ? part with { Name = $"{part.Id} (was {part.Name})" } : part, state);
@@ -104,7 +104,7 @@ internal sealed class HardwareInventory(string? path = null)
         Refresh();
         if (_parts.Remove((type, id)))
         {
-            TrySave();
+            SaveIgnoringErrors();
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class HardwareInventory(string? path = null)
             if (fields[0].Split(' ', 3) is [var number, var type, var id]
                 && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var best))
             {
-                _parts[(type, id)] = (best, fields is [_, var name] ? SafeName.Sanitize(name) : null);
+                _parts[(type, id)] = (best, fields is [_, var name] ? NameSanitizer.Sanitize(name) : null);
             }
         }
     }
@@ -156,7 +156,7 @@ internal sealed class HardwareInventory(string? path = null)
         _lastWriteTime = File.GetLastWriteTimeUtc(path);
     }
 
-    private void TrySave()
+    private void SaveIgnoringErrors()
     {
         try
         {

@@ -71,7 +71,7 @@ internal sealed class KernelFile(string path) : IDisposable
             }
 
             using var file = new KernelFile(path);
-            var text = SafeName.Sanitize(file.Read().Trim(" \n"u8), 60);
+            var text = NameSanitizer.Sanitize(file.Read().Trim(" \n"u8), 60);
             return text.Length == 0 ? null : text;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

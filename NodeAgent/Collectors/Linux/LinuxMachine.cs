@@ -11,62 +11,62 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// <param name="inventory">The previously detected hardware, or null to start with an empty inventory.</param>
 internal sealed class LinuxMachine(string root, TimeProvider time, JobRegistry? jobs = null, HardwareInventory? inventory = null) : IMachine
 {
-    private readonly string _proc = $"{root}/proc";
-    private readonly string _sys = $"{root}/sys";
-    private readonly ContainerNameResolver _containerNames = ContainerNameResolver.Create(root, time);
-    private readonly SystemdWatcher _systemd = new(new SystemdBus(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
+    private readonly string _procPath = $"{root}/proc";
+    private readonly string _sysPath = $"{root}/sys";
+    private readonly ContainerNameResolver _containerNameResolver = ContainerNameResolver.Create(root, time);
+    private readonly SystemdWatcher _systemd = new(new SystemdBusClient(root, time), jobs ?? new JobRegistry(null, time, _ => { }), time);
 
-    public ILocalPrograms Programs { get; } = new LinuxProgramRunner(root);
+    public IProgramRunner Programs { get; } = new LinuxProgramRunner(root);
 
     public MachineInfo GetMachineInfo() => MachineInfoReader.Read(time, root);
 
-    public IEnumerable<ICollector> CreateCollectors(WatchedCommands watched)
+    public IEnumerable<ICollector> CreateCollectors(WatchList watched)
     {
         var hardware = inventory ?? new HardwareInventory();
         var helper = new HelperClient(root, time);
         return
         [
-            new StatCollector(_proc),
-            new LoadavgCollector(_proc),
-            new MeminfoCollector(_proc),
-            new VmstatCollector(_proc),
+            new StatCollector(_procPath),
+            new LoadavgCollector(_procPath),
+            new MeminfoCollector(_procPath),
+            new VmstatCollector(_procPath),
             new FilesystemCollector(root),
-            new DiskstatsCollector(_proc, _sys),
-            new NetDevCollector(_proc, _sys),
-            new PressureCollector(_proc),
-            new TemperatureCollector(_sys),
-            new FanCollector(_sys, hardware),
-            new PowerSupplyCollector(_sys),
+            new DiskstatsCollector(_procPath, _sysPath),
+            new NetDevCollector(_procPath, _sysPath),
+            new PressureCollector(_procPath),
+            new TemperatureCollector(_sysPath),
+            new FanCollector(_sysPath, hardware),
+            new PowerSupplyCollector(_sysPath),
             new UpsCollector(root, hardware),
-            new GpuCollector(_sys, hardware),
-            new NvidiaCollector(_proc, _sys, hardware),
-            new RaidCollector(_sys, hardware),
-            new PoolCollector(_proc, _sys, helper, hardware),
-            new UptimeCollector(_proc),
-            new ProcessCollector(_proc),
-            new WatchedProcessCollector(_proc, watched),
+            new GpuCollector(_sysPath, hardware),
+            new NvidiaCollector(_procPath, _sysPath, hardware),
+            new RaidCollector(_sysPath, hardware),
+            new StoragePoolCollector(_procPath, _sysPath, helper, hardware),
+            new UptimeCollector(_procPath),
+            new ProcessCollector(_procPath),
+            new WatchedProcessCollector(_procPath, watched),
             new DiskHealthCollector(root, helper, hardware),
             new UpdatesCollector(root, helper, time),
-            new CgroupCollector(root, _containerNames),
-            new CgroupCollector(root, _containerNames, watched),
+            new CgroupCollector(root, _containerNameResolver),
+            new CgroupCollector(root, _containerNameResolver, watched),
             new UnitCollector("systemd", _systemd, watched),
         ];
     }
 
     public int? CountProcesses(string program)
     {
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         watched.Update([program], []);
-        using var processes = new WatchedProcessCollector(_proc, watched);
+        using var processes = new WatchedProcessCollector(_procPath, watched);
         processes.Read(default);
         Span<long> count = [0];
         processes.Write(count);
         return (int)count[0];
     }
 
-    public ILiveTable CreateProcessTable() => new LiveProcessTable(_proc, $"{root}/etc/passwd");
+    public ILiveTable CreateProcessTable() => new LiveProcessTable(_procPath, $"{root}/etc/passwd");
 
-    public ILiveTable CreateContainerTable() => new LiveCgroupTable(root, _containerNames, _systemd, listUnits: false);
+    public ILiveTable CreateContainerTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: false);
 
-    public ILiveTable CreateUnitTable() => new LiveCgroupTable(root, _containerNames, _systemd, listUnits: true);
+    public ILiveTable CreateUnitTable() => new LiveCgroupTable(root, _containerNameResolver, _systemd, listUnits: true);
 }

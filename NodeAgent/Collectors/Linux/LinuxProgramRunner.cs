@@ -8,7 +8,7 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 
 /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
-internal sealed partial class LinuxProgramRunner(string root) : ILocalPrograms
+internal sealed partial class LinuxProgramRunner(string root) : IProgramRunner
 {
     private const UnixFileMode AnyExecute = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
@@ -25,7 +25,7 @@ internal sealed partial class LinuxProgramRunner(string root) : ILocalPrograms
     {
         try
         {
-            return FileModes.GrantsAny(path, AnyExecute) || HasShebang(path);
+            return FileModes.GrantsAnyPermission(path, AnyExecute) || HasShebang(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or NotSupportedException)
         {
@@ -43,16 +43,16 @@ internal sealed partial class LinuxProgramRunner(string root) : ILocalPrograms
     public IDisposable? Listen(string socketPath, int maxBytes, Action<ReadOnlyMemory<byte>, uint?> onMessage) =>
         Directory.Exists(Path.GetDirectoryName(socketPath)) ? new MessageSocket(socketPath, maxBytes, onMessage) : null;
 
-    public bool TrySend(string socketPath, byte[] message) => MessageSocket.Send(socketPath, message);
+    public bool TrySend(string socketPath, byte[] message) => MessageSocket.TrySend(socketPath, message);
 
     private static RunningProgram Start(string[] command, string? workingDirectory)
     {
-        var child = ChildProcess.Start(ChildStartInfo.Create(command, PlainEnvironment.Variables) with
+        var child = ChildProcess.Start(ChildStartInfo.Create(command, ChildProcessEnvironment.Variables) with
         {
-            Output = ChildStream.Pipe,
-            Error = ChildStream.Pipe,
+            Output = ChildStreamMode.Pipe,
+            Error = ChildStreamMode.Pipe,
             WorkingDirectory = workingDirectory,
-            NewProcessGroup = true,
+            CreateNewProcessGroup = true,
         });
         RaiseOomScore(child.Id);
         return new RunningProgram(

@@ -14,18 +14,18 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
     private const int MaxProcesses = 3000;
 
     private const int MaxNameLength = 60;
-    private const int TicksPerSecond = 100;
+    private const int ClockTicksPerSecond = 100;
 
     private readonly Dictionary<string, string> _userNamesByUid = new(StringComparer.Ordinal);
-    private Dictionary<int, ProcessCounters> _previous = [];
+    private Dictionary<int, ProcessCounters> _previousCountersByPid = [];
     private long _lastRefreshTimestamp;
     private byte[] _buffer = new byte[4096];
 
-    public bool HasBaseline => _previous.Count > 0;
+    public bool HasBaseline => _previousCountersByPid.Count > 0;
 
     public void Reset()
     {
-        _previous = [];
+        _previousCountersByPid = [];
         _userNamesByUid.Clear();
     }
 
@@ -52,7 +52,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
             }
         }
 
-        _previous = countersByPid;
+        _previousCountersByPid = countersByPid;
         _lastRefreshTimestamp = now;
         var list = new ProcessList { TimeMs = nowMs, Total = rows.Count };
         list.Processes.Add(rows.OrderByDescending(l => l.CpuPermyriad).ThenByDescending(l => l.ResidentBytes).Take(MaxProcesses));
@@ -78,7 +78,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
         countersByPid[pid] = now;
 
         // Compare start times to detect PID reuse.
-        var previous = _previous.TryGetValue(pid, out var existing) && existing.StartTicks == stat.StartTicks ? existing
+        var previous = _previousCountersByPid.TryGetValue(pid, out var existing) && existing.StartTicks == stat.StartTicks ? existing
             : seconds > 0 ? now with { CpuTicks = 0 }
             : now;
         return new ProcessLine
@@ -92,7 +92,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
             Threads = stat.Threads,
             ReadBytesPerS = ComputeRate(read, previous.BytesRead, seconds),
             WriteBytesPerS = ComputeRate(written, previous.BytesWritten, seconds),
-            StartedMs = bootTimeMs + (stat.StartTicks * (1000 / TicksPerSecond)),
+            StartedMs = bootTimeMs + (stat.StartTicks * (1000 / ClockTicksPerSecond)),
             State = state,
         };
     }
@@ -136,7 +136,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
     private string GetDisplayName(string directory, string name)
     {
         var script = ProcessCommandLine.Parse(ReadFile($"{directory}/cmdline")).Script;
-        return script.Length == 0 ? name : SafeName.Sanitize(Encoding.UTF8.GetBytes($"{name} {script}"), MaxNameLength);
+        return script.Length == 0 ? name : NameSanitizer.Sanitize(Encoding.UTF8.GetBytes($"{name} {script}"), MaxNameLength);
     }
 
     /// <summary>Loads user names from passwd(5). Users from a directory service are not listed there and are shown by UID.</summary>
@@ -150,7 +150,7 @@ internal sealed class LiveProcessTable(string procPath, string passwdPath) : ILi
             var uidStart = nameEnd < 0 ? -1 : rest[(nameEnd + 1)..].IndexOf((byte)':') + nameEnd + 2;
             if (uidStart > nameEnd + 1 && Utf8Parser.TryParse(rest[uidStart..], out uint uid, out _))
             {
-                _userNamesByUid.TryAdd(uid.ToString(CultureInfo.InvariantCulture), SafeName.Sanitize(rest[..nameEnd], 32));
+                _userNamesByUid.TryAdd(uid.ToString(CultureInfo.InvariantCulture), NameSanitizer.Sanitize(rest[..nameEnd], 32));
             }
         }
     }

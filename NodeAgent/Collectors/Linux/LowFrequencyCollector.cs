@@ -5,13 +5,13 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// sources produces no series and is not an error.
 /// </summary>
 /// <param name="pollIntervalTicks">The poll interval in ticks. One tick is one second.</param>
-internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks) : ICollector, ISlowCounters
+internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks) : ICollector, ISlowCounterSource
 {
     private const int PendingPollIntervalTicks = 3;
 
     private long _nextPollTick;
     private long[] _values = [];
-    private long[] _readTicks = [];
+    private long[] _measuredAtTicks = [];
     private TimeSpan _elapsedSincePoll;
 
     public string Name => name;
@@ -33,13 +33,13 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
             return;
         }
 
-        var readings = new Readings { MeasuredAtTick = tick.Number };
+        var readings = new ReadingsBuilder { MeasuredAtTick = tick.Number };
         IsResponsePending = false;
         Poll(readings, tick.Number, _elapsedSincePoll);
         _nextPollTick = tick.Number + (IsResponsePending ? Math.Min(PendingPollIntervalTicks, pollIntervalTicks) : pollIntervalTicks);
         _elapsedSincePoll = TimeSpan.Zero;
         _values = readings.Values;
-        _readTicks = readings.ReadTicks;
+        _measuredAtTicks = readings.MeasuredAtTicks;
         if (!readings.Metrics.SequenceEqual(Descriptors))
         {
             Descriptors = [.. readings.Metrics];
@@ -48,7 +48,7 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
 
     public void Write(Span<long> values) => _values.CopyTo(values);
 
-    public ReadingTime GetReadingTime(int column) => new(_readTicks[column] * 1000);
+    public ReadingTime GetReadingTime(int column) => new(_measuredAtTicks[column] * 1000);
 
     public virtual void Dispose()
     {
@@ -67,5 +67,5 @@ internal abstract class LowFrequencyCollector(string name, int pollIntervalTicks
 
     /// <summary>Discovers and reads all sources.</summary>
     /// <param name="elapsed">The time since the previous poll, or zero on the first poll.</param>
-    protected abstract void Poll(Readings readings, long tick, TimeSpan elapsed);
+    protected abstract void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed);
 }

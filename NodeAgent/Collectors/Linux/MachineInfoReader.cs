@@ -8,7 +8,7 @@ internal static class MachineInfoReader
     /// <param name="root">The mount point of the host root file system, without a trailing slash.</param>
     public static MachineInfo Read(TimeProvider time, string root = "") => new(
         ReadOrDefault(() => ParseOsRelease(File.ReadAllLines($"{root}/etc/os-release"))) ?? RuntimeInformation.OSDescription,
-        ReadOrDefault(() => SafeName.Sanitize(File.ReadAllBytes($"{root}/proc/sys/kernel/osrelease").AsSpan().Trim((byte)'\n')))
+        ReadOrDefault(() => NameSanitizer.Sanitize(File.ReadAllBytes($"{root}/proc/sys/kernel/osrelease").AsSpan().Trim((byte)'\n')))
             ?? Environment.OSVersion.Version.ToString(),
         ReadOrDefault(() => (int?)CountCores(File.ReadAllBytes($"{root}/proc/stat"))) ?? Environment.ProcessorCount,
         ReadOrDefault(() => (long?)MeminfoCollector.ParseTotalBytes(File.ReadAllBytes($"{root}/proc/meminfo"))) ?? 0,
@@ -21,7 +21,7 @@ internal static class MachineInfoReader
         var line = lines.FirstOrDefault(l => l.StartsWith(PrettyNamePrefix, StringComparison.Ordinal));
         return line is null
             ? null
-            : SafeName.Sanitize(Encoding.UTF8.GetBytes(line[PrettyNamePrefix.Length..].Trim().Trim('"', '\'')), 100);
+            : NameSanitizer.Sanitize(Encoding.UTF8.GetBytes(line[PrettyNamePrefix.Length..].Trim().Trim('"', '\'')), 100);
     }
 
     private static long GetBootTimeMs(ReadOnlySpan<byte> uptime, TimeProvider time) =>

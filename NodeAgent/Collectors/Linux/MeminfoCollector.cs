@@ -10,8 +10,8 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
     // The ZFS module can be loaded after the agent starts.
     private const int ZfsDetectionIntervalTicks = 60;
 
-    private readonly KernelFile _arcstats = new($"{procPath}/spl/kstat/zfs/arcstats");
-    private bool _hasArc;
+    private readonly KernelFile _arcStatsFile = new($"{procPath}/spl/kstat/zfs/arcstats");
+    private bool _hasZfsArc;
 
     public override ImmutableArray<MetricDescriptor> Descriptors { get; } =
     [
@@ -74,7 +74,7 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
     {
         if (tick.Number % ZfsDetectionIntervalTicks == 0)
         {
-            _hasArc = File.Exists(_arcstats.Path) && !IsMeminfoVirtualized();
+            _hasZfsArc = File.Exists(_arcStatsFile.Path) && !IsMeminfoVirtualized();
         }
 
         base.Read(tick);
@@ -83,7 +83,7 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
     public override void Dispose()
     {
         base.Dispose();
-        _arcstats.Dispose();
+        _arcStatsFile.Dispose();
     }
 
     private static void ParseSwap(long total, long free, Span<long> values)
@@ -105,20 +105,20 @@ internal sealed class MeminfoCollector(string procPath) : ProcFileCollector($"{p
     /// </summary>
     private long GetReclaimableArcBytes()
     {
-        if (!_hasArc)
+        if (!_hasZfsArc)
         {
             return 0;
         }
 
         try
         {
-            var text = _arcstats.Read();
+            var text = _arcStatsFile.Read();
             return ZeroIfMissing(KernelTextReader.FindNumber(text, "\nsize "u8, skipTokens: 1)) - ZeroIfMissing(
                 KernelTextReader.FindNumber(text, "\nc_min "u8, skipTokens: 1));
         }
         catch (IOException)
         {
-            _hasArc = false; // The module was unloaded.
+            _hasZfsArc = false; // The module was unloaded.
             return 0;
         }
     }

@@ -21,7 +21,7 @@ internal sealed partial class MessageSocket : IDisposable
     public MessageSocket(string path, int maxBytes, Action<ReadOnlyMemory<byte>, uint?> onMessage)
     {
         _path = path;
-        if (Send(path, []))
+        if (TrySend(path, []))
         {
             throw new IOException("the socket is in use by another agent on this host");
         }
@@ -46,7 +46,7 @@ internal sealed partial class MessageSocket : IDisposable
         _ = ReceiveAsync(new byte[maxBytes + 1], onMessage);
     }
 
-    public static bool Send(string path, byte[] message)
+    public static bool TrySend(string path, byte[] message)
     {
         using var socket = CreateSocket();
         socket.SendTimeout = 1000;

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 internal sealed record Mount(byte[] Path, string Mountpoint, string Device, string Type)
 {
     /// <summary>Gets whether access goes through FUSE or the network and can therefore block indefinitely.</summary>
-    public bool CanHang { get; init; }
+    public bool CanBlockIndefinitely { get; init; }
 }
 
 /// <summary>Parses /proc/self/mountinfo and selects the file systems to monitor. See proc_pid_mountinfo(5).</summary>
@@ -54,7 +54,7 @@ internal static class MountTable
         while (lines.TryReadLine(out var line))
         {
             line.Skip(2);
-            var deviceNumber = SafeName.Sanitize(line.ReadToken());
+            var deviceNumber = NameSanitizer.Sanitize(line.ReadToken());
             var mountRoot = line.ReadToken();
             var depth = mountRoot.Length;
             var path = Unescape(line.ReadToken());
@@ -73,7 +73,7 @@ internal static class MountTable
             }
 
             var fields = new KernelTextReader(line.Remaining[(separatorIndex + 3)..]);
-            var type = SafeName.Sanitize(fields.ReadToken(), 40);
+            var type = NameSanitizer.Sanitize(fields.ReadToken(), 40);
             var source = fields.ReadToken();
             if (IsRemote(type))
             {
@@ -88,9 +88,9 @@ internal static class MountTable
                 continue;
             }
 
-            var mount = new Mount(path, SafeName.Sanitize(hostPath[..^1]), SafeName.Sanitize(Unescape(source).AsSpan(..^1)), type)
+            var mount = new Mount(path, NameSanitizer.Sanitize(hostPath[..^1]), NameSanitizer.Sanitize(Unescape(source).AsSpan(..^1)), type)
             {
-                CanHang = type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
+                CanBlockIndefinitely = type == "fuseblk" || remotePrefixes.Exists(e => path.AsSpan().StartsWith(e)),
             };
 
             // Among bind mounts, prefer the one with the shortest root because it exposes the largest part of the file system. Break ties
@@ -149,7 +149,7 @@ internal static class MountTable
         var distinct = new List<Mount>();
         foreach (var mount in mounts)
         {
-            var renamed = mount with { Mountpoint = SafeName.MakeUnique(mount.Mountpoint, usedNames) };
+            var renamed = mount with { Mountpoint = NameSanitizer.MakeUnique(mount.Mountpoint, usedNames) };
             usedNames.Add(renamed.Mountpoint);
             distinct.Add(renamed);
         }

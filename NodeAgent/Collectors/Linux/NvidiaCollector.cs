@@ -6,14 +6,14 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed class NvidiaCollector(string procPath, string sysPath, HardwareInventory inventory) : LowFrequencyCollector("nvidia", 5)
 {
-    private readonly GpuPresence _presence = new(sysPath, inventory, "nvidia");
+    private readonly GpuPresenceTracker _presenceTracker = new(sysPath, inventory, "nvidia");
     private BackgroundReader<IReadOnlyList<GpuReading>>? _backgroundReader;
 
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         if (_backgroundReader is null && Directory.Exists($"{procPath}/driver/nvidia/gpus"))
         {
-            var source = new NvidiaGpuReader(procPath, sysPath, () => Nvml.Open(), _presence.ExpectedGpus);
+            var source = new NvidiaGpuReader(procPath, sysPath, () => Nvml.Open(), _presenceTracker.ExpectedGpus);
             _backgroundReader = new BackgroundReader<IReadOnlyList<GpuReading>>("nvml", source.Poll, intervalTicks: 5, maxAgeTicks: 30);
         }
 
@@ -25,6 +25,6 @@ internal sealed class NvidiaCollector(string procPath, string sysPath, HardwareI
             gpu.AddTo(readings);
         }
 
-        _presence.AddMissing(readings, gpus.Where(g => g.State is not null), tick);
+        _presenceTracker.AddMissingGpus(readings, gpus.Where(g => g.State is not null), tick);
     }
 }

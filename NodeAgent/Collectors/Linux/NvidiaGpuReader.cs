@@ -5,16 +5,17 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// reopened periodically for a single poll.
 /// </summary>
 /// <param name="expectedGpus">The GPUs that were detected before the agent started.</param>
-internal sealed class NvidiaGpuReader(string procPath, string sysPath, Func<Nvml> openLibrary, IEnumerable<KnownPart> expectedGpus)
+internal sealed class NvidiaGpuReader(
+    string procPath, string sysPath, Func<Nvml> openLibrary, IEnumerable<ExpectedHardwarePart> expectedGpus)
     : IDisposable
 {
     private const int IdlePollThreshold = 5;
     private const int IdleBackoffPolls = 6;
 
     private readonly Dictionary<string, GpuReading> _lastReadings =
-        expectedGpus.ToDictionary(gpu => gpu.Id, gpu => new GpuReading(gpu.Name) { State = PartState.Good }, StringComparer.Ordinal);
+        expectedGpus.ToDictionary(gpu => gpu.Id, gpu => new GpuReading(gpu.Name) { State = HardwareState.Good }, StringComparer.Ordinal);
 
-    private readonly HashSet<string> _failedOnce = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _previouslyFailedAddresses = new(StringComparer.Ordinal);
     private Nvml? _library;
     private int _idlePollCount;
     private int _pollsToSkip;
@@ -58,11 +59,11 @@ internal sealed class NvidiaGpuReader(string procPath, string sysPath, Func<Nvml
         foreach (var address in addresses)
         {
             var reading = _lastReadings.GetValueOrDefault(address) ?? new GpuReading(Nvml.DefaultName);
-            names.Add(SafeName.MakeUnique(reading.Name, names));
+            names.Add(NameSanitizer.MakeUnique(reading.Name, names));
             _lastReadings[address] = activeAddresses.Contains(address) ? reading : reading.WithoutValues();
         }
 
-        return [.. addresses.Select((a, i) => _lastReadings[a] with { Name = names[i], Address = a })];
+        return [.. addresses.Select((a, i) => _lastReadings[a] with { Name = names[i], PciAddress = a })];
     }
 
     public void Dispose()
@@ -77,13 +78,13 @@ internal sealed class NvidiaGpuReader(string procPath, string sysPath, Func<Nvml
     {
         if (library.Read(address, out var error) is { } reading)
         {
-            _failedOnce.Remove(address);
+            _previouslyFailedAddresses.Remove(address);
             return reading;
         }
 
         var previous = _lastReadings.GetValueOrDefault(address) ?? new GpuReading(Nvml.DefaultName);
         var isInaccessible = previous.State is null && Nvml.IsAccessError(error);
-        var hasFailed = error == Nvml.GpuIsLost || (!isInaccessible && !_failedOnce.Add(address));
-        return previous.WithoutValues() with { State = hasFailed ? PartState.Failed : previous.State };
+        var hasFailed = error == Nvml.ErrorGpuIsLost || (!isInaccessible && !_previouslyFailedAddresses.Add(address));
+        return previous.WithoutValues() with { State = hasFailed ? HardwareState.Failed : previous.State };
     }
 }

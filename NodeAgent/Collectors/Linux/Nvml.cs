@@ -9,7 +9,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 internal sealed unsafe class Nvml : IDisposable
 {
     public const string DefaultName = "NVIDIA GPU";
-    public const int GpuIsLost = 15;
+    public const int ErrorGpuIsLost = 15;
 
     // The library locations used by common distributions, container runtimes and NixOS.
     private static readonly string[] LibraryPaths =
@@ -19,11 +19,11 @@ internal sealed unsafe class Nvml : IDisposable
     ];
 
     // nvmlReturn_t values from nvml.h.
-    private const int InvalidArgument = 2;
-    private const int NotSupported = 3;
-    private const int NoPermission = 4;
-    private const int NotFound = 6;
-    private const int FunctionNotFound = 13;
+    private const int ErrorInvalidArgument = 2;
+    private const int ErrorNotSupported = 3;
+    private const int ErrorNoPermission = 4;
+    private const int ErrorNotFound = 6;
+    private const int ErrorFunctionNotFound = 13;
 
     private const int MaxNameLength = 96;
 
@@ -43,15 +43,16 @@ internal sealed unsafe class Nvml : IDisposable
         }
 
         var nvml = new Nvml(library);
-        var code = nvml.GetExport("nvmlInit_v2") is not 0 and var init ? ((delegate* unmanaged[Cdecl]<int>)init)() : FunctionNotFound;
-        var hint = code == NoPermission ? "; check that the current user can read /dev/nvidiactl" : "";
+        var code = nvml.GetExport("nvmlInit_v2") is not 0 and var init ? ((delegate* unmanaged[Cdecl]<int>)init)() : ErrorFunctionNotFound;
+        var hint = code == ErrorNoPermission ? "; check that the current user can read /dev/nvidiactl" : "";
         return code == 0 ? nvml : throw new IOException($"nvmlInit failed: {nvml.GetErrorString(code)} (error {code}){hint}");
     }
 
     /// <summary>
     /// Returns true if the error may mean that the GPU is healthy but inaccessible to this process, for example in a container.
     /// </summary>
-    public static bool IsAccessError(int error) => error is InvalidArgument or NotSupported or NoPermission or NotFound or FunctionNotFound;
+    public static bool IsAccessError(int error) =>
+        error is ErrorInvalidArgument or ErrorNotSupported or ErrorNoPermission or ErrorNotFound or ErrorFunctionNotFound;
 
     /// <summary>Queries a GPU, which resumes the GPU if it is suspended.</summary>
     /// <param name="address">The PCI address, for example 0000:65:00.0.</param>
@@ -62,7 +63,7 @@ internal sealed unsafe class Nvml : IDisposable
         var busId = stackalloc byte[32];
         Encoding.ASCII.GetBytes(address.AsSpan(0, Math.Min(address.Length, 31)), new Span<byte>(busId, 31));
         var getHandle = (delegate* unmanaged[Cdecl]<byte*, nint*, int>)GetExport("nvmlDeviceGetHandleByPciBusId_v2");
-        error = getHandle == null ? FunctionNotFound : getHandle(busId, &device);
+        error = getHandle == null ? ErrorFunctionNotFound : getHandle(busId, &device);
         if (error != 0)
         {
             return null;
@@ -75,23 +76,23 @@ internal sealed unsafe class Nvml : IDisposable
         // nvmlUtilization_t holds the GPU and memory bus utilization in percent.
         var rates = stackalloc uint[2];
         var getUtilization = (delegate* unmanaged[Cdecl]<nint, uint*, int>)GetExport("nvmlDeviceGetUtilizationRates");
-        error = getUtilization == null ? FunctionNotFound : getUtilization(device, rates);
+        error = getUtilization == null ? ErrorFunctionNotFound : getUtilization(device, rates);
         var celsius = GetTemperatureCelsius(device);
 
         // A GPU that reports a temperature is considered responsive even if utilization is unavailable.
-        if (error == GpuIsLost || (error != 0 && !IsAccessError(error) && celsius is null))
+        if (error == ErrorGpuIsLost || (error != 0 && !IsAccessError(error) && celsius is null))
         {
             return null;
         }
 
-        return new GpuReading(hasName ? SafeName.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name), 60) : DefaultName)
+        return new GpuReading(hasName ? NameSanitizer.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(name), 60) : DefaultName)
         {
-            State = PartState.Good,
+            State = HardwareState.Good,
             Utilization = error == 0 ? rates[0] * 100 : MetricValue.Missing,
             Memory = GetMemoryUsage(device),
-            Microwatts = QueryUInt32("nvmlDeviceGetPowerUsage", device) is { } milliwatts ? milliwatts * 1000 : MetricValue.Missing,
-            Celsius = celsius,
-            Errors = GetUncorrectedEccErrors(device),
+            PowerMicrowatts = QueryUInt32("nvmlDeviceGetPowerUsage", device) is { } milliwatts ? milliwatts * 1000 : MetricValue.Missing,
+            TemperatureCelsius = celsius,
+            MemoryErrorCount = GetUncorrectedEccErrors(device),
         };
     }
 
@@ -150,7 +151,7 @@ internal sealed unsafe class Nvml : IDisposable
     private string GetErrorString(int code)
     {
         var call = (delegate* unmanaged[Cdecl]<int, byte*>)GetExport("nvmlErrorString");
-        return call == null ? "unknown error" : SafeName.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(call(code)));
+        return call == null ? "unknown error" : NameSanitizer.Sanitize(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(call(code)));
     }
 
     private nint GetExport(string function) => NativeLibrary.TryGetExport(_library, function, out var address) ? address : 0;

@@ -10,17 +10,17 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </param>
 internal sealed class PhysicalDiskFilter(string sysPath, string subdirectory = "block")
 {
-    private readonly DeviceInfoCache<bool> _disks = new(name => IsDisk($"{sysPath}/{subdirectory}", name));
+    private readonly DeviceInfoCache<bool> _isDiskCache = new(name => IsDisk($"{sysPath}/{subdirectory}", name));
 
     /// <param name="major">The major device number. Fixed assignments are listed in the kernel's admin-guide/devices.txt.</param>
     public bool IsPhysicalDisk(long major, ReadOnlySpan<byte> name) => major switch
     {
         1 or 7 or 9 or 147 or 230 => false, // RAM disk, loop, md, DRBD and ZFS volumes
         43 => true, // nbd disks have no device entry.
-        _ => _disks.GetOrLoad(name),
+        _ => _isDiskCache.GetOrLoad(name),
     };
 
-    public void ClearCache() => _disks.Clear();
+    public void ClearCache() => _isDiskCache.Clear();
 
     private static bool IsDisk(string directory, string name)
     {

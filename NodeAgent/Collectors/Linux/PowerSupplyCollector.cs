@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </summary>
 internal sealed class PowerSupplyCollector(string sysPath) : LowFrequencyCollector("power-supply", 15)
 {
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         foreach (var supply in Sysfs.GetDirectories($"{sysPath}/class/power_supply", "*"))
         {
@@ -39,8 +39,8 @@ internal sealed class PowerSupplyCollector(string sysPath) : LowFrequencyCollect
                     : null);
                 readings.AddHealth(type, name, KernelFile.ReadTextOrNull($"{supply}/health") switch
                 {
-                    "Dead" or "Unspecified failure" or "Over voltage" => PartState.Failed,
-                    _ => PartState.Good,
+                    "Dead" or "Unspecified failure" or "Over voltage" => HardwareState.Failed,
+                    _ => HardwareState.Good,
                 });
             }
         }

@@ -6,7 +6,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICollector, IProcessSource
 {
     // CPU times in /proc are in units of USER_HZ, which is 100 on all architectures that .NET supports.
-    private const int TicksPerSecond = 100;
+    private const int ClockTicksPerSecond = 100;
 
     private static readonly int PageSizeBytes = Environment.SystemPageSize;
 
@@ -16,7 +16,7 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
 
     // The scan interval increases by one second for each multiple of this process count. A scan takes several milliseconds per thousand
     // processes.
-    private const int ProcessesPerExtraTick = 10_000;
+    private const int ProcessCountPerBackoffStep = 10_000;
 
     private readonly ProcessScanner _scanner = new(procPath, Math.Min(MaxOpenFiles, NativeMethods.GetMaxOpenFiles() / 2));
     private readonly int[] _topIndexes = new int[topCount];
@@ -26,7 +26,7 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
 
     public string Name => "process";
 
-    public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.Processes];
+    public ImmutableArray<MetricDescriptor> Descriptors { get; } = [SystemMetrics.ProcessCount];
 
     /// <summary>Selects the indexes of the top processes, ordered by CPU time since the last scan and then by resident memory.</summary>
     /// <returns>The number of indexes written.</returns>
@@ -35,13 +35,13 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
         var count = 0;
         for (var i = 0; i < processes.Length; i++)
         {
-            if (count == indexes.Length && !IsBusier(processes[i], processes[indexes[^1]]))
+            if (count == indexes.Length && !HasHigherUsage(processes[i], processes[indexes[^1]]))
             {
                 continue;
             }
 
             var position = count < indexes.Length ? count++ : count - 1;
-            for (; position > 0 && IsBusier(processes[i], processes[indexes[position - 1]]); position--)
+            for (; position > 0 && HasHigherUsage(processes[i], processes[indexes[position - 1]]); position--)
             {
                 indexes[position] = indexes[position - 1];
             }
@@ -54,7 +54,9 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
 
     /// <summary>Converts the clock ticks used during an interval to CPU usage in units of 1/10000 of a core.</summary>
     public static int ToCpuPermyriad(long ticks, TimeSpan elapsed) =>
-        elapsed <= TimeSpan.Zero ? 0 : (int)Math.Min(int.MaxValue, Math.Round(ticks * (10_000.0 / TicksPerSecond) / elapsed.TotalSeconds));
+        elapsed <= TimeSpan.Zero
+            ? 0
+            : (int)Math.Min(int.MaxValue, Math.Round(ticks * (10_000.0 / ClockTicksPerSecond) / elapsed.TotalSeconds));
 
     public void Read(in CollectorTick tick)
     {
@@ -67,7 +69,7 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
         _scanner.Scan();
         _lastScanInterval = _elapsedSinceScan;
         _elapsedSinceScan = TimeSpan.Zero;
-        _nextScanTick = tick.Number + 1 + (_scanner.Count / ProcessesPerExtraTick);
+        _nextScanTick = tick.Number + 1 + (_scanner.Count / ProcessCountPerBackoffStep);
     }
 
     public void Write(Span<long> values) => values[0] = _scanner.Count;
@@ -94,6 +96,6 @@ internal sealed class ProcessCollector(string procPath, int topCount = 5) : ICol
 
     public void Dispose() => _scanner.Dispose();
 
-    private static bool IsBusier(in ProcessSlot a, in ProcessSlot b) =>
+    private static bool HasHigherUsage(in ProcessSlot a, in ProcessSlot b) =>
         a.CpuDelta != b.CpuDelta ? a.CpuDelta > b.CpuDelta : a.ResidentPages > b.ResidentPages;
 }

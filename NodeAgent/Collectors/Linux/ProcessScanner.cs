@@ -10,7 +10,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// </remarks>
 internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) : IDisposable
 {
-    private readonly KernelFile _loadavg = new($"{procPath}/loadavg");
+    private readonly KernelFile _loadavgFile = new($"{procPath}/loadavg");
     private readonly byte[] _procPathBytes = Encoding.UTF8.GetBytes(procPath + "\0");
     private readonly byte[] _direntBuffer = new byte[32 * 1024];
     private readonly byte[] _readBuffer = new byte[1024];
@@ -33,7 +33,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
 
     public void Scan()
     {
-        var loadavg = _loadavg.Read();
+        var loadavg = _loadavgFile.Read();
         var lastPid = new KernelTextReader(loadavg[(loadavg.LastIndexOf((byte)' ') + 1)..]).ReadInt64();
         _currentMaxStartTicks = 0;
         if (lastPid == _lastPid && Count > 0)
@@ -80,7 +80,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
         Count = 0;
         _lastPid = -1;
         _maxStartTicks = long.MaxValue;
-        _loadavg.Dispose();
+        _loadavgFile.Dispose();
     }
 
     // Used when no process has started since the last scan, in which case /proc does not need to be enumerated.
@@ -110,7 +110,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
     // Both the kernel listing and the previous snapshot are sorted by PID, so they can be merged in a single pass.
     private void EnumerateProcesses()
     {
-        EnsureProcOpen();
+        EnsureProcDirectoryOpen();
         NativeMethods.Rewind(_procFd);
         (_current, _previous) = (_previous, _current);
         _previousCount = Count;
@@ -246,7 +246,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
             return NativeMethods.Read(fd, _readBuffer);
         }
 
-        EnsureProcOpen();
+        EnsureProcDirectoryOpen();
         Utf8Formatter.TryFormat(pid, _pathBuffer, out var length);
         _pathBuffer[length++] = (byte)'/';
         name.CopyTo(_pathBuffer.AsSpan(length));
@@ -271,7 +271,7 @@ internal sealed class ProcessScanner(string procPath, int maxOpenFiles = 2048) :
         return bytesRead;
     }
 
-    private void EnsureProcOpen()
+    private void EnsureProcDirectoryOpen()
     {
         _procFd = _procFd >= 0 ? _procFd : NativeMethods.Open(_procPathBytes);
         if (_procFd < 0)

@@ -20,7 +20,7 @@ internal readonly record struct ProcessName(long Low, long High)
         ReadOnlySpan<long> words = [Low, High];
         var bytes = MemoryMarshal.AsBytes(words);
         var end = bytes.IndexOf((byte)0);
-        return SafeName.Sanitize(end < 0 ? bytes : bytes[..end]);
+        return NameSanitizer.Sanitize(end < 0 ? bytes : bytes[..end]);
     }
 }
 

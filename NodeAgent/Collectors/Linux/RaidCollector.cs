@@ -11,7 +11,7 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
     /// <param name="maxActiveDisks">The highest number of active disks ever observed.</param>
     /// <param name="hasFaulty">Whether the array contains a disk that is marked faulty.</param>
     /// <param name="isRunning">Whether the array is active and readable.</param>
-    public static PartState EvaluateState(
+    public static HardwareState EvaluateState(
         string level, long totalDisks, long activeDisks, long maxActiveDisks, bool hasFaulty, bool isRunning)
     {
         var requiredDisks = level switch
@@ -25,15 +25,15 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
         var isStriped = level is "raid0" or "linear";
 
         // NAS devices keep the OS on a mirror with one slot per drive bay, so empty RAID 1 slots alone do not indicate degradation.
-        return !isRunning || activeDisks < requiredDisks || (isStriped && hasFaulty) ? PartState.Failed
-            : hasFaulty || (activeDisks < totalDisks && (level != "raid1" || activeDisks < maxActiveDisks)) ? PartState.Degraded
-            : PartState.Good;
+        return !isRunning || activeDisks < requiredDisks || (isStriped && hasFaulty) ? HardwareState.Failed
+            : hasFaulty || (activeDisks < totalDisks && (level != "raid1" || activeDisks < maxActiveDisks)) ? HardwareState.Degraded
+            : HardwareState.Good;
     }
 
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
-        var arrays = new List<(string Name, PartState State)>();
-        var startedArrays = new List<KnownPart>();
+        var arrays = new List<(string Name, HardwareState State)>();
+        var startedArrays = new List<ExpectedHardwarePart>();
         foreach (var block in Sysfs.GetDirectories($"{sysPath}/block", "md*"))
         {
             var name = Path.GetFileName(block);
@@ -55,11 +55,11 @@ internal sealed class RaidCollector(string sysPath, HardwareInventory inventory)
             // An array that has never run is still being assembled or belongs to a disk from another host, so it is not reported as failed.
             arrays.Add(
                 (name, maxActiveDisks == 0
-                    ? PartState.Good
+                    ? HardwareState.Good
                     : EvaluateState(level, totalDisks, activeDisks, maxActiveDisks, hasFaulty, isRunning)));
             if (maxActiveDisks > 0)
             {
-                startedArrays.Add(new KnownPart(id, name));
+                startedArrays.Add(new ExpectedHardwarePart(id, name));
             }
         }
 

@@ -95,7 +95,7 @@ internal sealed class TemperatureCollector(string sysPath) : ICollector
         var labels = new List<string>();
         foreach (var (path, chip, sensor) in discovered)
         {
-            var label = SafeName.MakeUnique($"{chip} {sensor}", labels);
+            var label = NameSanitizer.MakeUnique($"{chip} {sensor}", labels);
             labels.Add(label);
 
             // Some drivers provide a fault attribute that indicates a broken or disconnected sensor.

@@ -30,19 +30,19 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
 
     // Only a change to REPO/repodata indicates an index refresh. The cache root is unreliable: dnf 4 creates a lock file there on every
     // run, and dnf5 does not modify it.
-    private static readonly string[] DnfCaches = ["/var/cache/dnf", "/var/cache/libdnf5"];
+    private static readonly string[] DnfCachePaths = ["/var/cache/dnf", "/var/cache/libdnf5"];
 
-    private HelperReading<UpdateStatus>? _reading;
+    private CachedHelperQuery<UpdateStatus>? _helperQuery;
     private BackgroundReader<UpdateStatus?>? _directReader;
     private (DateTime, DateTime) _lastWriteTimes;
-    private long _lastCountTick;
+    private long _lastQueryTick;
     private UpdateStatus? _status;
 
     /// <summary>Returns true if a newer kernel of the same flavor as the running kernel is installed.</summary>
-    public static bool IsNewerInstalled(string running, IEnumerable<string> installed) =>
+    public static bool IsNewerKernelInstalled(string running, IEnumerable<string> installed) =>
         installed.Any(release => new KernelRelease(release).IsNewerThan(new KernelRelease(running)));
 
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         if (File.Exists($"{root}/run/systemd/container"))
         {
@@ -65,8 +65,8 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
         RefreshUpdateCount(tick, (databaseWriteTime, indexWriteTime));
         if (_status is { } status)
         {
-            readings.AddGauge("system.updates.waiting", "{update}", 0, (status.SecurityCount ?? 0) + status.OtherCount);
-            readings.AddGauge("system.updates.security", "{update}", 0, status.SecurityCount ?? MetricValue.Missing);
+            readings.AddGauge("system.updates.waiting", "{update}", 0, (status.SecurityUpdateCount ?? 0) + status.OtherUpdateCount);
+            readings.AddGauge("system.updates.security", "{update}", 0, status.SecurityUpdateCount ?? MetricValue.Missing);
         }
     }
 
@@ -75,7 +75,7 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     private bool? IsRebootRequired()
     {
         var running = KernelFile.ReadTextOrNull($"{root}/proc/sys/kernel/osrelease");
-        if (File.Exists($"{root}/run/reboot-required") || (running is not null && IsNewerInstalled(running, GetInstalledKernels())))
+        if (File.Exists($"{root}/run/reboot-required") || (running is not null && IsNewerKernelInstalled(running, GetInstalledKernels())))
         {
             return true;
         }
@@ -86,15 +86,15 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     private void RefreshUpdateCount(long tick, (DateTime, DateTime) writeTimes)
     {
         var interval = writeTimes != _lastWriteTimes ? MinIntervalTicks : Errors.Count > 0 ? RetryIntervalTicks : MaxIntervalTicks;
-        if (_reading is null || tick - _lastCountTick >= interval)
+        if (_helperQuery is null || tick - _lastQueryTick >= interval)
         {
-            _reading = new HelperReading<UpdateStatus>(helper, "updates", UpdateStatus.Parse, intervalTicks: int.MaxValue);
+            _helperQuery = new CachedHelperQuery<UpdateStatus>(helper, "updates", UpdateStatus.Parse, intervalTicks: int.MaxValue);
             _directReader = root.Length > 0 || helper.IsAvailable || !File.Exists("/etc/alpine-release") ? null : CreateAlpineReader();
             _lastWriteTimes = writeTimes;
-            _lastCountTick = tick;
+            _lastQueryTick = tick;
         }
 
-        var response = _reading.GetLatest(tick);
+        var response = _helperQuery.GetLatest(tick);
         IsResponsePending = response is null;
         if (response is not null)
         {
@@ -108,7 +108,7 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     // systemd to start the helper.
     private static BackgroundReader<UpdateStatus?> CreateAlpineReader() => new(
         "apk",
-        () => UpdatesTask.CountAsync("", CancellationToken.None).GetAwaiter().GetResult(),
+        () => CountPendingUpdatesTask.CountAsync("", CancellationToken.None).GetAwaiter().GetResult(),
         intervalTicks: int.MaxValue,
         maxAgeTicks: int.MaxValue);
 
@@ -120,7 +120,8 @@ internal sealed class UpdatesCollector(string root, HelperClient helper, TimePro
     private List<string> GetDnfMetadataFiles()
     {
         var files = new List<string>();
-        foreach (var repodata in DnfCaches.SelectMany(cache => Sysfs.GetDirectories(root + cache, "*")).Select(repo => $"{repo}/repodata"))
+        foreach (var repodata in DnfCachePaths.SelectMany(cache => Sysfs.GetDirectories(root + cache, "*"))
+            .Select(repo => $"{repo}/repodata"))
         {
             try
             {

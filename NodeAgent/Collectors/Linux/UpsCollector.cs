@@ -39,7 +39,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
                 // and are not protocol failures.
                 return line is "ERR DATA-STALE" or "ERR DRIVER-NOT-CONNECTED"
                     ? results
-                    : throw new IOException($"the UPS server returned {SafeName.Sanitize(Encoding.UTF8.GetBytes(line), 100)}");
+                    : throw new IOException($"the UPS server returned {NameSanitizer.Sanitize(Encoding.UTF8.GetBytes(line), 100)}");
             }
 
             if (line.StartsWith("END LIST", StringComparison.Ordinal))
@@ -58,7 +58,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
         throw new IOException("the UPS server response is too long");
     }
 
-    protected override void Poll(Readings readings, long tick, TimeSpan elapsed)
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
     {
         // Debian and Arch use /etc/nut. Fedora uses /etc/ups.
         if (_backgroundReader is null && !Directory.Exists($"{root}/etc/nut") && !Directory.Exists($"{root}/etc/ups"))
@@ -70,12 +70,12 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
         var devices = _backgroundReader.GetLatest(tick) ?? [];
         foreach (var ups in devices)
         {
-            _testStartTicks[ups.Name] = ups.IsTestReported ? _testStartTicks.GetValueOrDefault(ups.Name, tick) : tick;
+            _testStartTicks[ups.Name] = ups.ReportsTestInProgress ? _testStartTicks.GetValueOrDefault(ups.Name, tick) : tick;
             (ups with { IsTestFlagStale = tick - _testStartTicks[ups.Name] > MaxTestDurationTicks }).AddTo(readings);
         }
 
         foreach (var (ups, state) in inventory.Track(
-            "ups", [.. devices.Select(u => new KnownPart(u.Device, u.Device))], tick, MissingGracePeriodTicks))
+            "ups", [.. devices.Select(u => new ExpectedHardwarePart(u.Device, u.Device))], tick, MissingGracePeriodTicks))
         {
             readings.AddHealth("ups", ups.Name, state);
         }
@@ -113,7 +113,7 @@ internal sealed class UpsCollector(string root, HardwareInventory inventory, int
 internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, string> Variables)
 {
     // 50 V in hundredths of a volt, which is well below any mains voltage.
-    private const long MinInputVoltage = 5000;
+    private const long MinInputCentivolts = 5000;
 
     // The spelling of ups.test.result depends on the driver.
     private static readonly string[] TestInProgressResults = ["In progress", "InProgress", "TestInProgress", "Test in progress"];
@@ -121,10 +121,10 @@ internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, strin
     // Newer drivers report these modes in experimental.ups.mode.buzzwords instead of ups.status, for example "vendor:mge-hid:ECO".
     private static readonly string[] EcoModes = [":ECO", ":ESS", ":HE"];
 
-    public string Device => SafeName.Sanitize(Name, 60);
+    public string Device => NameSanitizer.Sanitize(Name, 60);
 
     /// <summary>Gets whether the UPS reports a calibration or self-test, during which it intentionally runs on battery.</summary>
-    public bool IsTestReported => (Status?.Any(flag => flag is "CAL" or "TEST") ?? false)
+    public bool ReportsTestInProgress => (Status?.Any(flag => flag is "CAL" or "TEST") ?? false)
         || TestInProgressResults.Any(text => GetString("ups.test.result").StartsWith(text, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Gets whether the test flag has been set for longer than a test can take. A stale flag must not mask an outage.</summary>
@@ -136,7 +136,7 @@ internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, strin
     /// Gets whether the load remains protected in the BYPASS state. This is true in ECO mode and for line-interactive units. Those units
     /// have no bypass, but the Megatec drivers report one when the input and output voltages are equal.
     /// </summary>
-    private bool IsBypassNormal => (Status?.Contains("ECO") ?? false)
+    private bool IsProtectedInBypass => (Status?.Contains("ECO") ?? false)
         || EcoModes.Any(mode => GetString("experimental.ups.mode.buzzwords").Contains(mode, StringComparison.Ordinal))
         || GetString("ups.type") == "offline / line interactive";
 
@@ -145,11 +145,11 @@ internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, strin
     /// (overload), OFF (load unpowered) and BYPASS (load usually unprotected). LB is ignored while the UPS is online, because units can
     /// report it spuriously or while charging.
     /// </summary>
-    public void AddTo(Readings readings)
+    public void AddTo(ReadingsBuilder readings)
     {
         var status = Status;
-        var hasNoInput = GetScaledValue("input.voltage", 2) is >= 0 and < MinInputVoltage;
-        var isTesting = IsTestReported && !IsTestFlagStale && !hasNoInput;
+        var hasNoInput = GetScaledValue("input.voltage", 2) is >= 0 and < MinInputCentivolts;
+        var isTesting = ReportsTestInProgress && !IsTestFlagStale && !hasNoInput;
 
         // If a unit reports both OL and OB, the last flag takes precedence, as in parse_status in NUT's clients/upsmon.c.
         var isOnBattery = status?.LastOrDefault(flag => flag is "OL" or "OB") == "OB";
@@ -163,11 +163,11 @@ internal sealed record UpsReading(string Name, IReadOnlyDictionary<string, strin
         readings.AddGauge("hw.ups.utilization", "1", -4, GetScaledValue("ups.load", 2), attributes);
         readings.AddStatus("ups", Device, "discharging", isOutage);
         readings.AddStatus("ups", Device, "low", status is null ? null : status.Contains("LB") && isOutage == true);
-        readings.AddHealth("ups", Device, Variables.Count == 0 ? PartState.Failed
+        readings.AddHealth("ups", Device, Variables.Count == 0 ? HardwareState.Failed
             : status is null ? null
-            : status.Contains("RB") || status.Contains("OVER") ? PartState.Degraded
-            : !isTesting && (status.Contains("OFF") || (status.Contains("BYPASS") && !IsBypassNormal)) ? PartState.Degraded
-            : PartState.Good);
+            : status.Contains("RB") || status.Contains("OVER") ? HardwareState.Degraded
+            : !isTesting && (status.Contains("OFF") || (status.Contains("BYPASS") && !IsProtectedInBypass)) ? HardwareState.Degraded
+            : HardwareState.Good);
     }
 
     private string GetString(string variable) => Variables.GetValueOrDefault(variable, "");

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux;
 /// Counts the processes that match the commands referenced by alert rules (see <see cref="ProcessCommandLine"/>). A full scan runs every
 /// few seconds if any command is watched. Matching processes are checked every second to detect exits promptly.
 /// </summary>
-internal sealed class WatchedProcessCollector(string procPath, WatchedCommands watched) : ICollector
+internal sealed class WatchedProcessCollector(string procPath, WatchList watched) : ICollector
 {
     private const int ScanIntervalTicks = 5;
     private const int MaxTrackedProcesses = 64;

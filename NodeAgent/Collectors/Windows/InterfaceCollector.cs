@@ -3,7 +3,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 /// <summary>
 /// Collects byte, packet, error and drop counters for network adapters, identified by alias. Adapters without traffic are omitted.
 /// </summary>
-internal sealed class InterfaceCollector(IWindows windows) : ICollector
+internal sealed class InterfaceCollector(IWindowsApi windows) : ICollector
 {
     // MIB_IF_TABLE2 consists of a count followed by MIB_IF_ROW2 entries.
     private const int FirstRowOffset = 8;

@@ -3,29 +3,29 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 /// <summary>
 /// Provides the live list of running and failed Windows services. Services that share a process report the same resource usage.
 /// </summary>
-internal sealed class LiveServiceTable(IWindows windows) : ILiveTable
+internal sealed class LiveServiceTable(IWindowsApi windows) : ILiveTable
 {
-    private readonly WindowsServiceWatcher _services = new(windows);
-    private WindowsProcessScanner? _processes;
+    private readonly WindowsServiceWatcher _serviceWatcher = new(windows);
+    private WindowsProcessScanner? _processScanner;
     private long _lastRefreshTimestamp;
 
-    public bool HasBaseline => _processes is not null;
+    public bool HasBaseline => _processScanner is not null;
 
-    public void Reset() => _processes = null;
+    public void Reset() => _processScanner = null;
 
     public object CreateSnapshot(TimeProvider time)
     {
         var now = time.GetTimestamp();
         var elapsed = HasBaseline ? time.GetElapsedTime(_lastRefreshTimestamp, now) : TimeSpan.Zero;
         _lastRefreshTimestamp = now;
-        _processes ??= new WindowsProcessScanner(windows);
-        _processes.Refresh();
-        _services.Refresh();
-        var rows = _services.Units
+        _processScanner ??= new WindowsProcessScanner(windows);
+        _processScanner.Refresh();
+        _serviceWatcher.Refresh();
+        var rows = _serviceWatcher.Units
             .OfType<WindowsService>()
             .Where(s => s.ActiveState != "inactive")
-            .Select(s => CreateRow(s, _processes.Processes.GetValueOrDefault(s.ProcessId), elapsed));
-        return WorkloadLimit.Apply([.. rows], time.GetUtcNow().ToUnixTimeMilliseconds());
+            .Select(s => CreateRow(s, _processScanner.Processes.GetValueOrDefault(s.ProcessId), elapsed));
+        return WorkloadLimiter.Apply([.. rows], time.GetUtcNow().ToUnixTimeMilliseconds());
     }
 
     private static WorkloadLine CreateRow(WindowsService service, WindowsProcess? process, TimeSpan elapsed) => new()

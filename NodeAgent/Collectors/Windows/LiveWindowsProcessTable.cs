@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Provides the live process list on Windows, including owners and resource usage.</summary>
-internal sealed class LiveWindowsProcessTable(IWindows windows) : ILiveTable
+internal sealed class LiveWindowsProcessTable(IWindowsApi windows) : ILiveTable
 {
     /// <summary>
     /// The maximum number of processes to list, ordered by CPU usage. Additional processes are only included in the total.
@@ -10,12 +10,12 @@ internal sealed class LiveWindowsProcessTable(IWindows windows) : ILiveTable
 
     private const int MaxNameLength = 60;
 
-    private WindowsProcessScanner? _processes;
+    private WindowsProcessScanner? _processScanner;
     private long _lastRefreshTimestamp;
 
-    public bool HasBaseline => _processes is not null;
+    public bool HasBaseline => _processScanner is not null;
 
-    public void Reset() => _processes = null;
+    public void Reset() => _processScanner = null;
 
     /// <summary>Reads all processes. Rates are computed since the previous call and are zero on the first call.</summary>
     public object CreateSnapshot(TimeProvider time)
@@ -23,10 +23,10 @@ internal sealed class LiveWindowsProcessTable(IWindows windows) : ILiveTable
         var now = time.GetTimestamp();
         var elapsed = HasBaseline ? time.GetElapsedTime(_lastRefreshTimestamp, now) : TimeSpan.Zero;
         _lastRefreshTimestamp = now;
-        _processes ??= new WindowsProcessScanner(windows);
-        _processes.Refresh();
-        var processes = _processes.Processes.Values;
-        var list = new ProcessList { TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds(), Total = _processes.Processes.Count };
+        _processScanner ??= new WindowsProcessScanner(windows);
+        _processScanner.Refresh();
+        var processes = _processScanner.Processes.Values;
+        var list = new ProcessList { TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds(), Total = _processScanner.Processes.Count };
         list.Processes.Add(processes
             .OrderByDescending(p => p.RecentUsage.CpuTicks)
             .ThenByDescending(p => p.ResidentBytes)
@@ -52,6 +52,6 @@ internal sealed class LiveWindowsProcessTable(IWindows windows) : ILiveTable
     private string GetDisplayName(WindowsProcess process)
     {
         var script = process.GetCommandLine(windows).Script;
-        return script.Length == 0 ? process.Name : SafeName.Sanitize($"{process.Name} {script}", MaxNameLength);
+        return script.Length == 0 ? process.Name : NameSanitizer.Sanitize($"{process.Name} {script}", MaxNameLength);
     }
 }

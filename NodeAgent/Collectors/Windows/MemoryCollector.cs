@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Collects physical memory usage. Used memory is total minus available.</summary>
-internal sealed class MemoryCollector(IWindows windows) : ICollector
+internal sealed class MemoryCollector(IWindowsApi windows) : ICollector
 {
     // Field offsets in MEMORYSTATUSEX.
     private const int TotalOffset = 8;

@@ -21,7 +21,7 @@ internal sealed class MessagePipe : IDisposable
     public MessagePipe(string socketPath, int maxBytes, Action<ReadOnlyMemory<byte>> onMessage) =>
         _ = ReceiveAsync(GetPipeName(socketPath), CreateServer(GetPipeName(socketPath)), new byte[maxBytes + 1], onMessage);
 
-    public static bool Send(string socketPath, byte[] message)
+    public static bool TrySend(string socketPath, byte[] message)
     {
         try
         {

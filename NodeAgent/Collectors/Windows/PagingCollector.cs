@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 /// Page-ins are not reported because the Windows counter includes reads from all mapped files. Starting a program would otherwise look like
 /// swapping.
 /// </remarks>
-internal sealed class PagingCollector(IWindows windows) : ICollector
+internal sealed class PagingCollector(IWindowsApi windows) : ICollector
 {
     // Field offsets in SYSTEM_PERFORMANCE_INFORMATION.
     private const int PageFaultsOffset = 60;

@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Collects read, write and busy time counters for physical disks. A disk is omitted until its first I/O operation.</summary>
-internal sealed class PhysicalDiskCollector(IWindows windows) : ICollector
+internal sealed class PhysicalDiskCollector(IWindowsApi windows) : ICollector
 {
     // Disk numbers are not contiguous and disks can be hot-plugged, so the whole range is probed periodically.
     private const int MaxDiskCount = 64;

@@ -4,7 +4,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 /// <remarks>
 /// Windows measures CPU time in clock ticks of 1/64 second. Task Manager scales by CPU frequency and can therefore show higher values.
 /// </remarks>
-internal sealed class ProcessorCollector(IWindows windows) : ICollector
+internal sealed class ProcessorCollector(IWindowsApi windows) : ICollector
 {
     /// <summary>The CPU states, using Linux names. Interrupts map to irq and deferred procedure calls (DPCs) map to softirq.</summary>
     public static readonly ImmutableArray<string> States = ["user", "system", "idle", "irq", "softirq"];

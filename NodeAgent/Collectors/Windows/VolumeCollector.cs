@@ -1,7 +1,7 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Collects space usage for local volumes that have a drive letter or are mounted in a directory.</summary>
-internal sealed class VolumeCollector(IWindows windows) : ICollector
+internal sealed class VolumeCollector(IWindowsApi windows) : ICollector
 {
     // Disk usage changes slowly, and each volume requires several system calls.
     private const int PollIntervalTicks = 5;
@@ -58,8 +58,8 @@ internal sealed class VolumeCollector(IWindows windows) : ICollector
                     scale,
                     [
                         // Use the same default label as File Explorer.
-                        ("device", volume.Label.Length > 0 ? SafeName.Sanitize(volume.Label) : "Local Disk"),
-                        ("mountpoint", SafeName.Sanitize(volume.Mountpoint)),
+                        ("device", volume.Label.Length > 0 ? NameSanitizer.Sanitize(volume.Label) : "Local Disk"),
+                        ("mountpoint", NameSanitizer.Sanitize(volume.Mountpoint)),
                         ("type", volume.Type.ToLowerInvariant()),
                         .. extraAttributes,
                     ]);

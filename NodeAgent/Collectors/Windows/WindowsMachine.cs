@@ -3,14 +3,14 @@ using System.Net.NetworkInformation;
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 /// <summary>Provides the collectors for a 64-bit Windows host, using only unprivileged APIs.</summary>
-internal sealed class WindowsMachine(IWindows windows, ILocalPrograms programs, TimeProvider time) : IMachine
+internal sealed class WindowsMachine(IWindowsApi windows, IProgramRunner programs, TimeProvider time) : IMachine
 {
     private const string CurrentVersionKey = @"SOFTWARE\Microsoft\Windows NT\CurrentVersion";
 
     // On Windows 11, the ProductName registry value still contains "Windows 10".
     private const int FirstWindows11Build = 22000;
 
-    public ILocalPrograms Programs => programs;
+    public IProgramRunner Programs => programs;
 
     public MachineInfo GetMachineInfo()
     {
@@ -24,14 +24,14 @@ internal sealed class WindowsMachine(IWindows windows, ILocalPrograms programs, 
 
         var revision = windows.GetRegistryValue(CurrentVersionKey, "UBR");
         return new MachineInfo(
-            SafeName.Sanitize($"{name} {windows.GetRegistryValue(CurrentVersionKey, "DisplayVersion")}".Trim(), 100),
-            SafeName.Sanitize($"10.0.{build}{(revision.Length > 0 ? "." : "")}{revision}"),
+            NameSanitizer.Sanitize($"{name} {windows.GetRegistryValue(CurrentVersionKey, "DisplayVersion")}".Trim(), 100),
+            NameSanitizer.Sanitize($"10.0.{build}{(revision.Length > 0 ? "." : "")}{revision}"),
             windows.CoreCount,
             MemoryCollector.Parse(windows.Query(WindowsInfoClass.Memory, ref buffer)).Total,
             time.GetUtcNow().ToUnixTimeMilliseconds() - (long)windows.Uptime.TotalMilliseconds);
     }
 
-    public IEnumerable<ICollector> CreateCollectors(WatchedCommands watched) =>
+    public IEnumerable<ICollector> CreateCollectors(WatchList watched) =>
     [
         new ProcessorCollector(windows),
         new MemoryCollector(windows),
@@ -39,7 +39,7 @@ internal sealed class WindowsMachine(IWindows windows, ILocalPrograms programs, 
         new VolumeCollector(windows),
         new PhysicalDiskCollector(windows),
         new InterfaceCollector(windows),
-        new TickCountCollector(windows),
+        new WindowsUptimeCollector(windows),
         new WindowsProcessCollector(windows, watched),
         new UnitCollector("services", new WindowsServiceWatcher(windows), watched),
     ];

@@ -4,31 +4,31 @@ namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 /// Collects the process count, the top processes by CPU usage, and the number of processes that match each command referenced by alert
 /// rules.
 /// </summary>
-internal sealed class WindowsProcessCollector(IWindows windows, WatchedCommands watched) : ICollector, IProcessSource
+internal sealed class WindowsProcessCollector(IWindowsApi windows, WatchList watched) : ICollector, IProcessSource
 {
     private const int TopProcessCount = 5;
     private const string AccessDeniedMessage =
         "cannot read the command line: access denied; specify only the .exe file name or use a unit rule";
 
-    private readonly WindowsProcessScanner _processes = new(windows);
+    private readonly WindowsProcessScanner _processScanner = new(windows);
     private ImmutableArray<string> _commands = [];
     private long[] _counts = [];
     private TimeSpan _elapsed;
 
     public string Name => "processes";
 
-    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [SystemMetrics.Processes];
+    public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [SystemMetrics.ProcessCount];
 
     public IReadOnlyList<string> Errors { get; private set; } = [];
 
     public void Read(in CollectorTick tick)
     {
         _elapsed = tick.Elapsed;
-        _processes.Refresh();
+        _processScanner.Refresh();
         if (_commands != watched.Commands)
         {
             _commands = watched.Commands;
-            Descriptors = [SystemMetrics.Processes, .. _commands.Select(SystemMetrics.DescribeWatchedProcess)];
+            Descriptors = [SystemMetrics.ProcessCount, .. _commands.Select(SystemMetrics.DescribeWatchedProcess)];
             _counts = new long[_commands.Length];
             Errors = [];
         }
@@ -36,7 +36,7 @@ internal sealed class WindowsProcessCollector(IWindows windows, WatchedCommands 
         var hasChanged = false;
         for (var i = 0; i < _commands.Length; i++)
         {
-            var count = _processes.CountMatches(_commands[i]) ?? MetricValue.Missing;
+            var count = _processScanner.CountMatches(_commands[i]) ?? MetricValue.Missing;
             hasChanged |= (count == MetricValue.Missing) != (_counts[i] == MetricValue.Missing);
             _counts[i] = count;
         }
@@ -49,13 +49,13 @@ internal sealed class WindowsProcessCollector(IWindows windows, WatchedCommands 
 
     public void Write(Span<long> values)
     {
-        values[0] = _processes.Processes.Count;
+        values[0] = _processScanner.Processes.Count;
         _counts.CopyTo(values[1..]);
     }
 
     public ImmutableArray<ProcessSample> GetTopProcesses() =>
     [
-        .. _processes.Processes.Values
+        .. _processScanner.Processes.Values
             .OrderByDescending(p => p.RecentUsage.CpuTicks)
             .ThenByDescending(p => p.ResidentBytes)
             .Take(TopProcessCount)

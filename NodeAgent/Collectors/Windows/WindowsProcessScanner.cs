@@ -31,7 +31,7 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
     public ProcessUsage RecentUsage { get; set; }
 
     /// <summary>Returns the command line, which is read once and cached. Falls back to the executable name if access is denied.</summary>
-    public ProcessCommandLine GetCommandLine(IWindows windows)
+    public ProcessCommandLine GetCommandLine(IWindowsApi windows)
     {
         if (_commandLine is null)
         {
@@ -44,7 +44,7 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
     }
 
     /// <summary>Returns true if the command line is unreadable and the executable name is consistent with the pattern.</summary>
-    public bool CouldMatch(IWindows windows, string pattern)
+    public bool CouldMatch(IWindowsApi windows, string pattern)
     {
         var commandLine = GetCommandLine(windows);
         if (!_isCommandLineUnreadable)
@@ -79,7 +79,7 @@ internal sealed class WindowsProcess(int id, long creationTime, string name)
     }
 
     /// <summary>Returns the user name without the domain, or an empty string if access is denied.</summary>
-    public string GetUserName(IWindows windows) => _user ??= SafeName.Sanitize(windows.GetProcessUser(id).Split('\\')[^1], 32);
+    public string GetUserName(IWindowsApi windows) => _user ??= NameSanitizer.Sanitize(windows.GetProcessUser(id).Split('\\')[^1], 32);
 }
 
 /// <param name="CpuTicks">The CPU time in 100-nanosecond units.</param>
@@ -98,7 +98,7 @@ internal readonly record struct ProcessUsage(long CpuTicks, long BytesRead, long
 }
 
 /// <summary>Enumerates processes and tracks their resource usage between scans.</summary>
-internal sealed class WindowsProcessScanner(IWindows windows)
+internal sealed class WindowsProcessScanner(IWindowsApi windows)
 {
     // Field offsets in SYSTEM_PROCESS_INFORMATION. Each entry starts with the offset of the next entry, which is 0 for the last one.
     private const int ThreadCountOffset = 4;
@@ -160,7 +160,7 @@ internal sealed class WindowsProcessScanner(IWindows windows)
                 var name = info.ReadString(
                     info.Read<long>(offset + NameOffset), info.Read<ushort>(offset + NameLengthOffset) / sizeof(char));
                 process = new WindowsProcess(
-                    id, creationTime, SafeName.Sanitize(name))
+                    id, creationTime, NameSanitizer.Sanitize(name))
                 { RecentUsage = _previous.Count > 0 ? usage : default };
             }
 

@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 namespace ClusterMonitor.NodeAgent.Collectors.Windows;
 
 [SupportedOSPlatform("windows")]
-internal sealed class WindowsProgramRunner : ILocalPrograms
+internal sealed class WindowsProgramRunner : IProgramRunner
 {
     private const string LinuxConfigPrefix = "/etc/clustermonitor/";
 
@@ -35,7 +35,7 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
     public IDisposable? Listen(string socketPath, int maxBytes, Action<ReadOnlyMemory<byte>, uint?> onMessage) =>
         new MessagePipe(socketPath, maxBytes, message => onMessage(message, null));
 
-    public bool TrySend(string socketPath, byte[] message) => MessagePipe.Send(socketPath, message);
+    public bool TrySend(string socketPath, byte[] message) => MessagePipe.TrySend(socketPath, message);
 
     private static ProcessStartInfo? CreateStartInfo(string path) => Path.GetExtension(path).ToLowerInvariant() switch
     {
@@ -52,7 +52,7 @@ internal sealed class WindowsProgramRunner : ILocalPrograms
     {
         startInfo.RedirectStandardInput = startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
         startInfo.Environment.Clear();
-        foreach (var (name, value) in PlainEnvironment.Variables)
+        foreach (var (name, value) in ChildProcessEnvironment.Variables)
         {
             startInfo.Environment[name] = value;
         }

@@ -8,7 +8,7 @@ internal sealed record WindowsService(string Name, string Active, int ProcessId)
 /// An automatic service is considered failed if it remains stopped for longer than the grace period. Delayed-start and trigger-start
 /// services stop during normal operation, so they are considered failed only if they exited with an error.
 /// </remarks>
-internal sealed class WindowsServiceWatcher(IWindows windows) : IUnitSource
+internal sealed class WindowsServiceWatcher(IWindowsApi windows) : IUnitSource
 {
     // The buffer contains a count followed by ENUM_SERVICE_STATUS_PROCESSW entries.
     private const int FirstRowOffset = 8;
@@ -40,7 +40,7 @@ internal sealed class WindowsServiceWatcher(IWindows windows) : IUnitSource
         {
             var offset = FirstRowOffset + (i * RowSize);
             services[i] = new ServiceRow(
-                SafeName.Sanitize(info.ReadString(info.Read<long>(offset))),
+                NameSanitizer.Sanitize(info.ReadString(info.Read<long>(offset))),
                 info.Read<int>(offset + ServiceTypeOffset),
                 info.Read<int>(offset + StateOffset),
                 info.Read<int>(offset + ExitCodeOffset),

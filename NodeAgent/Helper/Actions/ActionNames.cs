@@ -8,8 +8,8 @@ internal static class ActionNames
     public const string Stop = "stop";
     public const string Log = "log";
 
-    /// <summary>Terminates a process. The configuration key is <see cref="ActionVerbs.KillName"/>.</summary>
-    public const string Kill = ActionVerbs.Kill;
+    /// <summary>Terminates a process. The configuration key is <see cref="ActionVerbs.KillDisplayName"/>.</summary>
+    public const string Kill = ActionVerbs.KillWireValue;
 
     /// <summary>Runs a command that is defined in the agent configuration.</summary>
     public const string Run = "run";

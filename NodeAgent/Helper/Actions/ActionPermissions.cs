@@ -40,7 +40,7 @@ internal sealed record ActionPermissions
                     t => t.Key, t => t.Value[false].Select(NormalizeUnitName).ToImmutableArray()),
                 ContainerPatterns = targets.ToImmutableSortedDictionary(
                     t => t.Key, t => t.Value[true].Select(c => c[ContainerPrefix.Length..]).ToImmutableArray()),
-                CanKillProcesses = block.GetBoolean(ActionVerbs.KillName, defaultValue: false),
+                CanKillProcesses = block.GetBoolean(ActionVerbs.KillDisplayName, defaultValue: false),
                 Commands = ParseCommands(block.GetSection(ActionNames.Run)),
             };
             block.RejectUnknownKeys();
@@ -98,5 +98,5 @@ internal sealed record AllowedCommand(string CommandLine, string User, TimeSpan 
     public static string ValidateName(string name, ConfigBlock block) =>
         name.Length <= MaxNameLength && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')
             ? name
-            : throw block.InvalidValueError(name, $"a name of at most {MaxNameLength} letters, digits, hyphens or underscores");
+            : throw block.CreateInvalidValueError(name, $"a name of at most {MaxNameLength} letters, digits, hyphens or underscores");
 }

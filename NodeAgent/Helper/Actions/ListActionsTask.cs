@@ -8,9 +8,9 @@ internal static class ListActionsTask
 {
     public static async Task RunAsync(HelperRequest request)
     {
-        await WriteActionsAsync(UnitActions.ListAsync(request)).ConfigureAwait(false);
-        await WriteActionsAsync(ContainerActions.ListAsync(request)).ConfigureAwait(false);
-        await WriteActionsAsync(CommandActions.ListAsync(request)).ConfigureAwait(false);
+        await WriteActionsAsync(UnitActionHandler.ListAsync(request)).ConfigureAwait(false);
+        await WriteActionsAsync(ContainerActionHandler.ListAsync(request)).ConfigureAwait(false);
+        await WriteActionsAsync(CommandActionHandler.ListAsync(request)).ConfigureAwait(false);
         if (request.Permissions.CanKillProcesses)
         {
             await request.WriteLineAsync($"{ActionNames.Kill}\t\tany process").ConfigureAwait(false);
@@ -54,9 +54,9 @@ internal static class RunActionTask
         var (exitCode, result) = await (actionRequest switch
         {
             { Action: ActionNames.Kill } => ProcessTerminator.ExecuteAsync(actionRequest, request),
-            { Action: ActionNames.Run } => CommandActions.ExecuteAsync(actionRequest, request),
-            _ when ActionPermissions.IsContainer(actionRequest.Target) => ContainerActions.ExecuteAsync(actionRequest, request),
-            _ => UnitActions.ExecuteAsync(actionRequest, request),
+            { Action: ActionNames.Run } => CommandActionHandler.ExecuteAsync(actionRequest, request),
+            _ when ActionPermissions.IsContainer(actionRequest.Target) => ContainerActionHandler.ExecuteAsync(actionRequest, request),
+            _ => UnitActionHandler.ExecuteAsync(actionRequest, request),
         }).ConfigureAwait(false);
         request.Log($"{actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}: {result} (exit code {exitCode})");
         await request.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{exitCode} {result}")).ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal static class RunActionTask
 /// Streams a log in the same response format as <see cref="RunActionTask"/>. The task stops when the agent disconnects or the permission is
 /// revoked.
 /// </summary>
-internal static class LogTask
+internal static class ReadLogTask
 {
     /// <summary>The number of most recent log lines that are searched when a filter is set.</summary>
     private const int MaxSearchedLines = 20_000;
@@ -87,8 +87,8 @@ internal static class LogTask
         var linkedRequest = request with { CancellationToken = linkedCts.Token };
         var logRequest = actionRequest.Filter.Length > 0 ? actionRequest with { Lines = MaxSearchedLines } : actionRequest;
         var readTask = ActionPermissions.IsContainer(actionRequest.Target)
-            ? ContainerActions.ReadLogAsync(logRequest, linkedRequest, WriteIfMatchAsync)
-            : UnitActions.ReadLogAsync(logRequest, linkedRequest, WriteIfMatchAsync);
+            ? ContainerActionHandler.ReadLogAsync(logRequest, linkedRequest, WriteIfMatchAsync)
+            : UnitActionHandler.ReadLogAsync(logRequest, linkedRequest, WriteIfMatchAsync);
         var watchTask = WatchPermissionAsync(actionRequest, linkedRequest);
         var completedTask = await Task.WhenAny(readTask, watchTask).ConfigureAwait(false);
         await linkedCts.CancelAsync().ConfigureAwait(false);

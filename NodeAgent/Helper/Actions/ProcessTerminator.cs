@@ -18,7 +18,7 @@ internal static partial class ProcessTerminator
     /// </summary>
     private const long MaxClockSkewMs = 1_000;
 
-    private const int TicksPerSecond = 100;
+    private const int ClockTicksPerSecond = 100;
     private const long KernelThreadFlag = 0x00200000; // PF_KTHREAD
 
     private const int SigTerm = 15;
@@ -26,14 +26,14 @@ internal static partial class ProcessTerminator
     private const int NoSuchProcessErrno = 3;
 
     // These system call numbers are the same on all architectures.
-    private const long PidfdSendSignal = 424;
-    private const long PidfdOpen = 434;
+    private const long SysPidfdSendSignal = 424;
+    private const long SysPidfdOpen = 434;
 
     public static async Task<(int ExitCode, string Text)> ExecuteAsync(ActionRequest actionRequest, HelperRequest request)
     {
         if (!request.Permissions.CanKillProcesses)
         {
-            throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{ActionVerbs.KillName}");
+            throw new NotAllowedException(actionRequest.Description, $"{ActionPermissions.ConfigKey}.{ActionVerbs.KillDisplayName}");
         }
 
         if (!int.TryParse(actionRequest.Target, NumberStyles.None, CultureInfo.InvariantCulture, out var pid) || pid <= 0)
@@ -41,7 +41,7 @@ internal static partial class ProcessTerminator
             throw new IOException($"invalid process ID \"{actionRequest.Target}\"");
         }
 
-        var pidfd = Call(PidfdOpen, pid, 0, 0, 0);
+        var pidfd = Call(SysPidfdOpen, pid, 0, 0, 0);
         if (pidfd < 0)
         {
             throw new IOException(Marshal.GetLastPInvokeError() == NoSuchProcessErrno
@@ -53,7 +53,7 @@ internal static partial class ProcessTerminator
         var name = ValidateProcess(pid, actionRequest.StartedMs, request);
         foreach (var (signal, outcome) in new[] { (SigTerm, "terminated"), (SigKill, "was killed because it did not exit within 10s") })
         {
-            if (Call(PidfdSendSignal, process.DangerousGetHandle(), signal, 0, 0) < 0
+            if (Call(SysPidfdSendSignal, process.DangerousGetHandle(), signal, 0, 0) < 0
                 && Marshal.GetLastPInvokeError() != NoSuchProcessErrno)
             {
                 throw new IOException($"cannot terminate {name}: {Marshal.GetLastPInvokeErrorMessage()}");
@@ -86,7 +86,7 @@ internal static partial class ProcessTerminator
 
         var uptimeMs =
             (long)(double.Parse(File.ReadAllText($"{request.Root}/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture) * 1000);
-        var actualStartMs = request.Time.GetUtcNow().ToUnixTimeMilliseconds() - uptimeMs + (startTicks * (1000 / TicksPerSecond));
+        var actualStartMs = request.Time.GetUtcNow().ToUnixTimeMilliseconds() - uptimeMs + (startTicks * (1000 / ClockTicksPerSecond));
         return Math.Abs(actualStartMs - startedMs) <= MaxClockSkewMs
             ? name
             : throw new IOException($"process {pid} has exited and its PID was reused by {name}; refresh the process list");

@@ -27,7 +27,7 @@ internal static class ConditionCatalog
 
     /// <summary>Returns true if the block contains a condition key or a likely misspelling of one.</summary>
     public static bool MayHaveCondition(ConfigBlock fields) =>
-        fields.Keys.Any(key => DidYouMean.FindClosest(key, ConditionReaders.Select(s => s.Key)) is not null);
+        fields.Keys.Any(key => SpellingSuggester.FindClosest(key, ConditionReaders.Select(s => s.Key)) is not null);
 
     private static Condition ReadMetric(ConfigBlock fields)
     {
@@ -42,7 +42,7 @@ internal static class ConditionCatalog
         return readers.Where(k => fields.Contains(k.Key)).ToList() switch
         {
             [var match] => match.Read,
-            [] => throw fields.MissingKeyError(keys, $"{missingMessage}; set one of {string.Join(", ", keys)}"),
+            [] => throw fields.CreateMissingKeyError(keys, $"{missingMessage}; set one of {string.Join(", ", keys)}"),
             var conflicts =>
                 throw fields.CreateError($"{conflictMessage}; set only one of {string.Join(" and ", conflicts.Select(k => k.Key))}"),
         };

@@ -13,7 +13,7 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 /// <param name="Trend">The trend of the value, or null unless <see cref="SeriesCondition.TrendWindowMs"/> is set.</param>
 /// <param name="HasTrendChanged">Whether the trend may have changed since the previous sample.</param>
 /// <param name="WasTrue">Whether the condition was true for the previous sample. Used for hysteresis.</param>
-internal readonly record struct SeriesReading(double Value, bool IsPresent, Trend? Trend, bool HasTrendChanged, bool WasTrue);
+internal readonly record struct SeriesReading(double Value, bool IsPresent, TrendEstimator? Trend, bool HasTrendChanged, bool WasTrue);
 
 /// <summary>A condition on one or more series of a node's samples.</summary>
 /// <param name="Attributes">Selects the series. Each matching series has its own alert.</param>

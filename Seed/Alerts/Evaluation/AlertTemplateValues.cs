@@ -5,7 +5,7 @@ internal static class AlertTemplateValues
 {
     private const int MaxListedCollectors = 8;
 
-    public static string? Resolve(string name, NodeConditions node, RuleInstance? instance, ConditionState state) => name switch
+    public static string? Resolve(string name, NodeEvaluationState node, RuleInstance? instance, ConditionState state) => name switch
     {
         "node" => node.Subject.Name,
         "rule" => state.Rule.Name,

@@ -8,7 +8,7 @@ internal sealed record BackfillRequest(string NodeId, IReadOnlyList<MetricDescri
 internal sealed class BackfillQueue
 {
     private readonly Dictionary<string, (HashSet<MetricDescriptor> Columns, long WindowMs)> _pendingByNode = new(StringComparer.Ordinal);
-    private readonly Queue<string> _order = new();
+    private readonly Queue<string> _nodeOrder = new();
 
     public void Enqueue(string nodeId, MetricSchema schema, RuleInstance instance)
     {
@@ -21,7 +21,7 @@ internal sealed class BackfillQueue
         if (!_pendingByNode.TryGetValue(nodeId, out var pending))
         {
             pending = ([], 0);
-            _order.Enqueue(nodeId);
+            _nodeOrder.Enqueue(nodeId);
         }
 
         pending.Columns.Add(schema.Descriptors[column]);
@@ -31,7 +31,7 @@ internal sealed class BackfillQueue
 
     public BackfillRequest? Dequeue()
     {
-        if (!_order.TryDequeue(out var nodeId))
+        if (!_nodeOrder.TryDequeue(out var nodeId))
         {
             return null;
         }

@@ -7,10 +7,12 @@ namespace ClusterMonitor.Seed.Alerts.Evaluation;
 /// <param name="Unit">The unit of the value, or an empty string.</param>
 /// <param name="Text">The rendered alert text, or an empty string if the transition has none.</param>
 /// <param name="SinceMonotonicMs">The start of the current phase, in monotonic milliseconds.</param>
-/// <param name="Reason">The resolution reason for <see cref="ConditionStep.Cleared"/> and <see cref="ConditionStep.Removed"/>.</param>
+/// <param name="Reason">
+/// The resolution reason for <see cref="ConditionTransition.Cleared"/> and <see cref="ConditionTransition.Removed"/>.
+/// </param>
 internal sealed record ConditionResult(
     ConditionState Condition,
-    ConditionStep Step,
+    ConditionTransition Step,
     AlertSubject Node,
     ImmutableArray<KeyValuePair<string, string>> Attributes,
     string Unit,

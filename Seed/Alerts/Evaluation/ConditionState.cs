@@ -17,7 +17,7 @@ internal enum ConditionPhase : byte
     Clearing,
 }
 
-internal enum ConditionStep : byte
+internal enum ConditionTransition : byte
 {
     None,
     BecamePending,
@@ -61,7 +61,7 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
     public ConditionPhase Phase { get; private set; }
 
     /// <summary>The start of the current phase, in monotonic milliseconds.</summary>
-    public long SinceMs { get; private set; }
+    public long PhaseStartMs { get; private set; }
 
     /// <summary>Whether the alert is firing but its node has stopped reporting.</summary>
     public bool IsUnknown { get; private set; }
@@ -90,24 +90,24 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
     public bool HasDeadline => Phase is ConditionPhase.Pending or ConditionPhase.Clearing && _lastResult is not null;
 
     /// <summary>The time of the next timed phase change, in monotonic milliseconds.</summary>
-    public long DueMs => SinceMs + (Phase == ConditionPhase.Pending ? Rule.ForMs : Math.Max(Rule.ClearForMs, StableForMs));
+    public long DueMs => PhaseStartMs + (Phase == ConditionPhase.Pending ? Rule.ForMs : Math.Max(Rule.ClearForMs, StableForMs));
 
     /// <summary>Restores a condition that was firing before the seed started.</summary>
     public void RestoreFiring(bool isUnknown, long nowMs)
     {
         Phase = ConditionPhase.Firing;
-        SinceMs = nowMs;
+        PhaseStartMs = nowMs;
         IsUnknown = isUnknown;
     }
 
     /// <param name="isTrue">The evaluation result, or null if unknown.</param>
     /// <param name="trueSinceMs">The exact time at which the condition became true, if known.</param>
-    public ConditionStep Observe(bool? isTrue, long nowMs, long? trueSinceMs = null)
+    public ConditionTransition Observe(bool? isTrue, long nowMs, long? trueSinceMs = null)
     {
         _lastResult = isTrue;
         if (isTrue is not { } result)
         {
-            return ConditionStep.None;
+            return ConditionTransition.None;
         }
 
         var wasUnknown = IsUnknown;
@@ -117,53 +117,53 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
         {
             case ConditionPhase.Clear when result:
                 EnterPhase(ConditionPhase.Pending, Math.Min(nowMs, trueSinceMs ?? nowMs));
-                return Advance(nowMs) is ConditionStep.Fired ? ConditionStep.Fired : ConditionStep.BecamePending;
+                return Advance(nowMs) is ConditionTransition.Fired ? ConditionTransition.Fired : ConditionTransition.BecamePending;
             case ConditionPhase.Pending when !result:
                 EnterPhase(ConditionPhase.Clear, nowMs);
-                return ConditionStep.Dropped;
+                return ConditionTransition.Dropped;
             case ConditionPhase.Firing when !result:
                 EnterPhase(ConditionPhase.Clearing, nowMs);
-                return Advance(nowMs) is ConditionStep.Cleared ? ConditionStep.Cleared
-                    : wasUnknown ? ConditionStep.Confirmed
-                    : ConditionStep.None;
+                return Advance(nowMs) is ConditionTransition.Cleared ? ConditionTransition.Cleared
+                    : wasUnknown ? ConditionTransition.Confirmed
+                    : ConditionTransition.None;
             case ConditionPhase.Clearing when result:
                 EnterPhase(ConditionPhase.Firing, nowMs);
-                return wasUnknown ? ConditionStep.Confirmed : ConditionStep.None;
+                return wasUnknown ? ConditionTransition.Confirmed : ConditionTransition.None;
             default:
-                return Advance(nowMs) is var step and not ConditionStep.None ? step
-                    : wasUnknown && Phase != ConditionPhase.Clear ? ConditionStep.Confirmed
-                    : ConditionStep.None;
+                return Advance(nowMs) is var step and not ConditionTransition.None ? step
+                    : wasUnknown && Phase != ConditionPhase.Clear ? ConditionTransition.Confirmed
+                    : ConditionTransition.None;
         }
     }
 
     /// <summary>Applies the timed phase change if its deadline has passed.</summary>
-    public ConditionStep Advance(long nowMs)
+    public ConditionTransition Advance(long nowMs)
     {
         if (!HasDeadline || nowMs < DueMs)
         {
-            return ConditionStep.None;
+            return ConditionTransition.None;
         }
 
         if (Phase == ConditionPhase.Pending)
         {
             // Use the deadline instead of the current time, so that tick latency does not shift the reported start.
             EnterPhase(ConditionPhase.Firing, DueMs);
-            return ConditionStep.Fired;
+            return ConditionTransition.Fired;
         }
 
         EnterPhase(ConditionPhase.Clear, nowMs);
         StableForMs = 0;
-        return ConditionStep.Cleared;
+        return ConditionTransition.Cleared;
     }
 
-    public ConditionStep MarkUnknown(long nowMs)
+    public ConditionTransition MarkUnknown(long nowMs)
     {
         _lastResult = null;
         Value = double.NaN;
         if (Phase == ConditionPhase.Pending)
         {
             EnterPhase(ConditionPhase.Clear, nowMs);
-            return ConditionStep.Dropped;
+            return ConditionTransition.Dropped;
         }
 
         if (Phase == ConditionPhase.Clearing)
@@ -173,16 +173,16 @@ internal sealed class ConditionState(Rule rule, AlertKey key)
 
         if (Phase != ConditionPhase.Firing || IsUnknown)
         {
-            return ConditionStep.None;
+            return ConditionTransition.None;
         }
 
         IsUnknown = true;
-        return ConditionStep.DataLost;
+        return ConditionTransition.DataLost;
     }
 
     private void EnterPhase(ConditionPhase phase, long sinceMs)
     {
         Phase = phase;
-        SinceMs = sinceMs;
+        PhaseStartMs = sinceMs;
     }
 }

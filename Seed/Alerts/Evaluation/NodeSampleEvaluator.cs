@@ -11,7 +11,7 @@ internal sealed class RuleInstance(RuleTarget target, ConditionState state)
     public ConditionState State { get; } = state;
 
     /// <summary>The trend of the value, or null if neither the condition nor the rule's text uses it.</summary>
-    public Trend? Trend { get; set; }
+    public TrendEstimator? Trend { get; set; }
 
     /// <summary>The time at which the series disappeared, in monotonic milliseconds, or null if it is present.</summary>
     public long? MissingSinceMs { get; set; }
@@ -21,42 +21,43 @@ internal sealed class RuleInstance(RuleTarget target, ConditionState state)
 /// <param name="isDerived">True if the samples are computed by the seed instead of the agent.</param>
 internal sealed class NodeSampleEvaluator(bool isDerived)
 {
-    private readonly Dictionary<AlertKey, RuleInstance> _byKey = [];
+    private readonly Dictionary<AlertKey, RuleInstance> _instancesByKey = [];
     private RuleInstance[] _activeInstances = [];
     private Sample? _previousSample;
 
     public bool IsDerived => isDerived;
 
     /// <summary>The rules compiled for the current schema, or null before the first sample.</summary>
-    public CompiledSchema? Compiled { get; private set; }
+    public CompiledSchema? CompiledSchema { get; private set; }
 
     /// <summary>All rule instances, including those whose series is currently missing.</summary>
-    public IEnumerable<RuleInstance> Instances => _byKey.Values;
+    public IEnumerable<RuleInstance> Instances => _instancesByKey.Values;
 
-    public IEnumerable<RuleInstance> Missing => HasMissing ? _byKey.Values.Where(s => s.MissingSinceMs is not null) : [];
+    public IEnumerable<RuleInstance> MissingInstances =>
+        HasMissingInstances ? _instancesByKey.Values.Where(s => s.MissingSinceMs is not null) : [];
 
-    public bool HasMissing { get; private set; }
+    public bool HasMissingInstances { get; private set; }
 
     /// <summary>Switches to a new schema or rule set. Existing instances keep their state.</summary>
     /// <param name="requestBackfill">Invoked for each instance whose trend needs backfilling.</param>
     public void SetSchema(
         CompiledSchema compiled, Func<Rule, string, ConditionState> createState, Action<RuleInstance> requestBackfill, long nowMs)
     {
-        if (Compiled?.Schema.Hash != compiled.Schema.Hash)
+        if (CompiledSchema?.Schema.Hash != compiled.Schema.Hash)
         {
             // Convert the previous sample so that counter increases are not lost across a schema change.
-            _previousSample = _previousSample is null ? null : compiled.Schema.Convert(_previousSample, Compiled!.Schema);
+            _previousSample = _previousSample is null ? null : compiled.Schema.Convert(_previousSample, CompiledSchema!.Schema);
         }
 
-        Compiled = compiled;
+        CompiledSchema = compiled;
         var present = new HashSet<AlertKey>();
         var instances = new List<RuleInstance>();
         foreach (var target in compiled.Targets)
         {
             var state = createState(target.Rule, target.Instance);
-            if (!_byKey.TryGetValue(state.Key, out var instance))
+            if (!_instancesByKey.TryGetValue(state.Key, out var instance))
             {
-                _byKey.Add(state.Key, instance = new RuleInstance(target, state));
+                _instancesByKey.Add(state.Key, instance = new RuleInstance(target, state));
             }
 
             instance.Target = target;
@@ -68,7 +69,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             }
             else if (instance.Trend is null)
             {
-                instance.Trend = new Trend(GetTrendWindowMs(target.Rule));
+                instance.Trend = new TrendEstimator(GetTrendWindowMs(target.Rule));
                 requestBackfill(instance);
             }
 
@@ -76,7 +77,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
             instances.Add(instance);
         }
 
-        foreach (var (key, instance) in _byKey)
+        foreach (var (key, instance) in _instancesByKey)
         {
             if (!present.Contains(key))
             {
@@ -85,19 +86,19 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
         }
 
         _activeInstances = [.. instances];
-        HasMissing = _byKey.Count > present.Count;
+        HasMissingInstances = _instancesByKey.Count > present.Count;
     }
 
-    public bool Contains(AlertKey key) => _byKey.ContainsKey(key);
+    public bool Contains(AlertKey key) => _instancesByKey.ContainsKey(key);
 
     public void Remove(AlertKey key)
     {
-        _byKey.Remove(key);
-        HasMissing = Missing.Any();
+        _instancesByKey.Remove(key);
+        HasMissingInstances = MissingInstances.Any();
     }
 
     /// <summary>Evaluates a sample and invokes <paramref name="onTransition"/> for each instance whose state may have changed.</summary>
-    public void Evaluate(Sample sample, long nowMs, Action<RuleInstance, ConditionStep> onTransition)
+    public void Evaluate(Sample sample, long nowMs, Action<RuleInstance, ConditionTransition> onTransition)
     {
         foreach (var instance in _activeInstances)
         {
@@ -125,7 +126,7 @@ internal sealed class NodeSampleEvaluator(bool isDerived)
 
     private double ReadValue(RuleTarget target, Sample sample)
     {
-        var schema = Compiled!.Schema;
+        var schema = CompiledSchema!.Schema;
         if (target.Columns is [var singleColumn])
         {
             return CounterRate.GetDisplayValue(schema, singleColumn, sample, _previousSample);

@@ -6,15 +6,15 @@ namespace ClusterMonitor.Seed.Alerts.Lifecycle;
 internal sealed class AlertGroup
 {
     private readonly Dictionary<string, LastNotification> _lastNotifications = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _alerts = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _alertIds = new(StringComparer.Ordinal);
 
     public AlertGroup(IncidentInfo info, ClockReading now)
     {
         Id = info.Id;
         GroupKey = info.Group;
-        OpenedMs = info.OpenedMs;
+        OpenedAtMs = info.OpenedMs;
         OpenedMonotonicMs = ToMonotonic(info.OpenedMs, now);
-        _alerts.UnionWith(info.Alerts);
+        _alertIds.UnionWith(info.Alerts);
         foreach (var mark in info.Pages)
         {
             _lastNotifications[mark.Receiver] = new LastNotification(
@@ -36,11 +36,11 @@ internal sealed class AlertGroup
     public string GroupKey { get; }
 
     /// <summary>The time at which the group was opened, in Unix milliseconds.</summary>
-    public long OpenedMs { get; }
+    public long OpenedAtMs { get; }
 
     public long OpenedMonotonicMs { get; }
 
-    public IReadOnlyCollection<string> Alerts => _alerts;
+    public IReadOnlyCollection<string> AlertIds => _alertIds;
 
     public IReadOnlyDictionary<string, LastNotification> LastNotifications => _lastNotifications;
 
@@ -56,9 +56,9 @@ internal sealed class AlertGroup
     /// duplicates.
     /// </summary>
     public string GetNextNotificationKey(string receiver) =>
-        $"{Id}-{OpenedMs:x}/{receiver}/{(_lastNotifications.GetValueOrDefault(receiver)?.Count ?? 0) + 1}";
+        $"{Id}-{OpenedAtMs:x}/{receiver}/{(_lastNotifications.GetValueOrDefault(receiver)?.Count ?? 0) + 1}";
 
-    public void AddAlerts(IEnumerable<string> alerts) => _alerts.UnionWith(alerts);
+    public void AddAlerts(IEnumerable<string> alerts) => _alertIds.UnionWith(alerts);
 
     /// <summary>Records a planned notification. Duplicates are ignored.</summary>
     public void RecordNotification(PagePlanned notification, ClockReading now)
@@ -69,7 +69,7 @@ internal sealed class AlertGroup
             return;
         }
 
-        HashSet<string> notifiedAlerts = previous is null ? [] : [.. previous.Alerts];
+        HashSet<string> notifiedAlerts = previous is null ? [] : [.. previous.AlertIds];
         notifiedAlerts.UnionWith(notification.Alerts);
         var severities = previous?.Severities ?? [];
         _lastNotifications[notification.Receiver] = new LastNotification(
@@ -97,8 +97,8 @@ internal sealed class AlertGroup
 
     public IncidentInfo ToProto()
     {
-        var info = new IncidentInfo { Id = Id, Group = GroupKey, OpenedMs = OpenedMs };
-        info.Alerts.Add(_alerts);
+        var info = new IncidentInfo { Id = Id, Group = GroupKey, OpenedMs = OpenedAtMs };
+        info.Alerts.Add(_alertIds);
         foreach (var (receiver, last) in _lastNotifications)
         {
             var mark = new PageMark
@@ -110,7 +110,7 @@ internal sealed class AlertGroup
                 Step = last.Step,
                 FirstMessage = last.FirstMessageId,
             };
-            mark.Alerts.Add(last.Alerts);
+            mark.Alerts.Add(last.AlertIds);
             mark.Severities.Add(last.Severities);
             info.Pages.Add(mark);
         }
@@ -126,14 +126,14 @@ internal sealed class AlertGroup
     private static long ToMonotonic(long wallMs, ClockReading now) => now.MonotonicMs - Math.Max(0, now.WallMs - wallMs);
 }
 
-/// <param name="Alerts">The IDs of all alerts sent to the receiver so far.</param>
+/// <param name="AlertIds">The IDs of all alerts sent to the receiver so far.</param>
 /// <param name="FirstMessageId">The ID that the receiver's service assigned to the first message, or an empty string.</param>
 /// <param name="Severities">The severity of the first notification and of each later notification that increased the severity.</param>
 internal sealed record LastNotification(
     long TimeMs,
     long MonotonicMs,
     NotificationKind Kind,
-    IReadOnlySet<string> Alerts,
+    IReadOnlySet<string> AlertIds,
     int Count,
     int Step,
     string FirstMessageId,

@@ -28,19 +28,19 @@ internal sealed class AlertLifecycle(AlertsState state)
         var alert = state.Find(result.Condition.Key);
         switch (result.Step)
         {
-            case ConditionStep.Fired when alert is null:
+            case ConditionTransition.Fired when alert is null:
                 Fire(result, flapping, now);
                 break;
-            case ConditionStep.Fired or ConditionStep.Confirmed when alert is not null:
+            case ConditionTransition.Fired or ConditionTransition.Confirmed when alert is not null:
                 EmitChange(alert, now, AlertState.Firing, result.Text, result.Condition.Value);
                 break;
-            case ConditionStep.DataLost when alert is { State: AlertState.Firing }:
+            case ConditionTransition.DataLost when alert is { State: AlertState.Firing }:
                 EmitChange(alert, now, AlertState.Unknown);
                 break;
-            case ConditionStep.Removed when alert is not null:
+            case ConditionTransition.Removed when alert is not null:
                 Resolve(alert, result.Reason, now);
                 break;
-            case ConditionStep.Cleared when alert is not null:
+            case ConditionTransition.Cleared when alert is not null:
                 var remediationSuffix = state.FindRemediation(alert.Id) is { ExitCode: 0, EndedMs: > 0 } r
                     ? $" (after {r.Verb} of {r.Target})"
                     : "";
@@ -121,8 +121,8 @@ internal sealed class AlertLifecycle(AlertsState state)
     {
         var alertGroup = state.Groups.GetValueOrDefault(ack.Id);
         List<AlertInfo> alerts = alertGroup is null
-            ? state.Open.TryGetValue(ack.Id, out var openAlert) ? [openAlert] : []
-            : [.. alertGroup.Alerts.Select(id => state.Open.GetValueOrDefault(id)).OfType<AlertInfo>()];
+            ? state.OpenAlerts.TryGetValue(ack.Id, out var openAlert) ? [openAlert] : []
+            : [.. alertGroup.AlertIds.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>()];
         if (alerts.Count == 0)
         {
             return Reject(alertGroup is not null ? $"all alerts in {ack.Id} are already resolved"
@@ -157,7 +157,7 @@ internal sealed class AlertLifecycle(AlertsState state)
             return Reject("a silence requires a rule, node, label or alert ID");
         }
 
-        if (request.AlertId.Length > 0 && !state.Open.ContainsKey(request.AlertId))
+        if (request.AlertId.Length > 0 && !state.OpenAlerts.ContainsKey(request.AlertId))
         {
             return Reject($"open alert \"{request.AlertId}\" not found; run `Tui alerts` to list alerts");
         }
@@ -204,7 +204,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         var since = Math.Min(now.WallMs, now.ToWallMs(result.SinceMonotonicMs - rule.ForMs));
         var alert = result.ToAlert(AlertState.Firing, since);
         var fireCount = state.FlapDetector.CountSince(conditionState.Key, now.WallMs - flapping.WindowMs) + 1;
-        if (fireCount >= flapping.FireCount)
+        if (fireCount >= flapping.FireCountThreshold)
         {
             alert.Flapping = true;
             alert.Text += $" (flapping: fired {fireCount} times in {Durations.Say(flapping.WindowMs)})";

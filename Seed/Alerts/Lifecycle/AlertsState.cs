@@ -12,25 +12,25 @@ internal sealed class AlertsState : IEventSourcedState
     private const int MaxAuditEntries = 1_000;
 
     /// <summary>The prefix in an action's user field that indicates that the action was started by a rule.</summary>
-    public const string RulePrefix = "rule ";
+    public const string RuleUserPrefix = "rule ";
 
-    private readonly Dictionary<string, AlertInfo> _open = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AlertInfo> _openAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<AlertKey, string> _openIdsByKey = [];
     private readonly Dictionary<string, Silence> _silences = new(StringComparer.Ordinal);
     private readonly Dictionary<string, AlertGroup> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<AlertGroup>> _groupsByAlert = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, PagePlanned> _notifications = new(StringComparer.Ordinal);
-    private readonly Queue<AlertInfo> _resolved = [];
+    private readonly Dictionary<string, PagePlanned> _pendingNotifications = new(StringComparer.Ordinal);
+    private readonly Queue<AlertInfo> _resolvedAlerts = [];
     private readonly Dictionary<string, AlertInfo> _resolvedById = new(StringComparer.Ordinal);
     private readonly List<AlertDeed> _auditLog = [];
     private readonly FlapDetector _flapDetector = new();
     private readonly Dictionary<string, HashSet<string>> _deferredAlerts = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _reportedUntilMs = new(StringComparer.Ordinal);
 
-    public IReadOnlyDictionary<string, AlertInfo> Open => _open;
+    public IReadOnlyDictionary<string, AlertInfo> OpenAlerts => _openAlerts;
 
     /// <summary>The resolved alerts, oldest first.</summary>
-    public IReadOnlyCollection<AlertInfo> Resolved => _resolved;
+    public IReadOnlyCollection<AlertInfo> ResolvedAlerts => _resolvedAlerts;
 
     public IReadOnlyDictionary<string, Silence> Silences => _silences;
 
@@ -38,7 +38,7 @@ internal sealed class AlertsState : IEventSourcedState
     public IReadOnlyDictionary<string, AlertGroup> Groups => _groups;
 
     /// <summary>The notifications that have been neither delivered nor abandoned, by key.</summary>
-    public IReadOnlyDictionary<string, PagePlanned> PendingNotifications => _notifications;
+    public IReadOnlyDictionary<string, PagePlanned> PendingNotifications => _pendingNotifications;
 
     public IReadOnlyCollection<AlertDeed> AuditLog => _auditLog;
 
@@ -50,7 +50,7 @@ internal sealed class AlertsState : IEventSourcedState
 
     public FlapDetector FlapDetector => _flapDetector;
 
-    public StoppedTargets EvictedStops { get; } = new();
+    public StopActionTracker EvictedStopActions { get; } = new();
 
     public long LastAlertNumber { get; private set; }
     public long LastSilenceNumber { get; private set; }
@@ -58,13 +58,13 @@ internal sealed class AlertsState : IEventSourcedState
 
     public static AlertKey GetKey(AlertInfo alert) => new(alert.Rule, alert.NodeId, alert.Instance);
 
-    public AlertInfo? Find(AlertKey key) => _openIdsByKey.TryGetValue(key, out var id) ? _open[id] : null;
+    public AlertInfo? Find(AlertKey key) => _openIdsByKey.TryGetValue(key, out var id) ? _openAlerts[id] : null;
 
-    public AlertInfo? Find(string id) => _open.GetValueOrDefault(id) ?? _resolvedById.GetValueOrDefault(id);
+    public AlertInfo? Find(string id) => _openAlerts.GetValueOrDefault(id) ?? _resolvedById.GetValueOrDefault(id);
 
     /// <summary>Returns the sorted names of the receivers that were notified of an alert.</summary>
     public IEnumerable<string> GetNotifiedReceivers(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, [])
-        .SelectMany(i => i.LastNotifications.Where(r => r.Value.Alerts.Contains(alertId)).Select(r => r.Key))
+        .SelectMany(i => i.LastNotifications.Where(r => r.Value.AlertIds.Contains(alertId)).Select(r => r.Key))
         .Distinct(StringComparer.Ordinal)
         .Order(StringComparer.Ordinal);
 
@@ -73,7 +73,8 @@ internal sealed class AlertsState : IEventSourcedState
 
     /// <summary>Returns the number of remediations that a rule has run on a node since the given time.</summary>
     public int CountRemediationsSince(string rule, string nodeId, long sinceMs) =>
-        _auditLog.Count(d => IsRemediation(d) && d.Word.TimeMs >= sinceMs && d.Action.NodeId == nodeId && d.Word.Who == RulePrefix + rule);
+        _auditLog.Count(
+            d => IsRemediation(d) && d.Word.TimeMs >= sinceMs && d.Action.NodeId == nodeId && d.Word.Who == RuleUserPrefix + rule);
 
     public IReadOnlyList<AlertGroup> GetGroups(string alertId) => _groupsByAlert.GetValueOrDefault(alertId, []);
 
@@ -97,7 +98,7 @@ internal sealed class AlertsState : IEventSourcedState
                 AddToGroup(joined, now);
                 break;
             case PagePlanned planned:
-                _notifications[planned.Key] = planned;
+                _pendingNotifications[planned.Key] = planned;
                 _deferredAlerts.GetValueOrDefault(planned.Receiver)?.ExceptWith(planned.Alerts);
                 if (_groups.TryGetValue(planned.Incident, out var alertGroup))
                 {
@@ -144,16 +145,16 @@ internal sealed class AlertsState : IEventSourcedState
         {
             var restored = new AlertGroup(alertGroup, now);
             _groups[alertGroup.Id] = restored;
-            IndexGroup(restored, restored.Alerts);
+            IndexGroup(restored, restored.AlertIds);
         }
 
         foreach (var notification in snapshot.Pages)
         {
-            _notifications[notification.Key] = notification;
+            _pendingNotifications[notification.Key] = notification;
         }
 
         _auditLog.AddRange(snapshot.Deeds);
-        snapshot.Stops.ToList().ForEach(EvictedStops.Apply);
+        snapshot.Stops.ToList().ForEach(EvictedStopActions.Apply);
         snapshot.Held.ToList().ForEach(DeferAlerts);
         foreach (var reportsSent in snapshot.Reports)
         {
@@ -164,13 +165,13 @@ internal sealed class AlertsState : IEventSourcedState
     public IMessage ToSnapshot(ClockReading now)
     {
         var snapshot = new AlertsSnapshot { LastAlert = LastAlertNumber, LastSilence = LastSilenceNumber, LastIncident = LastGroupNumber };
-        snapshot.Alerts.Add(_resolved);
-        snapshot.Alerts.Add(_open.Values);
+        snapshot.Alerts.Add(_resolvedAlerts);
+        snapshot.Alerts.Add(_openAlerts.Values);
         snapshot.Silences.Add(_silences.Values.Select(s => s.Info));
         snapshot.Incidents.Add(_groups.Values.Select(i => i.ToProto()));
-        snapshot.Pages.Add(_notifications.Values);
+        snapshot.Pages.Add(_pendingNotifications.Values);
         snapshot.Deeds.Add(_auditLog);
-        snapshot.Stops.Add(EvictedStops.All);
+        snapshot.Stops.Add(EvictedStopActions.All);
         snapshot.Held.Add(
             _deferredAlerts.Where(h => h.Value.Count > 0).Select(h => new PageHeld { Receiver = h.Key, Alerts = { h.Value } }));
         snapshot.Reports.Add(_reportedUntilMs.Select(r => new ReportsTold { Receiver = r.Key, UntilMs = r.Value }));
@@ -180,7 +181,8 @@ internal sealed class AlertsState : IEventSourcedState
     /// <summary>Removes the alert groups whose resolved notifications have all been planned.</summary>
     public void RemoveResolvedGroups()
     {
-        foreach (var alertGroup in _groups.Values.Where(i => i.IsFullyResolved && i.Alerts.All(a => !_open.ContainsKey(a))).ToList())
+        foreach (var alertGroup in _groups.Values.Where(i => i.IsFullyResolved && i.AlertIds.All(a => !_openAlerts.ContainsKey(a)))
+            .ToList())
         {
             Remove(alertGroup);
         }
@@ -196,14 +198,14 @@ internal sealed class AlertsState : IEventSourcedState
     private void Add(AlertInfo alert)
     {
         LastAlertNumber = Math.Max(LastAlertNumber, ParseIdNumber(alert.Id));
-        _open[alert.Id] = alert;
+        _openAlerts[alert.Id] = alert;
         _openIdsByKey[GetKey(alert)] = alert.Id;
         _flapDetector.Add(GetKey(alert), alert.FiredMs);
     }
 
     private void ApplyChange(AlertChanged changed)
     {
-        if (!_open.TryGetValue(changed.Id, out var alert))
+        if (!_openAlerts.TryGetValue(changed.Id, out var alert))
         {
             return;
         }
@@ -218,7 +220,7 @@ internal sealed class AlertsState : IEventSourcedState
             alert.Value = changed.Value;
         }
 
-        _open[alert.Id] = alert;
+        _openAlerts[alert.Id] = alert;
         if (changed.State == AlertState.Resolved)
         {
             alert.ResolvedMs = changed.TimeMs;
@@ -229,27 +231,27 @@ internal sealed class AlertsState : IEventSourcedState
 
     private void MoveToResolved(AlertInfo alert)
     {
-        _open.Remove(alert.Id);
+        _openAlerts.Remove(alert.Id);
         if (_openIdsByKey.TryGetValue(GetKey(alert), out var id) && id == alert.Id)
         {
             _openIdsByKey.Remove(GetKey(alert));
         }
 
-        _resolved.Enqueue(alert);
+        _resolvedAlerts.Enqueue(alert);
         _resolvedById[alert.Id] = alert;
-        while (_resolved.Count > MaxResolvedAlerts)
+        while (_resolvedAlerts.Count > MaxResolvedAlerts)
         {
-            _resolvedById.Remove(_resolved.Dequeue().Id);
+            _resolvedById.Remove(_resolvedAlerts.Dequeue().Id);
         }
     }
 
     private void Acknowledge(AlertAcknowledged acknowledged)
     {
-        if (_open.TryGetValue(acknowledged.Id, out var alert))
+        if (_openAlerts.TryGetValue(acknowledged.Id, out var alert))
         {
             alert = alert.Clone();
             alert.Acknowledged = acknowledged.Undone ? null : acknowledged.Word;
-            _open[alert.Id] = alert;
+            _openAlerts[alert.Id] = alert;
             RecordAuditEntry(
                 acknowledged.Word,
                 acknowledged.Undone ? $"unacknowledged {alert.Id}" : $"acknowledged {alert.Id}",
@@ -303,20 +305,20 @@ internal sealed class AlertsState : IEventSourcedState
     /// </summary>
     private void CompleteNotification(PageTaken completed)
     {
-        if (!_notifications.Remove(completed.Key, out var notification) || completed.MessageId.Length == 0)
+        if (!_pendingNotifications.Remove(completed.Key, out var notification) || completed.MessageId.Length == 0)
         {
             return;
         }
 
         _groups.GetValueOrDefault(notification.Incident)?.RecordMessageId(notification.Receiver, completed.MessageId);
-        foreach (var queued in _notifications.Values
+        foreach (var queued in _pendingNotifications.Values
             .Where(p => p.Incident == notification.Incident && p.Receiver == notification.Receiver && p.FirstMessage.Length == 0)
             .ToList())
         {
             // Clone because the journal may still be serializing the previous instance.
             var reply = queued.Clone();
             reply.FirstMessage = completed.MessageId;
-            _notifications[queued.Key] = reply;
+            _pendingNotifications[queued.Key] = reply;
         }
     }
 
@@ -352,7 +354,7 @@ internal sealed class AlertsState : IEventSourcedState
     private void Remove(AlertGroup alertGroup)
     {
         _groups.Remove(alertGroup.Id);
-        foreach (var id in alertGroup.Alerts)
+        foreach (var id in alertGroup.AlertIds)
         {
             if (_groupsByAlert.TryGetValue(id, out var groups) && groups.Remove(alertGroup) && groups.Count == 0)
             {
@@ -362,7 +364,7 @@ internal sealed class AlertsState : IEventSourcedState
     }
 
     private static bool IsRemediation(AlertDeed entry) =>
-        entry.Action is not null && entry.Word.Who.StartsWith(RulePrefix, StringComparison.Ordinal);
+        entry.Action is not null && entry.Word.Who.StartsWith(RuleUserPrefix, StringComparison.Ordinal);
 
     private void RecordAuditEntry(AlertWord auditInfo, string description, string alertId) =>
         Add(new AlertDeed { Word = auditInfo, What = description, AlertId = alertId });
@@ -389,7 +391,7 @@ internal sealed class AlertsState : IEventSourcedState
         {
             if (_auditLog[0].Action is { } evicted)
             {
-                EvictedStops.Apply(evicted);
+                EvictedStopActions.Apply(evicted);
             }
 
             _auditLog.RemoveAt(0);

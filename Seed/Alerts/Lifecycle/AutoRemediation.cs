@@ -30,12 +30,12 @@ internal static class AutoRemediation
     public static IReadOnlyList<MachineAction> CreateActions(
         AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
         [
-            .. GetDueActions(suppressions, getNodeName, now).DistinctBy(a => (a.NodeId, a.Verb, StoppedTargets.Normalize(a.Target))),
+            .. GetDueActions(suppressions, getNodeName, now).DistinctBy(a => (a.NodeId, a.Verb, StopActionTracker.Normalize(a.Target))),
         ];
 
     private static IEnumerable<MachineAction> GetDueActions(
         AlertSuppressions suppressions, Func<string, string?> getNodeName, ClockReading now) =>
-            from alert in suppressions.State.Open.Values
+            from alert in suppressions.State.OpenAlerts.Values
             let config = suppressions.Rules.Find(alert.Rule)?.Remediation
             where config is not null && IsRecentlyFired(alert, now) && suppressions.ShouldNotify(alert)
                 && FindRemediation(alert, config, suppressions) is null
@@ -46,7 +46,7 @@ internal static class AutoRemediation
             select new MachineAction
             {
                 Id = GetActionId(alert),
-                Word = new AlertWord { Who = AlertsState.RulePrefix + alert.Rule, TimeMs = now.WallMs },
+                Word = new AlertWord { Who = AlertsState.RuleUserPrefix + alert.Rule, TimeMs = now.WallMs },
                 NodeId = nodeId,
                 Node = name,
                 Verb = config.ActionName,
@@ -103,7 +103,7 @@ internal static class AutoRemediation
         bool IsEquivalent(string command) =>
             command == config.ActionName || (command is "start" or "restart" && config.ActionName is "start" or "restart");
 
-        bool HasResolvedAlert(MachineAction action) => action.Word.Who.StartsWith(AlertsState.RulePrefix, StringComparison.Ordinal)
+        bool HasResolvedAlert(MachineAction action) => action.Word.Who.StartsWith(AlertsState.RuleUserPrefix, StringComparison.Ordinal)
             && suppressions.State.Find(action.Alert) is { ResolvedMs: > 0 } remediatedAlert && remediatedAlert.ResolvedMs <= alert.FiredMs;
 
         bool IsRecent(MachineAction action) => action.Word.TimeMs < alert.FiredMs + MaxAlertAgeMs
@@ -114,7 +114,7 @@ internal static class AutoRemediation
     private static MachineAction? FindLastAction(AlertInfo alert, RemediationConfig config, AlertsState state) =>
         state.AuditLog.Select(d => d.Action)
             .LastOrDefault(a => a is { ExitCode: 0 } && a.NodeId == GetHostNodeId(alert) && config.MatchesTarget(a.Target))
-            ?? state.EvictedStops.Find(GetHostNodeId(alert), config.Target);
+            ?? state.EvictedStopActions.Find(GetHostNodeId(alert), config.Target);
 
     private static bool IsRecentlyFired(AlertInfo alert, ClockReading now) => GetRemainingMs(alert.FiredMs, MaxAlertAgeMs, now) > 0;
 

@@ -4,8 +4,8 @@ using ClusterMonitor.Seed.Alerts.Rules;
 namespace ClusterMonitor.Seed.Alerts.Routing;
 
 /// <param name="GroupKey">The grouping key. Alerts with the same key that fire together share one notification.</param>
-/// <param name="RepeatMs">The reminder interval in milliseconds, or 0 to disable reminders.</param>
-internal sealed record Destination(string GroupKey, ImmutableArray<EscalationStep> Steps, long RepeatMs);
+/// <param name="RepeatIntervalMs">The reminder interval in milliseconds, or 0 to disable reminders.</param>
+internal sealed record Destination(string GroupKey, ImmutableArray<EscalationStep> Steps, long RepeatIntervalMs);
 
 internal static class AlertRouter
 {
@@ -27,7 +27,7 @@ internal static class AlertRouter
             if (!steps[0].Receivers.IsEmpty)
             {
                 hasDestination = true;
-                yield return new Destination(GetGroupKey(alert, rules.Grouping, steps[0].Receivers), steps, route.RepeatMs);
+                yield return new Destination(GetGroupKey(alert, rules.Grouping, steps[0].Receivers), steps, route.RepeatIntervalMs);
             }
 
             if (!route.Continue)
@@ -41,7 +41,9 @@ internal static class AlertRouter
         {
             // A receiver failure must not go unnoticed, so fall back to all other receivers.
             yield return new Destination(
-                GetGroupKey(alert, rules.Grouping, otherReceivers), [new EscalationStep(0, otherReceivers)], rules.Grouping.RepeatMs);
+                GetGroupKey(alert, rules.Grouping, otherReceivers),
+                [new EscalationStep(0, otherReceivers)],
+                rules.Grouping.RepeatIntervalMs);
         }
     }
 
@@ -65,6 +67,6 @@ internal static class AlertRouter
 
     private static string GetGroupKey(AlertInfo alert, GroupingConfig grouping, ImmutableArray<string> receivers) =>
         string.Join(
-            '\n', grouping.By.Select(key => key == "node" ? alert.NodeId : AlertFields.GetValue(alert, key))
+            '\n', grouping.GroupBy.Select(key => key == "node" ? alert.NodeId : AlertFields.GetValue(alert, key))
                 .Prepend(string.Join(',', receivers)));
 }

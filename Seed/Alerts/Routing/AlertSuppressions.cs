@@ -34,11 +34,11 @@ internal sealed class AlertSuppressions
         BootTimes = bootTimes;
         State = state;
         Rules = rules;
-        Pending = pending;
+        PendingAlerts = pending;
         _actions = state.AuditLog.Select(d => d.Action).OfType<MachineAction>().ToLookup(a => a.Alert, StringComparer.Ordinal);
-        var inhibitor = new Inhibitor(rules, state.Open.Values.Concat(pending.Select(p => p.Alert)));
+        var inhibitor = new Inhibitor(rules, state.OpenAlerts.Values.Concat(pending.Select(p => p.Alert)));
         List<Silence> silences = [.. state.Silences.Values.Where(s => !s.IsExpired(now))];
-        foreach (var alert in state.Open.Values)
+        foreach (var alert in state.OpenAlerts.Values)
         {
             var silence = silences.Find(s => s.Matches(alert));
             _suppressions.Add(
@@ -64,7 +64,7 @@ internal sealed class AlertSuppressions
     /// <summary>The boot time of each node in Unix milliseconds, keyed by node ID.</summary>
     public IReadOnlyDictionary<string, long> BootTimes { get; }
 
-    public IReadOnlyList<(AlertInfo Alert, long DueMs)> Pending { get; }
+    public IReadOnlyList<(AlertInfo Alert, long DueMs)> PendingAlerts { get; }
 
     public Suppression Get(string id) => _suppressions.GetValueOrDefault(id, new Suppression("", 0, false, ""));
 

@@ -11,12 +11,12 @@ internal sealed class Inhibitor
 {
     private readonly RuleSet _rules;
     private readonly Rule[] _inhibitingRules;
-    private readonly Dictionary<(string Rule, int Inhibition, string Common), string> _sources = [];
+    private readonly Dictionary<(string Rule, int Inhibition, string Common), string> _inhibitingAlerts = [];
 
     public Inhibitor(RuleSet rules, IEnumerable<AlertInfo> alerts)
     {
         _rules = rules;
-        _inhibitingRules = [.. rules.Rules.Where(r => !r.Inhibits.IsEmpty)];
+        _inhibitingRules = [.. rules.Rules.Where(r => !r.Inhibitions.IsEmpty)];
         var byName = _inhibitingRules.ToDictionary(r => r.Name, StringComparer.Ordinal);
         if (byName.Count == 0)
         {
@@ -25,12 +25,12 @@ internal sealed class Inhibitor
 
         foreach (var alert in alerts)
         {
-            var inhibitions = byName.GetValueOrDefault(alert.Rule)?.Inhibits ?? [];
+            var inhibitions = byName.GetValueOrDefault(alert.Rule)?.Inhibitions ?? [];
             for (var i = 0; i < inhibitions.Length; i++)
             {
                 if (GetMatchKey(inhibitions[i], alert) is { } matchKey)
                 {
-                    _sources.TryAdd((alert.Rule, i, matchKey), alert.Id.Length > 0 ? alert.Id : alert.Rule);
+                    _inhibitingAlerts.TryAdd((alert.Rule, i, matchKey), alert.Id.Length > 0 ? alert.Id : alert.Rule);
                 }
             }
         }
@@ -42,20 +42,20 @@ internal sealed class Inhibitor
     /// </returns>
     public string FindInhibitingAlert(AlertInfo alert)
     {
-        if (_sources.Count == 0)
+        if (_inhibitingAlerts.Count == 0)
         {
             return "";
         }
 
         foreach (var rule in _inhibitingRules)
         {
-            for (var i = 0; i < rule.Inhibits.Length; i++)
+            for (var i = 0; i < rule.Inhibitions.Length; i++)
             {
                 if (rule.Name != alert.Rule
-                    && rule.Inhibits[i].Rules.Matches(alert.Rule)
-                    && GetMatchKey(rule.Inhibits[i], alert) is { } matchKey
-                    && _sources.TryGetValue((rule.Name, i, matchKey), out var source)
-                    && !LosesMutualInhibition(rule, alert))
+                    && rule.Inhibitions[i].Rules.Matches(alert.Rule)
+                    && GetMatchKey(rule.Inhibitions[i], alert) is { } matchKey
+                    && _inhibitingAlerts.TryGetValue((rule.Name, i, matchKey), out var source)
+                    && !HasLowerInhibitionPriority(rule, alert))
                 {
                     return source;
                 }
@@ -69,9 +69,9 @@ internal sealed class Inhibitor
     /// If two rules inhibit each other, the more severe rule wins, with ties broken by name. This ensures that one of the alerts is always
     /// sent.
     /// </summary>
-    private bool LosesMutualInhibition(Rule source, AlertInfo alert) =>
+    private bool HasLowerInhibitionPriority(Rule source, AlertInfo alert) =>
         _rules.Find(alert.Rule) is { } other
-        && other.Inhibits.Any(reverse => reverse.Rules.Matches(source.Name))
+        && other.Inhibitions.Any(reverse => reverse.Rules.Matches(source.Name))
         && (other.Severity > source.Severity || (other.Severity == source.Severity && string.CompareOrdinal(other.Name, source.Name) < 0));
 
     /// <summary>Returns the label values that must match the inhibiting alert, or null if any label is missing.</summary>

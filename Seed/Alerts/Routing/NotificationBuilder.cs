@@ -55,7 +55,7 @@ internal static class NotificationBuilder
             [.. alerts.Take(Notification.MaxAlerts)],
             TimestampFormat.ToDateTimeOffset(planned.TimeMs))
         {
-            TruncatedAlerts = Math.Max(0, alerts.Count - Notification.MaxAlerts),
+            TruncatedAlertCount = Math.Max(0, alerts.Count - Notification.MaxAlerts),
             GroupId = planned.Incident,
             FirstMessageId = planned.FirstMessage,
             PreviousSeverities = [.. planned.EarlierSeverities],

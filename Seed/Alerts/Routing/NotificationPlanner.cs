@@ -37,7 +37,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     /// </summary>
     private void PlanQuietHoursSummary(string receiver, AlertSuppressions suppressions, ClockReading now)
     {
-        if (suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
+        if (suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldDefer(Severity.Info, now.WallMs))
         {
             ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
             return;
@@ -68,7 +68,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     private void GroupAlerts(AlertSuppressions suppressions, ClockReading now)
     {
         var groups = new Dictionary<string, List<string>>(StringComparer.Ordinal);
-        foreach (var alert in state.Open.Values.Where(suppressions.ShouldNotify))
+        foreach (var alert in state.OpenAlerts.Values.Where(suppressions.ShouldNotify))
         {
             foreach (var destination in AlertRouter.GetDestinations(alert, suppressions.Rules).Where(d => !IsAlreadyGrouped(alert, d)))
             {
@@ -115,11 +115,11 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     {
         var grouping = suppressions.Rules.Grouping;
         var flushAtMs = waitStartMs + grouping.WaitMs;
-        foreach (var (alert, dueMs) in suppressions.Pending)
+        foreach (var (alert, dueMs) in suppressions.PendingAlerts)
         {
             // Add a margin because the pending alert only fires on the next tick.
-            var due = Math.Min(dueMs + grouping.WaitMs, waitStartMs + Math.Max(grouping.WaitMs, grouping.GatherMs));
-            if (due > flushAtMs && dueMs <= waitStartMs + grouping.GatherMs
+            var due = Math.Min(dueMs + grouping.WaitMs, waitStartMs + Math.Max(grouping.WaitMs, grouping.MaxPendingWaitMs));
+            if (due > flushAtMs && dueMs <= waitStartMs + grouping.MaxPendingWaitMs
                 && AlertRouter.GetDestinations(alert, suppressions.Rules).Any(d => d.GroupKey == groupKey))
             {
                 flushAtMs = due;
@@ -142,11 +142,11 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
     private bool IsAlreadyGrouped(AlertInfo alert, Destination destination) => state.GetGroups(alert.Id)
         .Any(i => i.GroupKey == destination.GroupKey
             || destination.Steps[0].Receivers.Any(
-                r => i.LastNotifications.TryGetValue(r, out var lastNotification) && lastNotification.Alerts.Contains(alert.Id)));
+                r => i.LastNotifications.TryGetValue(r, out var lastNotification) && lastNotification.AlertIds.Contains(alert.Id)));
 
     private void PlanForGroup(AlertGroup alertGroup, AlertSuppressions suppressions, ClockReading now)
     {
-        var open = alertGroup.Alerts.Select(id => state.Open.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
+        var open = alertGroup.AlertIds.Select(id => state.OpenAlerts.GetValueOrDefault(id)).OfType<AlertInfo>().ToList();
         if (open.Count == 0)
         {
             PlanResolved(alertGroup, suppressions, now);
@@ -176,7 +176,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
             foreach (var receiver in destination.Steps[step].Receivers.Where(r => step > 0 || destination.GroupKey == alertGroup.GroupKey
                 || alertGroup.LastNotifications.ContainsKey(r)))
             {
-                PlanForGroup(alertGroup, receiver, step, notifiable, destination.RepeatMs, suppressions, now);
+                PlanForGroup(alertGroup, receiver, step, notifiable, destination.RepeatIntervalMs, suppressions, now);
             }
         }
     }
@@ -191,7 +191,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         ClockReading now)
     {
         var lastNotification = alertGroup.LastNotifications.GetValueOrDefault(receiver);
-        var newAlerts = lastNotification is null ? notifiable : notifiable.Where(a => !lastNotification.Alerts.Contains(a.Id)).ToList();
+        var newAlerts = lastNotification is null ? notifiable : notifiable.Where(a => !lastNotification.AlertIds.Contains(a.Id)).ToList();
         if (lastNotification is null)
         {
             Plan(alertGroup, receiver, step == 0
@@ -236,7 +236,7 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
                     receiver,
                     NotificationKind.Resolved,
                     lastNotification.Step,
-                    [.. lastNotification.Alerts.Select(state.Find).OfType<AlertInfo>()],
+                    [.. lastNotification.AlertIds.Select(state.Find).OfType<AlertInfo>()],
                     suppressions,
                     now);
             }
@@ -261,10 +261,10 @@ internal sealed class NotificationPlanner(AlertsState state, AlertLifecycle life
         // Resolved notifications bypass quiet hours for on-call services, which would otherwise keep escalating.
         var closesAlert = kind == NotificationKind.Resolved && IsOnCallReceiver(receiver, suppressions);
         if (!closesAlert && suppressions.Rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet)
-            && quiet.ShouldHold(severity, now.WallMs))
+            && quiet.ShouldDefer(severity, now.WallMs))
         {
             ScheduleRunAt(now.MonotonicMs + QuietHoursRecheckMs);
-            var notifiedAlerts = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.Alerts ?? ImmutableHashSet<string>.Empty;
+            var notifiedAlerts = alertGroup.LastNotifications.GetValueOrDefault(receiver)?.AlertIds ?? ImmutableHashSet<string>.Empty;
             var deferred = alerts.Select(a => a.Id).Except(notifiedAlerts).Except(state.DeferredAlerts.GetValueOrDefault(receiver) ?? [])
                 .ToList();
             if (deferred.Count > 0)

@@ -14,7 +14,7 @@ internal static class ReportPlanner
     {
         foreach (var (receiver, schedule) in rules.Reports)
         {
-            var current = ReportPeriod.FromTimestamp(schedule.Length, schedule.Zone, now.WallMs);
+            var current = ReportPeriod.FromTimestamp(schedule.PeriodKind, schedule.Zone, now.WallMs);
             if (!state.ReportedUntilMs.TryGetValue(receiver, out var untilMs) || untilMs >= current.ToMs)
             {
                 // Start from the current period on first use, or if the stored time is in the future because of a clock error.
@@ -22,7 +22,7 @@ internal static class ReportPlanner
                 continue;
             }
 
-            if (rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldHold(Severity.Info, now.WallMs))
+            if (rules.QuietHoursByReceiver.TryGetValue(receiver, out var quiet) && quiet.ShouldDefer(Severity.Info, now.WallMs))
             {
                 continue;
             }

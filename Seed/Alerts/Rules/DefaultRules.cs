@@ -5,23 +5,23 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// <summary>Provides the built-in rules and handles user changes to them.</summary>
 internal static class DefaultRules
 {
-    private static readonly Lazy<HoconObject> LazyFile = new(ReadEmbeddedRules);
-    private static readonly Lazy<RuleSet> LazyRuleSet = new(() => RuleSetReader.Read(File));
+    private static readonly Lazy<HoconObject> LazyDocument = new(ReadEmbeddedRules);
+    private static readonly Lazy<RuleSet> LazyRuleSet = new(() => RuleSetReader.Read(Document));
 
-    public static HoconObject File => LazyFile.Value;
+    public static HoconObject Document => LazyDocument.Value;
 
-    public static RuleSet Set => LazyRuleSet.Value;
+    public static RuleSet RuleSet => LazyRuleSet.Value;
 
     /// <summary>
     /// Adjusts each <c>clear</c> value inherited from a default rule to match a threshold changed by the user. The result is written into
     /// the rule block because a replay receives the block without the defaults.
     /// </summary>
-    /// <param name="file">The user's file, merged over <see cref="File"/>.</param>
-    public static HoconObject AdjustInheritedClear(HoconObject file)
+    /// <param name="file">The user's file, merged over <see cref="Document"/>.</param>
+    public static HoconObject AdjustInheritedClearThresholds(HoconObject file)
     {
         foreach (var (name, value) in (file.Find(["rules"]) as HoconObject)?.Fields ?? [])
         {
-            if (value is HoconObject block && GetAdjustedClear(block) is { } clear)
+            if (value is HoconObject block && GetAdjustedClearThreshold(block) is { } clear)
             {
                 file = WithField(file, "rules", WithField((HoconObject)file.Find(["rules"])!, name, WithField(block, "clear", clear)));
             }
@@ -36,11 +36,11 @@ internal static class DefaultRules
         foreach (var (name, value) in (file.Find(["rules"]) as HoconObject)?.Fields ?? [])
         {
             var path = $"rules.{HoconPath.Render([name])}";
-            var defaultRule = Set.Find(name);
+            var defaultRule = RuleSet.Find(name);
             if (defaultRule is null && value is HoconObject { Fields: [{ Key: "enabled" }] })
             {
                 yield return $"{value.Origin}: {path} disables an unknown rule"
-                    + DidYouMean.FormatHint(name, Set.Rules.Select(r => r.Name));
+                    + SpellingSuggester.FormatHint(name, RuleSet.Rules.Select(r => r.Name));
             }
             else if (defaultRule is not null && rules.Find(name) is { Nodes.HasIncludes: true } edited)
             {
@@ -54,12 +54,12 @@ internal static class DefaultRules
         }
     }
 
-    private static HoconScalar? GetAdjustedClear(HoconObject block)
+    private static HoconScalar? GetAdjustedClearThreshold(HoconObject block)
     {
         // Compare by reference to also detect rules copied with ${rules.NAME}. Merging and substitution preserve the identity of the
         // default value.
         if (block.Find(["clear"]) is not { } clear
-            || Set.Rules.FirstOrDefault(r => ReferenceEquals(File.Find(["rules", r.Name, "clear"]), clear))?.Condition
+            || RuleSet.Rules.FirstOrDefault(r => ReferenceEquals(Document.Find(["rules", r.Name, "clear"]), clear))?.Condition
                 is not ThresholdCondition inherited)
         {
             return null;

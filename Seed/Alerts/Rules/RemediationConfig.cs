@@ -20,7 +20,7 @@ internal sealed record RemediationConfig(string ActionName, string Target, long 
             : text.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [var actionName, var target]
                 && SupportedActions.Contains(actionName)
                 ? new RemediationConfig(actionName, target, waitMs, maxAttempts)
-                : throw fields.InvalidValueError(
+                : throw fields.CreateInvalidValueError(
                     "remediate",
                     $"an action ({string.Join(", ", SupportedActions)}) followed by a target, such as \"restart nginx.service\"");
     }

@@ -25,8 +25,8 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
     public TextTemplate Text { get; init; } = TextTemplate.Empty;
-    public TextTemplate ClearText { get; init; } = TextTemplate.Empty;
-    public ImmutableArray<Inhibition> Inhibits { get; init; } = [];
+    public TextTemplate ResolvedText { get; init; } = TextTemplate.Empty;
+    public ImmutableArray<Inhibition> Inhibitions { get; init; } = [];
     public RemediationConfig? Remediation { get; init; }
 
     /// <summary>The per-node overrides. If several matching overrides set the same key, the last one wins.</summary>
@@ -59,7 +59,7 @@ internal sealed record Rule(string Name, Condition Condition, HoconOrigin Origin
             isEnabled = match.Enabled ?? isEnabled;
             rule = rule with
             {
-                Condition = match.Threshold is { } threshold ? Condition.WithThreshold(threshold, match.Clear) : rule.Condition,
+                Condition = match.Threshold is { } threshold ? Condition.WithThreshold(threshold, match.ClearThreshold) : rule.Condition,
                 ForMs = match.ForMs ?? rule.ForMs,
                 ClearForMs = match.ClearForMs ?? rule.ClearForMs,
                 Severity = match.Severity ?? rule.Severity,

@@ -48,7 +48,7 @@ internal static class RuleLinter
             from pattern in GetItems(reference.Value).OfType<HoconScalar>()
             where !pattern.IsNull && !pattern.Text.StartsWith('!') && !names.Exists(name => NamePattern.Matches(pattern.Text, name))
             select FormatWarning(
-                pattern, $"{reference.Path}: no rule matches \"{pattern.Text}\"{DidYouMean.FormatHint(pattern.Text, names)}");
+                pattern, $"{reference.Path}: no rule matches \"{pattern.Text}\"{SpellingSuggester.FormatHint(pattern.Text, names)}");
 
         static IReadOnlyList<HoconValue> GetItems(HoconValue? value) =>
             value is HoconArray list ? list.Items : value is null ? [] : [value];
@@ -75,7 +75,7 @@ internal static class RuleLinter
 
         if (!KnownMetric.All.TryGetValue(condition.Metric, out var metric))
         {
-            var hint = DidYouMean.FormatHint(condition.Metric, KnownMetric.All.Keys);
+            var hint = SpellingSuggester.FormatHint(condition.Metric, KnownMetric.All.Keys);
             yield return FormatWarning(
                 block.Find(["metric"])!,
                 $"{path}.metric: unknown metric \"{condition.Metric}\"{hint} (run `NodeAgent sample` to list the available metrics)");
@@ -88,7 +88,7 @@ internal static class RuleLinter
             yield return FormatWarning(
                 block.Find(["attributes"])!,
                 $"{path}.attributes: unknown attribute \"{key}\"; "
-                    + $"{metric.Name} supports {validAttributes}{DidYouMean.FormatHint(key, metric.Attributes)}");
+                    + $"{metric.Name} supports {validAttributes}{SpellingSuggester.FormatHint(key, metric.Attributes)}");
         }
 
         var overrides = ((block.Find(["overrides"]) as HoconObject)?.Fields ?? [])

@@ -16,7 +16,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
     /// <summary>
     /// The clear threshold, or null to derive it from <see cref="Threshold"/>. Can be set only together with <see cref="Threshold"/>.
     /// </summary>
-    public double? Clear { get; init; }
+    public double? ClearThreshold { get; init; }
 
     public long? ForMs { get; init; }
     public long? ClearForMs { get; init; }
@@ -40,7 +40,7 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
         {
             var block = overrides.IsBlock(key)
                 ? overrides.GetSection(key)!
-                : throw overrides.InvalidValueError(
+                : throw overrides.CreateInvalidValueError(
                     key, $"a block of settings for a node or label, such as db-1 {{ {GetExampleSetting(condition)} }}");
             return block.Keys.FirstOrDefault(block.IsBlock) is { } nested
                 ? throw block.CreateError(
@@ -76,14 +76,14 @@ internal sealed record RuleOverride(string Key, NodeSelector Nodes)
         {
             Enabled = fields.Contains("enabled") ? fields.GetBoolean("enabled", defaultValue: true) : null,
             Threshold = threshold,
-            Clear = thresholdKey is "above" or "below" ? ReadClear(fields, thresholdKey, threshold) : null,
+            ClearThreshold = thresholdKey is "above" or "below" ? ReadClearThreshold(fields, thresholdKey, threshold) : null,
             ForMs = fields.Contains("for") ? fields.ReadDurationMs("for", 0) : null,
             ClearForMs = fields.Contains("clear-for") ? fields.ReadDurationMs("clear-for", 0) : null,
             Severity = fields.Contains("severity") ? fields.GetChoice("severity", default, RuleReader.Severities) : null,
         };
     }
 
-    private static double? ReadClear(ConfigBlock fields, string thresholdKey, double? threshold) =>
+    private static double? ReadClearThreshold(ConfigBlock fields, string thresholdKey, double? threshold) =>
         !fields.Contains("clear") ? null
         : threshold is { } value ? ThresholdCondition.ReadClearThreshold(fields, thresholdKey == "above", value)
         : throw fields.CreateError("clear", $"requires {thresholdKey} in the same override");

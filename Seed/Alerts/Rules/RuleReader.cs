@@ -15,7 +15,7 @@ internal static class RuleReader
     /// <exception cref="HoconException">The rule is invalid.</exception>
     public static Rule? Read(string name, HoconObject block, IEnumerable<string>? ruleNames = null)
     {
-        block = LegacyKeys.RulesFile.Upgrade(block, ["rules", name]);
+        block = LegacyKeyMap.RulesFile.Upgrade(block, ["rules", name]);
         var fields = new ConfigBlock(block, $"rules.{HoconPath.Render([name])}");
         if (!fields.GetBoolean("enabled", defaultValue: true))
         {
@@ -35,7 +35,7 @@ internal static class RuleReader
 
         if (!ConditionCatalog.MayHaveCondition(fields))
         {
-            var hint = DidYouMean.FormatHint(name, (ruleNames ?? []).Where(other => other != name));
+            var hint = SpellingSuggester.FormatHint(name, (ruleNames ?? []).Where(other => other != name));
             if (hint.Length > 0 || block.Fields is [{ Key: "overrides" }])
             {
                 throw fields.CreateError($"cannot override an unknown rule{hint}");
@@ -46,15 +46,15 @@ internal static class RuleReader
         var rule = new Rule(name, condition, block.Origin)
         {
             // Use the legacy keys because the definition is sent to the running seed for replay, and that seed may run an earlier release.
-            Definition = LegacyKeys.RulesFile.Downgrade(block, ["rules", name]).ToHocon(),
+            Definition = LegacyKeyMap.RulesFile.Downgrade(block, ["rules", name]).ToHocon(),
             ForMs = fields.ReadDurationMs("for", 0),
             ClearForMs = fields.ReadDurationMs("clear-for", 0),
             Severity = fields.GetChoice("severity", Severity.Warning, Severities),
             Labels = fields.GetDictionary("labels"),
             Text = ReadText(fields, "text", condition.DefaultText),
-            ClearText = ReadText(fields, "clear-text", condition.DefaultResolvedText),
+            ResolvedText = ReadText(fields, "clear-text", condition.DefaultResolvedText),
             Nodes = ReadNodes(fields),
-            Inhibits = ReadInhibitions(fields),
+            Inhibitions = ReadInhibitions(fields),
             Remediation = RemediationConfig.Read(fields),
             Overrides = RuleOverride.ReadAll(fields, condition),
         };

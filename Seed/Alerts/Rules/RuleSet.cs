@@ -23,7 +23,7 @@ internal sealed record RuleSet(
     public ImmutableSortedDictionary<string, ReportSchedule> Reports { get; init; } =
         ImmutableSortedDictionary<string, ReportSchedule>.Empty;
 
-    public ImmutableArray<MaintenanceSchedule> Maintenance { get; init; } = [];
+    public ImmutableArray<MaintenanceSchedule> MaintenanceSchedules { get; init; } = [];
 
     /// <summary>The traffic quotas. The first quota that matches a node name applies.</summary>
     public ImmutableArray<TrafficQuota> Quotas { get; init; } = [];
@@ -35,10 +35,10 @@ internal sealed record RuleSet(
 
     /// <summary>Returns the active maintenance windows, followed by upcoming windows that may extend them.</summary>
     public IEnumerable<MaintenanceDue> GetDueMaintenance(long nowMs) =>
-        Maintenance.Select(m => m.GetActiveWindow(nowMs)).Concat(Maintenance.Select(m => m.GetUpcomingWindow(nowMs)))
+        MaintenanceSchedules.Select(m => m.GetActiveWindow(nowMs)).Concat(MaintenanceSchedules.Select(m => m.GetUpcomingWindow(nowMs)))
             .OfType<MaintenanceDue>();
 
-    public PlannedMaintenances ListMaintenance(long nowMs) => new() { Plans = { Maintenance.Select(m => m.ToProto(nowMs)) } };
+    public PlannedMaintenances ListMaintenance(long nowMs) => new() { Plans = { MaintenanceSchedules.Select(m => m.ToProto(nowMs)) } };
 
     /// <summary>Returns the processes and units that the rules require a node to monitor.</summary>
     public WatchProcesses GetWatchList(string name, IReadOnlyDictionary<string, string> labels)
@@ -56,7 +56,7 @@ internal sealed record RuleSet(
 internal sealed record GroupingConfig
 {
     /// <summary>The keys by which alerts are grouped. Each key is <c>rule</c>, <c>node</c>, a label or an attribute.</summary>
-    public ImmutableArray<string> By { get; init; } = ["rule"];
+    public ImmutableArray<string> GroupBy { get; init; } = ["rule"];
 
     /// <summary>How long to wait for additional alerts after the first alert of a group fires.</summary>
     public long WaitMs { get; init; } = 300;
@@ -64,20 +64,20 @@ internal sealed record GroupingConfig
     /// <summary>
     /// The maximum time to delay a notification for pending alerts. Only alerts that are expected to fire within this time cause a delay.
     /// </summary>
-    public long GatherMs { get; init; } = 5_000;
+    public long MaxPendingWaitMs { get; init; } = 5_000;
 
     /// <summary>The minimum interval between notifications for the same alert group and receiver.</summary>
     public long IntervalMs { get; init; } = 30_000;
 
     /// <summary>The interval between reminders for unacknowledged alerts, or 0 to disable reminders.</summary>
-    public long RepeatMs { get; init; } = 4 * 3_600_000;
+    public long RepeatIntervalMs { get; init; } = 4 * 3_600_000;
 }
 
 /// <summary>Controls flap detection. A flapping alert resolves only after a longer stable period.</summary>
 internal sealed record FlappingConfig
 {
     /// <summary>The number of times an alert must fire within the window to be considered flapping.</summary>
-    public int FireCount { get; init; } = 4;
+    public int FireCountThreshold { get; init; } = 4;
 
     /// <summary>The length of the window in which firings are counted.</summary>
     public long WindowMs { get; init; } = 30 * 60_000;
@@ -95,7 +95,7 @@ internal sealed record Route(
     ImmutableArray<Severity> Severities,
     KeyedPatterns Labels,
     ImmutableArray<EscalationStep> Steps,
-    long RepeatMs,
+    long RepeatIntervalMs,
     bool Continue);
 
 /// <param name="AfterMs">The escalation delay, or 0 for the initial step.</param>
@@ -103,11 +103,11 @@ internal sealed record Route(
 internal sealed record EscalationStep(long AfterMs, ImmutableArray<string> Receivers);
 
 /// <summary>Defines the periods during which a receiver is notified only of high-severity alerts.</summary>
-internal sealed record QuietHours(ImmutableArray<QuietTime> Times)
+internal sealed record QuietHours(ImmutableArray<QuietPeriod> Times)
 {
-    public bool ShouldHold(Severity severity, long nowMs) =>
+    public bool ShouldDefer(Severity severity, long nowMs) =>
         Times.Any(t => severity < t.BypassSeverity && t.Hours.GetWindowAt(nowMs) is not null);
 }
 
 /// <param name="BypassSeverity">The minimum severity that is still sent during quiet hours.</param>
-internal sealed record QuietTime(CalendarHours Hours, Severity BypassSeverity);
+internal sealed record QuietPeriod(RecurringTimeWindow Hours, Severity BypassSeverity);

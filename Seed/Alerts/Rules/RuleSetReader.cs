@@ -6,12 +6,12 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// <summary>Parses a <see cref="RuleSet"/> from a rules file.</summary>
 internal static class RuleSetReader
 {
-    private const string OwnerReceiver = "{owner}";
+    private const string OwnerPlaceholder = "{owner}";
 
-    private static readonly Dictionary<string, ReportLength> ReportPeriods = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, ReportPeriodKind> ReportPeriods = new(StringComparer.Ordinal)
     {
-        ["week"] = ReportLength.Week,
-        ["month"] = ReportLength.Month,
+        ["week"] = ReportPeriodKind.Week,
+        ["month"] = ReportPeriodKind.Month,
     };
 
     /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
@@ -22,7 +22,7 @@ internal static class RuleSetReader
         var fields = receivers.Select(r => (Name: r.Key, Fields: new ConfigBlock(r.Value, $"receivers.{r.Key}"))).ToList();
         var quiet = fields
             .Where(r => r.Fields.Contains("quiet"))
-            .ToImmutableSortedDictionary(r => r.Name, r => ReadQuiet(r.Fields), StringComparer.Ordinal);
+            .ToImmutableSortedDictionary(r => r.Name, r => ReadQuietHours(r.Fields), StringComparer.Ordinal);
         var grouping = root.ReadBlock("grouping", ReadGrouping);
         var ruleNames = ((file.Find(["rules"]) as HoconObject)?.Fields ?? []).Select(f => f.Key);
         var set = new RuleSet(
@@ -36,16 +36,16 @@ internal static class RuleSetReader
             Reports = fields
                 .Where(r => r.Fields.Contains("report"))
                 .ToImmutableSortedDictionary(r => r.Name, r => ReadReport(r.Fields), StringComparer.Ordinal),
-            Maintenance = [.. ReadBlocks(root, file, "maintenance", ReadMaintenance).Values],
+            MaintenanceSchedules = [.. ReadBlocks(root, file, "maintenance", ReadMaintenance).Values],
             Quotas = [.. root.GetPairs("quota").Select(q => TrafficQuota.TryParse(q.Key, q.Value)
-                ?? throw root.CreateError("quota", $"has invalid value \"{q.Value}\" for {q.Key}; expected {TrafficQuota.Hint}"))],
+                ?? throw root.CreateError("quota", $"has invalid value \"{q.Value}\" for {q.Key}; expected {TrafficQuota.FormatHint}"))],
         };
         _ = root.Contains(DeadMansSwitchConfig.Key); // Mark the key as known. RulesFile parses its value.
         root.RejectUnknownKeys();
         EscalationStep[] defaultSteps = [new(0, [.. receivers.Keys])];
         return !set.Routes.IsEmpty || receivers.IsEmpty ? set : set with
         {
-            Routes = [new(Patterns.Any, [], KeyedPatterns.Any, [.. defaultSteps], grouping.RepeatMs, Continue: false)],
+            Routes = [new(Patterns.Any, [], KeyedPatterns.Any, [.. defaultSteps], grouping.RepeatIntervalMs, Continue: false)],
         };
     }
 
@@ -75,11 +75,11 @@ internal static class RuleSetReader
         var defaults = new GroupingConfig();
         return new GroupingConfig
         {
-            By = fields.GetStrings("by") is { IsEmpty: false } by ? by : defaults.By,
+            GroupBy = fields.GetStrings("by") is { IsEmpty: false } by ? by : defaults.GroupBy,
             WaitMs = fields.ReadDurationMs("wait", defaults.WaitMs),
-            GatherMs = fields.ReadDurationMs("gather", defaults.GatherMs),
+            MaxPendingWaitMs = fields.ReadDurationMs("gather", defaults.MaxPendingWaitMs),
             IntervalMs = fields.ReadDurationMs("interval", defaults.IntervalMs),
-            RepeatMs = fields.ReadDurationMs("repeat", defaults.RepeatMs),
+            RepeatIntervalMs = fields.ReadDurationMs("repeat", defaults.RepeatIntervalMs),
         };
     }
 
@@ -88,7 +88,7 @@ internal static class RuleSetReader
         var defaults = new FlappingConfig();
         return new FlappingConfig
         {
-            FireCount = fields.GetInt32("fires", defaults.FireCount, min: 2),
+            FireCountThreshold = fields.GetInt32("fires", defaults.FireCountThreshold, min: 2),
             WindowMs = fields.ReadDurationMs("within", defaults.WindowMs),
             StableForMs = fields.ReadDurationMs("stable-for", defaults.StableForMs),
         };
@@ -110,7 +110,7 @@ internal static class RuleSetReader
             severities,
             labels,
             [new EscalationStep(0, ReadReceiverNames(fields, receivers)), .. steps],
-            fields.ReadDurationMs("repeat", grouping.RepeatMs),
+            fields.ReadDurationMs("repeat", grouping.RepeatIntervalMs),
             fields.GetBoolean("continue", defaultValue: false));
         fields.RejectUnknownKeys();
         return route;
@@ -119,7 +119,7 @@ internal static class RuleSetReader
     private static ImmutableArray<string> ReadReceiverNames(ConfigBlock fields, ImmutableSortedDictionary<string, HoconObject> receivers)
     {
         var names = fields.GetStrings("receivers");
-        if (names.FirstOrDefault(n => n != OwnerReceiver && !receivers.ContainsKey(n)) is { } unknown)
+        if (names.FirstOrDefault(n => n != OwnerPlaceholder && !receivers.ContainsKey(n)) is { } unknown)
         {
             var hint = receivers.Count == 0
                 ? "no receivers are defined; add receivers { NAME { … } }"
@@ -131,26 +131,26 @@ internal static class RuleSetReader
     }
 
     /// <param name="receiver">The receiver block. Its time zone is the default for quiet hours and reports.</param>
-    private static QuietHours ReadQuiet(ConfigBlock receiver)
+    private static QuietHours ReadQuietHours(ConfigBlock receiver)
     {
         var zone = ReadZone(receiver, TimeZoneInfo.Utc);
         return new QuietHours(receiver.IsBlock("quiet")
-            ? [receiver.ReadBlock("quiet", quiet => ReadQuietTime(quiet, zone))]
+            ? [receiver.ReadBlock("quiet", quiet => ReadQuietPeriod(quiet, zone))]
             : [.. receiver.GetSections("quiet").Select(quiet =>
             {
-                var time = ReadQuietTime(quiet, zone);
+                var time = ReadQuietPeriod(quiet, zone);
                 quiet.RejectUnknownKeys();
                 return time;
             })]);
     }
 
-    private static QuietTime ReadQuietTime(ConfigBlock fields, TimeZoneInfo zone) =>
+    private static QuietPeriod ReadQuietPeriod(ConfigBlock fields, TimeZoneInfo zone) =>
         new(ReadHours(fields, zone), fields.GetChoice("except", Severity.Critical, RuleReader.Severities));
 
     public static ReportSchedule ReadReport(ConfigBlock receiver) => receiver.ReadBlock(
         "report",
         report => new ReportSchedule(
-            report.GetChoice("every", ReportLength.Month, ReportPeriods),
+            report.GetChoice("every", ReportPeriodKind.Month, ReportPeriods),
             ReadZone(report, ReadZone(receiver, TimeZoneInfo.Utc)),
             report.GetBoolean("decimal-comma", defaultValue: false)));
 
@@ -159,7 +159,7 @@ internal static class RuleSetReader
         var fields = new ConfigBlock(block, $"maintenance.{name}");
         if (!NodeName.IsValid(name))
         {
-            throw fields.CreateError($"name must be {NodeName.Hint}");
+            throw fields.CreateError($"name must be {NodeName.ExpectedFormat}");
         }
 
         var hours = ReadHours(fields, TimeZoneInfo.Utc);
@@ -179,10 +179,10 @@ internal static class RuleSetReader
         return schedule;
     }
 
-    private static CalendarHours ReadHours(ConfigBlock fields, TimeZoneInfo zone)
+    private static RecurringTimeWindow ReadHours(ConfigBlock fields, TimeZoneInfo zone)
     {
         var days = CalendarDays.TryParse(fields.GetStrings("days"), out var unknown)
-            ?? throw fields.CreateError("days", $"has invalid value \"{unknown}\"; expected {CalendarDays.Hint}");
+            ?? throw fields.CreateError("days", $"has invalid value \"{unknown}\"; expected {CalendarDays.FormatHint}");
 
         if (fields.Contains("for"))
         {
@@ -190,12 +190,12 @@ internal static class RuleSetReader
             var from = fields.Contains("from") ? ReadTimeOfDay(fields, "from") : TimeOnly.MinValue;
             return fields.Contains("to")
                 ? throw fields.CreateError("for", "cannot be combined with \"to\"; remove one of them")
-                : new CalendarHours(days, from, from.Add(length), ReadZone(fields, zone)) { Length = length };
+                : new RecurringTimeWindow(days, from, from.Add(length), ReadZone(fields, zone)) { Length = length };
         }
 
         // If only days are specified, the window covers the entire day.
         var isAllDay = fields.Contains("days") && !fields.Contains("from") && !fields.Contains("to");
-        return new CalendarHours(
+        return new RecurringTimeWindow(
             days,
             isAllDay ? TimeOnly.MinValue : ReadTimeOfDay(fields, "from"),
             isAllDay ? TimeOnly.MinValue : ReadTimeOfDay(fields, "to"),

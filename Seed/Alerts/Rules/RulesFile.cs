@@ -25,7 +25,7 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     private readonly FileChangeDetector _changeDetector = new(path);
     private IReadOnlyDictionary<string, FileStamp> _secretFileStamps = new Dictionary<string, FileStamp>();
 
-    public RuleSet Default => DefaultRules.Set;
+    public RuleSet Default => DefaultRules.RuleSet;
 
     public RuleSet? ReloadIfChanged()
     {
@@ -56,8 +56,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
     /// <exception cref="HoconException">The file is invalid.</exception>
     public RuleSet Read()
     {
-        var merged = HoconFile.Read(path, environment, LegacyKeys.RulesFile.AddLegacyNames(DefaultRules.File));
-        var file = DefaultRules.AdjustInheritedClear(LegacyKeys.RulesFile.Upgrade(merged, DefaultRules.File));
+        var merged = HoconFile.Read(path, environment, LegacyKeyMap.RulesFile.AddLegacyNames(DefaultRules.Document));
+        var file = DefaultRules.AdjustInheritedClearThresholds(LegacyKeyMap.RulesFile.Upgrade(merged, DefaultRules.Document));
         var rules = RuleSetReader.Read(file);
         return rules with
         {

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// <summary>Parses rule thresholds written as numbers, percentages, sizes or durations.</summary>
 internal static class ThresholdParser
 {
-    public const string Hint = "a number, a percentage such as 90%, a size such as 10GiB, or a duration such as 500ms";
+    public const string FormatHint = "a number, a percentage such as 90%, a size such as 10GiB, or a duration such as 500ms";
 
     /// <summary>Parses a threshold into its base unit, which is a ratio, bytes or seconds.</summary>
     public static bool TryParse(string text, out double value)

@@ -136,7 +136,7 @@ internal sealed class EnrollmentHandler(
                 + "correct the clock and retry (the token was not used)";
         }
 
-        if (request.Role == PeerRoles.Agent && !HelloValidator.IsValidNodeId(request.NodeId))
+        if (request.Role == PeerRoles.Agent && !HandshakeValidator.IsValidNodeId(request.NodeId))
         {
             return "invalid node ID; remove the node-id file from the agent data directory";
         }
@@ -160,7 +160,7 @@ internal sealed class EnrollmentHandler(
         }
     }
 
-    private async Task<(Redemption Result, X509Certificate2? Issued)> RedeemAsync(EnrolmentRequest request)
+    private async Task<(TokenRedemptionResult Result, X509Certificate2? Issued)> RedeemAsync(EnrolmentRequest request)
     {
         var hash = SHA256.HashData(request.Secret.Span);
         var now = time.GetUtcNow();
@@ -178,7 +178,7 @@ internal sealed class EnrollmentHandler(
             var text =
                 $"token {preview.Token.Id} is only valid for the {preview.Token.Role} role; "
                     + $"use the join command printed by `Seed token create`";
-            return (preview with { Refusal = Refusal.InvalidName, ErrorMessage = text }, null);
+            return (preview with { TokenRejectionReason = TokenRejectionReason.InvalidName, ErrorMessage = text }, null);
         }
 
         // Redeem the token and record the certificate in one write. This serializes concurrent requests for the same name and prevents a

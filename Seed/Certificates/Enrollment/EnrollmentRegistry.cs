@@ -24,25 +24,26 @@ internal sealed record EnrollmentRegistry(
     }
 
     /// <summary>Validates a token for the specified name and increments its use count.</summary>
-    public (EnrollmentRegistry Document, Redemption Result) Redeem(
+    public (EnrollmentRegistry Document, TokenRedemptionResult Result) Redeem(
         ReadOnlySpan<byte> secretHash, string name, DateTimeOffset now, string nodeId = "")
     {
         var hash = Convert.ToHexStringLower(secretHash);
         if (!Tokens.TryGetValue(JoinToken.GetId(secretHash), out var entry) || entry.SecretHash != hash)
         {
-            return Reject(null, Refusal.UnknownToken, "unknown token; create one on this seed with `Seed token create`");
+            return Reject(null, TokenRejectionReason.UnknownToken, "unknown token; create one on this seed with `Seed token create`");
         }
 
         if (entry.Revoked is not null)
         {
-            return Reject(entry, Refusal.RevokedToken, $"token {entry.Id} has been revoked; create a new one with `Seed token create`");
+            return Reject(
+                entry, TokenRejectionReason.RevokedToken, $"token {entry.Id} has been revoked; create a new one with `Seed token create`");
         }
 
         if (now >= entry.Expires)
         {
             return Reject(
                 entry,
-                Refusal.ExpiredToken,
+                TokenRejectionReason.ExpiredToken,
                 $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `Seed token create`");
         }
 
@@ -50,20 +51,23 @@ internal sealed record EnrollmentRegistry(
         {
             return Reject(
                 entry,
-                Refusal.ExhaustedToken,
+                TokenRejectionReason.ExhaustedToken,
                 $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with `Seed token create`");
         }
 
         if (!NodeName.IsValid(name))
         {
-            return Reject(entry, Refusal.InvalidName, $"the name must be {NodeName.Hint}; specify a different name with --name");
+            return Reject(
+                entry,
+                TokenRejectionReason.InvalidName,
+                $"the name must be {NodeName.ExpectedFormat}; specify a different name with --name");
         }
 
         if (!NamePattern.MatchesHost(entry.Pattern, name))
         {
             return Reject(
                 entry,
-                Refusal.InvalidName,
+                TokenRejectionReason.InvalidName,
                 $"name \"{name}\" does not match the pattern \"{entry.Pattern}\" of token {entry.Id}; "
                     + $"specify a different name with --name");
         }
@@ -73,16 +77,16 @@ internal sealed record EnrollmentRegistry(
             var subject = holder.HasName(name) ? $"the name {name}" : $"this node ID (registered as {holder.Name})";
             return Reject(
                 entry,
-                Refusal.NameInUse,
+                TokenRejectionReason.NameInUse,
                 $"{subject} already has a certificate; specify a different name with --name or, to rejoin the same host, first run "
                     + $"`Seed cert revoke {holder.Name}`");
         }
 
         var updatedEntry = entry with { Used = entry.Used + 1 };
-        return (this with { Tokens = Tokens.SetItem(updatedEntry.Id, updatedEntry) }, new Redemption(updatedEntry, null, null));
+        return (this with { Tokens = Tokens.SetItem(updatedEntry.Id, updatedEntry) }, new TokenRedemptionResult(updatedEntry, null, null));
 
-        (EnrollmentRegistry, Redemption) Reject(TokenEntry? tokenEntry, Refusal reason, string text) =>
-            (this, new Redemption(tokenEntry, reason, text));
+        (EnrollmentRegistry, TokenRedemptionResult) Reject(TokenEntry? tokenEntry, TokenRejectionReason reason, string text) =>
+            (this, new TokenRedemptionResult(tokenEntry, reason, text));
     }
 
     /// <summary>Returns the active agent or seed certificate that conflicts with the name or node ID, or null if there is none.</summary>
@@ -178,7 +182,7 @@ internal sealed record CertificateEntry(
     public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 }
 
-internal enum Refusal
+internal enum TokenRejectionReason
 {
     /// <summary>The token does not exist on this seed. It may be mistyped or belong to another cluster.</summary>
     UnknownToken,
@@ -195,6 +199,6 @@ internal enum Refusal
 }
 
 /// <param name="Token">The token state after redemption, or null if the token is unknown.</param>
-/// <param name="Refusal">The rejection reason, or null on success.</param>
+/// <param name="TokenRejectionReason">The rejection reason, or null on success.</param>
 /// <param name="ErrorMessage">A single-line error message for the client, or null on success.</param>
-internal sealed record Redemption(TokenEntry? Token, Refusal? Refusal, string? ErrorMessage);
+internal sealed record TokenRedemptionResult(TokenEntry? Token, TokenRejectionReason? TokenRejectionReason, string? ErrorMessage);

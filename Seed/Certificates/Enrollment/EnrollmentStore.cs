@@ -10,7 +10,7 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
 
     private readonly JsonFileStore<EnrollmentDocument> _file = new(
         Path.Combine(folder.SeedDirectory, "enrolment.json"),
-        EnrollmentJson.Default.EnrollmentDocument,
+        EnrollmentJsonContext.Default.EnrollmentDocument,
         EnrollmentDocument.FromRegistry(EnrollmentRegistry.Empty),
         "restore it from a backup; without this file, revoked certificates are accepted again")
     {
@@ -20,7 +20,7 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
     /// <summary>Queues concurrent updates asynchronously, so that a burst of joining nodes does not block thread pool threads.</summary>
     private readonly SemaphoreSlim _updateLock = new(1);
 
-    public FileStamp Stamp => _file.Stamp;
+    public FileStamp Stamp => _file.CurrentFileStamp;
 
     /// <exception cref="UserError">The file is corrupt or cannot be read.</exception>
     public EnrollmentRegistry Read() => _file.Read().Registry;
@@ -31,7 +31,7 @@ internal sealed class EnrollmentStore(DataFolder folder, TimeProvider time)
     {
         if (!Directory.Exists(folder.SeedDirectory))
         {
-            folder.Create(folder.SeedDirectory);
+            folder.CreateSubdirectory(folder.SeedDirectory);
         }
 
         await _updateLock.WaitAsync().ConfigureAwait(false);
@@ -70,4 +70,4 @@ internal sealed record EnrollmentDocument(int Version, IReadOnlyList<TokenEntry>
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(EnrollmentDocument))]
-internal sealed partial class EnrollmentJson : JsonSerializerContext;
+internal sealed partial class EnrollmentJsonContext : JsonSerializerContext;

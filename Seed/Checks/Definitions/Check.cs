@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Checks.Definitions;
 /// <param name="Task">The task template. Each agent receives a copy with its own start offset.</param>
 internal sealed record Check(string Name, CheckTask Task)
 {
-    public NodeSelector From { get; init; } = NodeSelector.All;
+    public NodeSelector LocationSelector { get; init; } = NodeSelector.All;
 
     /// <summary>The number of locations that run the check.</summary>
     public int LocationCount { get; init; } = 3;
@@ -14,10 +14,10 @@ internal sealed record Check(string Name, CheckTask Task)
     public int Quorum { get; init; } = 2;
 
     /// <summary>The response time above which a probe counts as failed, or 0 for no limit.</summary>
-    public int SlowerThanMs { get; init; }
+    public int MaxResponseTimeMs { get; init; }
 
     /// <summary>The configured name of the node that hosts the target, or empty to infer the node from the target address.</summary>
-    public string RunsOn { get; init; } = "";
+    public string HostNodeName { get; init; } = "";
 
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 

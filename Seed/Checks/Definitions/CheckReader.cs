@@ -16,7 +16,7 @@ internal static class CheckReader
     /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
     public static IReadOnlyList<Check> Read(HoconObject file)
     {
-        var checks = LegacyKeys.ChecksFile.Upgrade(file).Fields
+        var checks = LegacyKeyMap.ChecksFile.Upgrade(file).Fields
             .Where(f => f.Value is not HoconScalar { IsNull: true })
             .Select(f => Read(f.Key, f.Value))
             .OfType<Check>()
@@ -67,11 +67,11 @@ internal static class CheckReader
         var (from, locationCount) = ReadLocations(fields, target.Kind);
         var check = new Check(name, task)
         {
-            From = from,
+            LocationSelector = from,
             LocationCount = locationCount,
             Quorum = fields.GetInt32("quorum", IsPerNodeCheck(target.Kind) ? 1 : 2, min: 1),
-            SlowerThanMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
-            RunsOn = fields.GetOptionalString("runs-on") ?? "",
+            MaxResponseTimeMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
+            HostNodeName = fields.GetOptionalString("runs-on") ?? "",
             Labels = fields.GetDictionary("labels"),
             Host = target.Host,
         };

@@ -39,7 +39,7 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
             [var (key, kind)] => Parse(kind, fields.GetString(key)) is var (target, error) && target is { } parsedTarget
                 ? parsedTarget
                 : throw fields.CreateError(key, $"has invalid value \"{fields.GetString(key)}\": {error}"),
-            [] => throw fields.MissingKeyError(keys, $"missing check target; set one of {string.Join(", ", keys)}"),
+            [] => throw fields.CreateMissingKeyError(keys, $"missing check target; set one of {string.Join(", ", keys)}"),
             var conflicting => throw fields.CreateError($"{string.Join(" and ", conflicting.Select(k => k.Key))} are mutually exclusive"),
         };
     }

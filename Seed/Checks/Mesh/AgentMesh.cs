@@ -10,10 +10,10 @@ internal sealed class AgentMesh(string seedName)
     /// </summary>
     private const long RetentionMs = 3_600_000;
 
-    private readonly Dictionary<(string From, string To), Ping> _pings = [];
+    private readonly Dictionary<(string From, string To), PeerPingTracker> _pings = [];
     private readonly Dictionary<string, RoundTripStats> _seedRoundTrips = new(StringComparer.Ordinal);
     private ImmutableDictionary<string, ProbeLocation> _agents = ImmutableDictionary<string, ProbeLocation>.Empty;
-    private ILookup<string, Ping> _assignedPings = Array.Empty<Ping>().ToLookup(_ => "");
+    private ILookup<string, PeerPingTracker> _assignedPings = Array.Empty<PeerPingTracker>().ToLookup(_ => "");
 
     /// <summary>Recomputes the ping assignments after the set of agents changes or a peer turns out to be unreachable.</summary>
     public void UpdateAssignments(IEnumerable<ProbeLocation> agents, ClockReading now)
@@ -25,7 +25,7 @@ internal sealed class AgentMesh(string seedName)
         }
 
         _agents = agents.ToImmutableDictionary(a => a.NodeId, StringComparer.Ordinal);
-        var assignments = MeshPlan.Create(
+        var assignments = MeshPlanner.Create(
             _agents.Values, (from, to) => _pings.GetValueOrDefault((from.NodeId, to.NodeId)) is { IsUnreachable: true });
         _assignedPings = assignments
             .SelectMany(p => p.Value.Select(to => GetOrCreatePing(_agents[p.Key], to, now)))
@@ -46,7 +46,7 @@ internal sealed class AgentMesh(string seedName)
         var hasUnreachablePeer = false;
         foreach (var result in report.Results)
         {
-            if (Ping.GetPeerId(result) is { } peer && _pings.GetValueOrDefault((report.NodeId, peer)) is { } ping
+            if (PeerPingTracker.GetPeerId(result) is { } peer && _pings.GetValueOrDefault((report.NodeId, peer)) is { } ping
                 && ping.Task.Revision == result.Revision)
             {
                 ping.RecordResult(result, now);
@@ -84,15 +84,15 @@ internal sealed class AgentMesh(string seedName)
             From = from,
             To = to,
             RoundTripUs = stats.RoundTripUs,
-            SinceMs = stats.SinceMs,
+            SinceMs = stats.LastChangedAtMs,
             BeforeUs = stats.PreviousRoundTripUs,
             Reason = reason,
             IsSeed = isSeed,
         };
 
-    private Ping GetOrCreatePing(ProbeLocation from, ProbeLocation to, ClockReading now)
+    private PeerPingTracker GetOrCreatePing(ProbeLocation from, ProbeLocation to, ClockReading now)
     {
-        _pings.TryAdd((from.NodeId, to.NodeId), new Ping(now));
+        _pings.TryAdd((from.NodeId, to.NodeId), new PeerPingTracker(now));
         var ping = _pings[(from.NodeId, to.NodeId)];
         ping.UpdateEndpoints(from, to);
         return ping;

@@ -13,13 +13,13 @@ internal sealed class RoundTripStats
     private const long NoiseToleranceUs = 1_000;
 
     private long? _baselineUs;
-    private (long Us, long TimeMs)? _candidate;
+    private (long Us, long TimeMs)? _candidateSample;
 
     /// <summary>The round-trip time in microseconds, or 0 if there was no response or no measurement.</summary>
     public long RoundTripUs { get; private set; }
 
     /// <summary>The time of the last significant change, in Unix milliseconds.</summary>
-    public long SinceMs { get; private set; }
+    public long LastChangedAtMs { get; private set; }
 
     /// <summary>The round-trip time before the last significant change, or 0 if there was no response or no measurement.</summary>
     public long PreviousRoundTripUs { get; private set; }
@@ -32,20 +32,20 @@ internal sealed class RoundTripStats
     {
         if (_baselineUs is { } baselineUs && IsSimilar(sampleUs, baselineUs))
         {
-            _candidate = null;
+            _candidateSample = null;
             RoundTripUs = sampleUs;
         }
-        else if (_baselineUs is null || (_candidate is { } candidate && IsSimilar(sampleUs, candidate.Us)))
+        else if (_baselineUs is null || (_candidateSample is { } candidate && IsSimilar(sampleUs, candidate.Us)))
         {
             PreviousRoundTripUs = _baselineUs ?? 0;
             RoundTripUs = sampleUs;
-            SinceMs = _candidate?.TimeMs ?? nowMs;
+            LastChangedAtMs = _candidateSample?.TimeMs ?? nowMs;
             _baselineUs = sampleUs;
-            _candidate = null;
+            _candidateSample = null;
         }
         else
         {
-            _candidate = (sampleUs, nowMs);
+            _candidateSample = (sampleUs, nowMs);
         }
     }
 

@@ -51,7 +51,7 @@ internal sealed class ChecksState : IEventSourcedState
                 GetOrCreateHistory(change.NodeId).Add(change);
                 break;
             case MaintenanceSet maintenance:
-                GetOrCreateHistory(maintenance.NodeId).Maintenance.Add(maintenance);
+                GetOrCreateHistory(maintenance.NodeId).MaintenanceWindows.Add(maintenance);
                 break;
             case SeedWatched watched:
                 LastActiveMs = Math.Max(LastActiveMs, watched.TimeMs);
@@ -74,7 +74,7 @@ internal sealed class ChecksState : IEventSourcedState
                 history.Add(change);
             }
 
-            history.Maintenance.AddRange(service.Maintenance);
+            history.MaintenanceWindows.AddRange(service.Maintenance);
         }
     }
 
@@ -96,7 +96,7 @@ internal sealed class ChecksState : IEventSourcedState
             {
                 Name = name,
                 Transitions = { history.Transitions },
-                Maintenance = { history.Maintenance },
+                Maintenance = { history.MaintenanceWindows },
             });
         }
 

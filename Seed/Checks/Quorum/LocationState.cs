@@ -19,7 +19,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
     public PlaceSays Status { get; private set; } = PlaceSays.Nothing;
 
     /// <summary>The time of the last status change, in Unix milliseconds.</summary>
-    public long SinceMs { get; private set; } = now.WallMs;
+    public long StatusChangedAtMs { get; private set; } = now.WallMs;
 
     /// <summary>The latest probe result, or null if there is none.</summary>
     public CheckResult? LastResult { get; private set; }
@@ -39,7 +39,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         }
 
         LastResult = result;
-        var isSlow = result.Outcome == CheckOutcome.Good && check.SlowerThanMs > 0 && GetDurationMs(result) > check.SlowerThanMs;
+        var isSlow = result.Outcome == CheckOutcome.Good && check.MaxResponseTimeMs > 0 && GetDurationMs(result) > check.MaxResponseTimeMs;
         _consecutiveFailures = isSlow
             ? _consecutiveFailures + 1
             : result.Outcome == CheckOutcome.Bad ? Math.Max(_consecutiveFailures + 1, result.InARow) : 0;
@@ -54,7 +54,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         if (status != Status)
         {
             Status = status;
-            SinceMs = currentTime.WallMs;
+            StatusChangedAtMs = currentTime.WallMs;
         }
 
         return true;
@@ -69,11 +69,11 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
 
     public string GetFailureReason(Check check) => Status == PlaceSays.Slow
         ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of "
-            + $"{Quantity.Say(check.SlowerThanMs / 1000.0, "s")}"
+            + $"{Quantity.Say(check.MaxResponseTimeMs / 1000.0, "s")}"
         : LastResult is { Reason.Length: > 0 } last ? last.Reason : "unknown error";
 
     public PlaceSeen ToProto() =>
-        new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = SinceMs, Last = LastResult };
+        new() { NodeId = Location.NodeId, Node = Location.Name, Says = Status, SinceMs = StatusChangedAtMs, Last = LastResult };
 
     private static long GetDurationMs(CheckResult result) => (result.Phases?.AllUs ?? 0) / 1_000;
 }

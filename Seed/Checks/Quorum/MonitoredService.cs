@@ -64,7 +64,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             Standing = ToStatus(nowMs),
             IntervalMs = Check.Task.IntervalMs,
             Agree = Check.Quorum,
-            SlowerThanMs = Check.SlowerThanMs,
+            SlowerThanMs = Check.MaxResponseTimeMs,
             Machine = HostNode?.Name ?? "",
             Labels = { Check.Labels },
             Places = { LocationStates.Select(v => v.ToProto()).Concat(excludedLocations).OrderBy(p => p.Node, StringComparer.Ordinal) },

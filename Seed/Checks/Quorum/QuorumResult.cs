@@ -16,7 +16,7 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
     /// outage.
     /// </summary>
     /// <param name="locations">All nodes, used to explain missing locations and to detect that the seed is isolated.</param>
-    public static QuorumResult Evaluate(MonitoredService service, ProbeLocations locations, long nowMs)
+    public static QuorumResult Evaluate(MonitoredService service, ProbeLocationRegistry locations, long nowMs)
     {
         List<LocationState> reporting = [.. service.LocationStates
             .Where(v => v.Status != PlaceSays.NotDone)
@@ -30,11 +30,11 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         var quorum = Math.Min(service.Check.Quorum, reporting.Count);
         if (failing.Count >= quorum)
         {
-            return locations.TotalOutageAgentCount > 0 && !reporting.Any(v => v.Status == PlaceSays.Good)
+            return locations.AgentCountIfAllUnavailable > 0 && !reporting.Any(v => v.Status == PlaceSays.Good)
                 ? new(
                     AvailabilityUnknown,
                     $"the seed appears to be isolated: "
-                        + $"all {locations.TotalOutageAgentCount} remote agents are unreachable and the local probe failed")
+                        + $"all {locations.AgentCountIfAllUnavailable} remote agents are unreachable and the local probe failed")
                 : CreateDownResult(service, failing, nowMs);
         }
 

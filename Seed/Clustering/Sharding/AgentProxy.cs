@@ -25,8 +25,8 @@ internal sealed class AgentProxy : ReceiveActor
     private long _remoteAckCount;
 
     /// <param name="self">The seed identity presented to agents, which use it to join the seed's clusters and to detect a restart.</param>
-    /// <param name="moveLimiter">The rate limiter shared by all proxies on this seed.</param>
-    public AgentProxy(string nodeId, SeedIdentity self, IActorRef singleton, IActorRef region, AgentMoveRateLimiter moveLimiter)
+    /// <param name="redirectLimiter">The rate limiter shared by all proxies on this seed.</param>
+    public AgentProxy(string nodeId, SeedIdentity self, IActorRef singleton, IActorRef region, AgentRedirectRateLimiter redirectLimiter)
     {
         Receive<NodeHello>(hello =>
         {
@@ -42,7 +42,7 @@ internal sealed class AgentProxy : ReceiveActor
                 singleton.Tell(_hello, Self);
             }
         });
-        Receive<AgentUnlinked>(_ =>
+        Receive<AgentLinkClosed>(_ =>
         {
             _agent = null;
             _redirectAddress = null;
@@ -82,7 +82,7 @@ internal sealed class AgentProxy : ReceiveActor
                 or ProcessesSeen or WorkloadsSeen or JobTaken or ActionAnswered)
             {
                 region.Tell(new ShardingEnvelope(nodeId, message), Self);
-                if (_redirectAddress is not null && _seeds is not null && moveLimiter.TryAcquire())
+                if (_redirectAddress is not null && _seeds is not null && redirectLimiter.TryAcquire())
                 {
                     _agent?.Tell(new SeedsKnown(_seeds) { MoveTo = _redirectAddress }, Self);
                     _redirectAddress = null;
@@ -110,22 +110,22 @@ internal sealed class AgentProxy : ReceiveActor
 /// <summary>
 /// Limits the number of agents that a seed redirects per second, because each redirect requires a handshake. This type is thread-safe.
 /// </summary>
-internal sealed class AgentMoveRateLimiter(TimeProvider clock)
+internal sealed class AgentRedirectRateLimiter(TimeProvider clock)
 {
-    private const int MaxMovesPerSecond = 15;
+    private const int MaxRedirectsPerSecond = 15;
 
     private readonly Lock _lock = new();
     private long _currentSecond;
-    private int _moveCount;
+    private int _redirectCount;
 
     public bool TryAcquire()
     {
         lock (_lock)
         {
             var second = (long)clock.GetElapsedTime(0).TotalSeconds;
-            _moveCount = second == _currentSecond ? _moveCount + 1 : 1;
+            _redirectCount = second == _currentSecond ? _redirectCount + 1 : 1;
             _currentSecond = second;
-            return _moveCount <= MaxMovesPerSecond;
+            return _redirectCount <= MaxRedirectsPerSecond;
         }
     }
 }
@@ -134,4 +134,4 @@ internal sealed class AgentMoveRateLimiter(TimeProvider clock)
 internal sealed record ResendHello;
 
 /// <summary>Notifies a proxy that the link to its agent has closed.</summary>
-internal sealed record AgentUnlinked;
+internal sealed record AgentLinkClosed;

@@ -16,7 +16,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     /// <summary>
     /// The time allowed for an agent to reconnect. This is long enough for two attempts, because the agent's new seed may also fail.
     /// </summary>
-    private static readonly TimeSpan ReconnectGracePeriod = TimeSpan.FromMilliseconds(2 * AvailabilityTiming.FailoverGraceMs);
+    private static readonly TimeSpan ReconnectGracePeriod = TimeSpan.FromMilliseconds(2 * FailureDetectionTimeouts.FailoverGraceMs);
 
     /// <summary>
     /// How long a disconnected agent remains in reports, so that the singleton detects the disconnect even if a message is lost.
@@ -29,13 +29,13 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     private readonly SeedIdentity _self;
     private readonly IActorRef _singleton;
     private readonly Props _listenerProps;
-    private readonly IPeerEvidence _links;
-    private readonly SeedConfigHashes _configHashes;
-    private readonly SeedHealth _health;
-    private readonly Func<Address, bool> _downMember;
+    private readonly IPeerActivityProvider _linkActivity;
+    private readonly ConfigFileHasher _configHashes;
+    private readonly SeedHealthTracker _health;
+    private readonly Func<Address, bool> _markMemberDown;
     private readonly TimeProvider _clock;
     private readonly SortedDictionary<string, string> _warnings = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, LinkedAgent> _agents = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, AgentConnection> _agents = new(StringComparer.Ordinal);
     private readonly Dictionary<Address, string> _nodeIdsByAddress = [];
     private IActorRef? _eventListener;
     private ulong _singletonIncarnation;
@@ -52,25 +52,25 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         IActorRef region,
         Props listenerProps,
         Func<Address, bool> downMember,
-        IPeerEvidence links,
-        SeedConfigHashes configHashes,
+        IPeerActivityProvider links,
+        ConfigFileHasher configHashes,
         string localNodeName,
-        SeedHealth health,
+        SeedHealthTracker health,
         TimeProvider clock)
     {
         _self = self;
         _singleton = singleton;
         _listenerProps = listenerProps;
-        _links = links;
+        _linkActivity = links;
         _configHashes = configHashes;
         _health = health;
-        _downMember = downMember;
+        _markMemberDown = downMember;
         _clock = clock;
         var system = Context.System;
-        var moveLimiter = new AgentMoveRateLimiter(clock);
+        var moveLimiter = new AgentRedirectRateLimiter(clock);
         Receive<NodeHello>(hello =>
         {
-            if (HelloValidator.Validate(hello) is { } error)
+            if (HandshakeValidator.Validate(hello) is { } error)
             {
                 Sender.Tell(new HelloRefused { Reason = HelloRefusal.Invalid, Text = error }, Self);
                 return;
@@ -80,7 +80,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
             var forwardedHello = hello.Clone();
             var address = Sender.Path.Address;
             forwardedHello.Address = address.Host is null ? hello.Address : address.ToString();
-            AddAgent(hello.NodeId, new LinkedAgent(hello.Name, Address.Parse(forwardedHello.Address)));
+            AddAgent(hello.NodeId, new AgentConnection(hello.Name, Address.Parse(forwardedHello.Address)));
             var proxy = Context.Child(hello.NodeId);
             if (proxy.IsNobody())
             {
@@ -104,14 +104,14 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
                 singleton.Tell(new AgentNews { Address = agentEvent.Address, Status = (int)MemberStatus.Removed }, Self);
             }
         });
-        Receive<PeerRefused>(refused => singleton.Tell(
+        Receive<PeerRejected>(refused => singleton.Tell(
             new RefusedPeer { Name = refused.Name, Who = refused.Peer, Reason = refused.Reason }, Self));
-        Receive<ReadyQuery>(_ => Sender.Tell(new JournalWritable(health.IsReady), Self));
+        Receive<ReadinessQuery>(_ => Sender.Tell(new JournalWritabilityChanged(health.IsReady), Self));
         Receive<WarningRaised>(warning => _warnings[warning.Source] = warning.Text);
         Receive<HistorySizeReport>(historySize => _historySize = historySize);
         Receive<GetConnectedPeers>(_ =>
         {
-            var linked = _agents.Values.Where(a => a.EndedAt is null && a.Name != localNodeName);
+            var linked = _agents.Values.Where(a => a.DisconnectedTimestamp is null && a.Name != localNodeName);
             Sender.Tell(new ConnectedPeers([.. linked.Select(a => a.Name).Order(StringComparer.Ordinal)], []), Self);
         });
         Receive<SeedStopping>(_ =>
@@ -155,8 +155,8 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 
             if (!n.IsOpen && _nodeIdsByAddress.TryGetValue(n.Address, out var id))
             {
-                _agents[id] = _agents[id] with { EndedAt = _clock.GetTimestamp(), IsRestarting = n.WillReconnect };
-                Context.Child(id).Tell(new AgentUnlinked());
+                _agents[id] = _agents[id] with { DisconnectedTimestamp = _clock.GetTimestamp(), IsRestarting = n.WillReconnect };
+                Context.Child(id).Tell(new AgentLinkClosed());
             }
         });
     }
@@ -164,7 +164,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     /// <summary>
     /// Registers an agent and replaces any entry with the same address, because a host may reuse a port for a different agent.
     /// </summary>
-    private void AddAgent(string nodeId, LinkedAgent agent)
+    private void AddAgent(string nodeId, AgentConnection agent)
     {
         RemoveAgent(nodeId);
         RemoveAgent(_nodeIdsByAddress.GetValueOrDefault(agent.Address, ""));
@@ -202,23 +202,23 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 
         foreach (var (id, agent) in _agents.ToList())
         {
-            if (agent.EndedAt is { } endedAt && _clock.GetElapsedTime(endedAt) > DisconnectedAgentRetention)
+            if (agent.DisconnectedTimestamp is { } endedAt && _clock.GetElapsedTime(endedAt) > DisconnectedAgentRetention)
             {
                 RemoveAgent(id);
             }
-            else if (agent is { IsRestarting: true, EndedAt: { } disconnectedAt }
+            else if (agent is { IsRestarting: true, DisconnectedTimestamp: { } disconnectedAt }
                 && _clock.GetElapsedTime(disconnectedAt) < ReconnectGracePeriod)
             {
                 // The agent is reconnecting, possibly to another seed.
             }
-            else if (_links.GetIdleMs(agent.Address) is var silenceMs && silenceMs is null or > SilenceThresholdMs)
+            else if (_linkActivity.GetIdleMs(agent.Address) is var silenceMs && silenceMs is null or > SilenceThresholdMs)
             {
                 report.Silent.Add(new AgentSilence { Address = agent.Address.ToString(), Ms = silenceMs ?? long.MaxValue });
                 if (agent.IsRestarting && silenceMs is null)
                 {
                     // The agent's actor system stopped without leaving the cluster. Down the member, because an unreachable member blocks
                     // new members from joining.
-                    _downMember(agent.Address);
+                    _markMemberDown(agent.Address);
                     _agents[id] = agent with { IsRestarting = false };
                 }
             }
@@ -248,8 +248,8 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
 
     private sealed record ReportTick;
 
-    /// <param name="EndedAt">The timestamp at which the link closed, or null if the link is open.</param>
-    private sealed record LinkedAgent(string Name, Address Address, long? EndedAt = null)
+    /// <param name="DisconnectedTimestamp">The timestamp at which the link closed, or null if the link is open.</param>
+    private sealed record AgentConnection(string Name, Address Address, long? DisconnectedTimestamp = null)
     {
         /// <summary>Gets a value indicating whether the agent announced that it will reconnect.</summary>
         public bool IsRestarting { get; init; }

@@ -33,7 +33,7 @@ internal sealed class LocalNodeRegistry : ReceiveActor
             }
         });
         Receive<NodeRemoved>(removed => archiver.Tell(removed, Self));
-        Receive<GetNodeIds>(_ => Sender.Tell(new NodeIds([.. _nodes.Keys]), Self));
+        Receive<GetNodeIds>(_ => Sender.Tell(new NodeIdsResponse([.. _nodes.Keys]), Self));
         Receive<GetCompactionLimit>(request => ForwardToNode(request.NodeId, request, new NodeMoved(request.NodeId)));
         Receive<CompactionCompleted>(compacted => _nodes.GetValueOrDefault(compacted.NodeId)?.Forward(compacted));
         Receive<GetHistoryContext>(request => ForwardToNode(request.NodeId, request, NodeMovedResponse));
@@ -57,7 +57,7 @@ internal sealed class LocalNodeRegistry : ReceiveActor
         }
     }
 
-    private static InstantSeen ToResponse(IReadOnlyDictionary<string, NodeAtInstant> nodes) => new()
+    private static InstantSeen ToResponse(IReadOnlyDictionary<string, HistoricalNodeSummary> nodes) => new()
     {
         Nodes =
         {

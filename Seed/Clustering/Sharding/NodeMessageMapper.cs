@@ -46,8 +46,8 @@ internal static class NodeMessageMapper
         }
 
         locations.Name = context.Name;
-        locations.OldestMs = context.OldestMs;
-        locations.NewestMs = context.NewestMs;
+        locations.OldestMs = context.OldestTimestampMs;
+        locations.NewestMs = context.NewestTimestampMs;
         locations.NowMs = context.NowMs;
         locations.Hashes.Add(context.Schemas.Keys);
         locations.Schemas.Add(context.Schemas.Values
@@ -66,8 +66,8 @@ internal static class NodeMessageMapper
         {
             From = h.Range.From,
             To = h.Range.To,
-            FirstMs = h.FirstMs,
-            LastMs = h.LastMs,
+            FirstMs = h.FirstTimestampMs,
+            LastMs = h.LastTimestampMs,
         }));
         locations.Tail.Add(context.Tail.Where(e => e.Sample.TimeMs < request.ToMs).Select(e => ToProto(e.Incarnation, e.Schema, e.Sample)));
         return locations;
@@ -79,13 +79,13 @@ internal static class NodeMessageMapper
         locations.Name,
         locations.Hashes.Where(schemas.ContainsKey).ToDictionary(h => h, h => schemas[h]),
         locations.HasNewest ? schemas.GetValueOrDefault(locations.Newest) : null,
-        [.. locations.Spans.Select(s => new HotRun(new SequenceRange(s.From, s.To), s.FirstMs, s.LastMs))],
+        [.. locations.Spans.Select(s => new JournalRun(new SequenceRange(s.From, s.To), s.FirstMs, s.LastMs))],
         [.. locations.Tail
             .Where(s => schemas.ContainsKey(s.SchemaHash))
-            .Select(s => new LiveEntry(s.Incarnation, schemas[s.SchemaHash], FromProto(s)))])
+            .Select(s => new LiveSampleEntry(s.Incarnation, schemas[s.SchemaHash], FromProto(s)))])
     {
-        OldestMs = locations.OldestMs,
-        NewestMs = locations.NewestMs,
+        OldestTimestampMs = locations.OldestMs,
+        NewestTimestampMs = locations.NewestMs,
         NowMs = locations.NowMs,
     };
 

@@ -18,7 +18,7 @@ internal sealed class RequestRouterProxy : ReceiveActor
         Receive<TestReceiver>(command => configHandler.Tell(command, Sender));
         Receive<MakeToken>(command => configHandler.Tell(command, Sender));
         Receive<Fleet.GetConnectedPeers>(agentProxies.Forward);
-        Receive<ReadyQuery>(agentProxies.Forward);
+        Receive<ReadinessQuery>(agentProxies.Forward);
         Receive<ProxyTerminated>(terminated => _proxies.Remove(terminated.Dashboard));
         ReceiveAny(request =>
         {

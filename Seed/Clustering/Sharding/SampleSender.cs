@@ -25,7 +25,7 @@ internal sealed class SampleSender : ReceiveActor, IWithTimers
     {
         _singleton = singleton;
         _writer = new SampleStreamWriter((ulong)random.NextInt64());
-        Receive<NodeSampled>(sampled =>
+        Receive<NodeSampleReceived>(sampled =>
         {
             _writer.Add(sampled);
             FlushOrSchedule(maxBytes);

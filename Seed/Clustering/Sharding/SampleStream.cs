@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// </summary>
 internal sealed class SampleStreamWriter(ulong streamId)
 {
-    private readonly Dictionary<string, (int Slot, NodeSampled Last)> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (int Slot, NodeSampleReceived Last)> _nodes = new(StringComparer.Ordinal);
     private readonly SampleDifferences _deltaEncoder = new();
     private SampleBatch _batch = new() { Stream = streamId, Number = 1 };
 
@@ -18,7 +18,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
     /// <summary>Gets an upper bound on the size of the current batch.</summary>
     public int EstimatedBytes { get; private set; }
 
-    public void Add(NodeSampled sampled)
+    public void Add(NodeSampleReceived sampled)
     {
         var slot = _nodes.TryGetValue(sampled.NodeId, out var entry) ? entry.Slot : _nodes.Count;
         var previous = entry.Last?.Incarnation == sampled.Incarnation && entry.Last.Schema.Hash == sampled.Schema.Hash
@@ -31,7 +31,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
             TimeMs = sampled.Sample.TimeMs - (previous?.TimeMs ?? 0),
             Flags = (uint)sampled.Sample.Flags,
             LateMs = sampled.ReceivedAtMs - sampled.Sample.TimeMs,
-            SkewMs = sampled.SkewMs,
+            SkewMs = sampled.ClockSkewMs,
             Shed = sampled.DroppedSamples,
             FailedCollectors = { sampled.FailedCollectors },
             Values = _deltaEncoder.Write(sampled.Sample.Values, previous is null ? [] : previous.Values),
@@ -43,7 +43,7 @@ internal sealed class SampleStreamWriter(ulong streamId)
                 NodeId = sampled.NodeId,
                 Incarnation = sampled.Incarnation,
                 Schema = sampled.Schema.ToProto(),
-                Vitals = sampled.Vitals,
+                Vitals = sampled.SummaryMetrics,
             };
         }
 
@@ -70,12 +70,12 @@ internal sealed class SampleStreamWriter(ulong streamId)
 /// <summary>Decodes the batches produced by one seed's <see cref="SampleStreamWriter"/>.</summary>
 internal sealed class SampleStreamReader(SchemaPool schemas)
 {
-    private readonly List<NodeSampled> _slots = [];
+    private readonly List<NodeSampleReceived> _slots = [];
     private ulong _streamId;
     private long _lastBatchNumber;
 
     /// <summary>Returns the decoded samples, or null if an earlier batch was lost and the deltas cannot be applied.</summary>
-    public IReadOnlyList<NodeSampled>? Read(SampleBatch batch)
+    public IReadOnlyList<NodeSampleReceived>? Read(SampleBatch batch)
     {
         if (batch.Number == 1)
         {
@@ -91,19 +91,19 @@ internal sealed class SampleStreamReader(SchemaPool schemas)
         return [.. batch.Samples.Select(Read)];
     }
 
-    private NodeSampled Read(SampleStep step)
+    private NodeSampleReceived Read(SampleStep step)
     {
         var previous = step.Start is null ? _slots[step.Slot] : null;
         var schema = previous?.Schema ?? schemas.GetOrAdd(step.Start!.Schema);
         var values = SampleDifferences.Read(step.Values.Span, previous is null ? [] : previous.Sample.Values, schema.Descriptors.Length);
         var sample = new Sample(step.TimeMs + (previous?.Sample.TimeMs ?? 0), values, [], (SampleFlags)step.Flags);
-        var vitals = step.Start?.Vitals ?? VitalsReader.ForSchema(schema).Read(sample, previous!.Sample);
+        var vitals = step.Start?.Vitals ?? NodeSummaryReader.ForSchema(schema).Read(sample, previous!.Sample);
         vitals.TakenToSeedMs = step.LateMs;
-        var sampled = new NodeSampled(
+        var sampled = new NodeSampleReceived(
             previous?.NodeId ?? step.Start!.NodeId, previous?.Incarnation ?? step.Start!.Incarnation, schema, sample, vitals)
         {
             ReceivedAtMs = sample.TimeMs + step.LateMs,
-            SkewMs = step.SkewMs,
+            ClockSkewMs = step.SkewMs,
             FailedCollectors = step.FailedCollectors,
             DroppedSamples = step.Shed,
         };

@@ -6,9 +6,9 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Clustering.Sharding;
 
 /// <summary>The shutdown reason used when an operator drains this seed.</summary>
-internal sealed class SeedDrained : CoordinatedShutdown.Reason
+internal sealed class SeedDrainedShutdownReason : CoordinatedShutdown.Reason
 {
-    public static SeedDrained Instance { get; } = new();
+    public static SeedDrainedShutdownReason Instance { get; } = new();
 
     public override int ExitCode => 0;
 }
@@ -17,9 +17,9 @@ internal sealed class SeedDrained : CoordinatedShutdown.Reason
 /// <param name="GetRevokedCertificates">Returns the name and serial number of each revoked seed certificate.</param>
 /// <param name="Warnings">The recipient of <see cref="WarningRaised"/> messages.</param>
 internal sealed record SeedDiscoveryDependencies(
-    SeedList Seeds,
-    SharedRetention Retention,
-    SeedHealth Health,
+    SeedRosterStore Seeds,
+    SharedRetentionResolver Retention,
+    SeedHealthTracker Health,
     Func<IEnumerable<(string Name, string Serial)>> GetRevokedCertificates,
     ICanTell Warnings);
 
@@ -60,7 +60,7 @@ internal sealed class SeedDiscovery(
                         : "Draining this seed at the request of an operator");
                     _ = CoordinatedShutdown.Get(system).Run(liveSeeds is null
                         ? CoordinatedShutdown.ClusterDowningReason.Instance
-                        : SeedDrained.Instance);
+                        : SeedDrainedShutdownReason.Instance);
                 }
 
                 JoinCluster(liveSeeds?.Seeds ?? []);
@@ -95,11 +95,11 @@ internal sealed class SeedDiscovery(
             _revokedSerials.Add(serial);
         }
 
-        var liveSeeds = table.Heartbeat(self);
+        var liveSeeds = table.RecordHeartbeat(self);
         var firstSeed = dependencies.Retention.Refresh();
         if (firstSeed is not null)
         {
-            dependencies.Seeds.Update(known => known.WithFirst(firstSeed));
+            dependencies.Seeds.Update(known => known.WithSeedFirst(firstSeed));
         }
 
         if (dependencies.Retention.Current is var retention && retention != _retention)

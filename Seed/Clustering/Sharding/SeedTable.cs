@@ -30,7 +30,7 @@ internal sealed class SeedTable(HistoryDatabase database)
     /// connectivity, and holds the client's locks until then. The built-in timeouts cannot be used because they are session settings, which
     /// PgBouncer does not forward.
     /// </summary>
-    private const string TerminateAbandonedSql = """
+    private const string TerminateAbandonedTransactionsSql = """
         SELECT pg_terminate_backend(pid) FROM pg_stat_activity
         WHERE wait_event = 'ClientRead' AND xact_start IS NOT NULL AND state_change < clock_timestamp() - interval '3 seconds'
           AND datname = current_database() AND usename = current_user AND application_name = current_setting('application_name')
@@ -46,7 +46,7 @@ internal sealed class SeedTable(HistoryDatabase database)
     /// <exception cref="UserError">The certificate has been revoked.</exception>
     public void Register(StoredSeed seed, string serial = "") => RunInTransaction(connection =>
     {
-        HistoryDatabase.Execute(connection, $"{TerminateAbandonedSql} AND {LocksSeedTableCondition}");
+        HistoryDatabase.Execute(connection, $"{TerminateAbandonedTransactionsSql} AND {LocksSeedTableCondition}");
 
         // Without the lock, two seeds starting concurrently could both see an empty table and form separate clusters.
         HistoryDatabase.Execute(connection, "SELECT pg_advisory_xact_lock(4056)");
@@ -94,9 +94,9 @@ internal sealed class SeedTable(HistoryDatabase database)
 
     /// <summary>Records a heartbeat for this seed.</summary>
     /// <returns>The live seeds, or null if this seed has been removed from the cluster.</returns>
-    public LiveSeeds? Heartbeat(StoredSeed self) => RunInTransaction(connection =>
+    public LiveSeeds? RecordHeartbeat(StoredSeed self) => RunInTransaction(connection =>
     {
-        HistoryDatabase.Execute(connection, $"{TerminateAbandonedSql} AND {IsBlockingCondition}");
+        HistoryDatabase.Execute(connection, $"{TerminateAbandonedTransactionsSql} AND {IsBlockingCondition}");
         using var heartbeatCommand = CreateCommand(
             connection,
             "UPDATE seed_member SET heard = clock_timestamp() WHERE address = @address AND NOT removed RETURNING drained",

@@ -21,7 +21,7 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
         CancellationToken cancellationToken = default)
         where T : class => inner.ReadManyAsync(nodeIds, fromMs, toMs, read, cancellationToken);
 
-    public async Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+    public async Task<IReadOnlyDictionary<string, HistoricalNodeSummary>> ReadAtAsync(
         IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
     {
         var clusterState = Cluster.Get(system).State;
@@ -30,12 +30,12 @@ internal sealed class ShardedHistory(INodeHistory inner, ActorSystem system) : I
             .Where(seed => seed.Status is MemberStatus.Up or MemberStatus.Leaving)
             .Select(
                 seed => system.ActorSelection(seed.Address + LocalNodeRegistry.Path).Ask<object>(request, QueryTimeout, cancellationToken));
-        var results = new Dictionary<string, NodeAtInstant>(StringComparer.Ordinal);
+        var results = new Dictionary<string, HistoricalNodeSummary>(StringComparer.Ordinal);
         foreach (var response in await Task.WhenAll(queries).ConfigureAwait(false))
         {
             foreach (var node in (response as InstantSeen ?? throw new QueryRefusedException((QueryRefused)response)).Nodes)
             {
-                results[node.NodeId] = new NodeAtInstant(node.Vitals, node.CpuTrail.ToByteArray());
+                results[node.NodeId] = new HistoricalNodeSummary(node.Vitals, node.CpuTrail.ToByteArray());
             }
         }
 

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <param name="LocalRegistry">The registry of node actors on this seed.</param>
 /// <param name="SampleSender">The actor that sends live samples to the singleton.</param>
 internal sealed record ShardedNodeDependencies(
-    NodesSettings Settings, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
+    NodeRegistrySettings Settings, IActorRef LocalRegistry, IActorRef SampleSender, TimeProvider Clock)
 {
     public SchemaPool Schemas { get; } = new();
 
@@ -26,8 +26,8 @@ internal sealed class ShardedNode : ReceiveActor
     private readonly IActorRef _aggregate;
 
     /// <summary>The proxy in the singleton, or null until the proxy has sent its first command.</summary>
-    private IActorRef? _registry;
-    private bool _isReadable;
+    private IActorRef? _nodeProxy;
+    private bool _isHistoryReadable;
 
     public ShardedNode(string nodeId, ShardedNodeDependencies dependencies, HistoryReader history)
     {
@@ -45,22 +45,22 @@ internal sealed class ShardedNode : ReceiveActor
 
     private void RegisterAggregateHandlers()
     {
-        Receive<NodeSampled>(_dependencies.SampleSender.Forward);
+        Receive<NodeSampleReceived>(_dependencies.SampleSender.Forward);
 
         // Every node measures latency continuously. Without batching, these results would dominate the traffic between seeds.
         Receive<ChecksSeen>(
             checkResults =>
-                (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _registry)?.Tell(checkResults, Self),
+                (checkResults.Results.All(_dependencies.IsPing) ? _dependencies.SampleSender : _nodeProxy)?.Tell(checkResults, Self),
             _ => Sender.Equals(_aggregate));
-        Receive<HistoryReadable>(_ =>
+        Receive<NodeHistoryRecovered>(_ =>
         {
-            _isReadable = true;
-            _registry?.Tell(new NodeNews { Readable = true }, Self);
+            _isHistoryReadable = true;
+            _nodeProxy?.Tell(new NodeNews { Readable = true }, Self);
         });
-        Receive<NodeReady>(ready => _registry?.Tell(new NodeNews { Ready = ready.HasWritten }, Self));
-        Receive<NodeFailed>(failed => _registry?.Tell(
+        Receive<NodeStorageReady>(ready => _nodeProxy?.Tell(new NodeNews { Ready = ready.HasWritten }, Self));
+        Receive<NodeStorageFailed>(failed => _nodeProxy?.Tell(
             new NodeNews { Trouble = new NodeTrouble { Writing = failed.IsWriteFailure, Why = failed.Reason } }, Self));
-        Receive<AgentHandshakeCompleted>(handshake => _registry?.Tell(
+        Receive<AgentHandshakeCompleted>(handshake => _nodeProxy?.Tell(
             new NodeNews { Greeted = Akka.Serialization.Serialization.SerializedActorPath(handshake.Agent) }, Self));
     }
 
@@ -77,7 +77,7 @@ internal sealed class ShardedNode : ReceiveActor
                 var proxy = ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(command.Admitted.Proxy);
                 _aggregate.Tell(new AgentAdmitted(command.Admitted.Hello, proxy)
                 {
-                    JoinAfter = TimeSpan.FromMilliseconds(command.Admitted.JoinAfterMs),
+                    JoinDelay = TimeSpan.FromMilliseconds(command.Admitted.JoinAfterMs),
                 });
                 break;
             case NodeOrder.OrderOneofCase.Gone:
@@ -87,7 +87,7 @@ internal sealed class ShardedNode : ReceiveActor
                 _aggregate.Tell(new AgentDisconnected(id, command.CutOff));
                 break;
             case NodeOrder.OrderOneofCase.Writable:
-                _aggregate.Tell(new JournalWritable(command.Writable));
+                _aggregate.Tell(new JournalWritabilityChanged(command.Writable));
                 break;
             case NodeOrder.OrderOneofCase.Removed:
                 _aggregate.Tell(new NodeRemoved(id));
@@ -109,9 +109,9 @@ internal sealed class ShardedNode : ReceiveActor
     /// <summary>Sends the current state to a new proxy, which starts without state after a restart or a singleton failover.</summary>
     private void RegisterWithProxy(IActorRef registry)
     {
-        _registry = registry;
+        _nodeProxy = registry;
         registry.Tell(new NodeNews { Here = true }, Self);
-        if (_isReadable)
+        if (_isHistoryReadable)
         {
             registry.Tell(new NodeNews { Readable = true }, Self);
         }

@@ -60,12 +60,12 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
             {
                 Hello = admitted.Hello,
                 Proxy = Akka.Serialization.Serialization.SerializedActorPath(admitted.Agent),
-                JoinAfterMs = (int)admitted.JoinAfter.TotalMilliseconds,
+                JoinAfterMs = (int)admitted.JoinDelay.TotalMilliseconds,
             },
         }));
         Receive<AgentTerminated>(gone => SendOrBuffer(new NodeOrder { Gone = gone.Incarnation }));
         Receive<AgentDisconnected>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
-        Receive<JournalWritable>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));
+        Receive<JournalWritabilityChanged>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));
         Receive<NodeRemoved>(_ => SendOrBuffer(new NodeOrder { Removed = true }));
         Receive<AggregateQuery>(_ => _region.Forward(new ShardingEnvelope(_nodeId, new NodeOrder { Values = true })));
         Receive<AgentRequest>(request => _region.Forward(new ShardingEnvelope(_nodeId, NodeMessageMapper.ToProto(request))));
@@ -104,13 +104,13 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
                 _bufferedCommands = null;
                 break;
             case NodeNews.NewsOneofCase.Readable:
-                _consumers.Fleet.Tell(new HistoryReadable(_nodeId), Self);
+                _consumers.Fleet.Tell(new NodeHistoryRecovered(_nodeId), Self);
                 break;
             case NodeNews.NewsOneofCase.Ready:
-                Context.Parent.Tell(new NodeReady(_nodeId, nodeEvent.Ready));
+                Context.Parent.Tell(new NodeStorageReady(_nodeId, nodeEvent.Ready));
                 break;
             case NodeNews.NewsOneofCase.Trouble:
-                Context.Parent.Tell(new NodeFailed(_nodeId, nodeEvent.Trouble.Writing, nodeEvent.Trouble.Why));
+                Context.Parent.Tell(new NodeStorageFailed(_nodeId, nodeEvent.Trouble.Writing, nodeEvent.Trouble.Why));
                 break;
             case NodeNews.NewsOneofCase.Greeted:
                 Context.Parent.Tell(

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 /// <param name="ActorFactory">The factory that creates the singleton's child actors.</param>
 /// <param name="Path">The actor path of the singleton.</param>
 /// <param name="Region">The shard region that routes messages to node actors.</param>
-internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, IActorRef Region, ClusterLinkEvidence LinkEvidence)
+internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, string Path, IActorRef Region, ClusterLinkTracker LinkTracker)
 {
     public const string SampleReceiverName = "samples";
 
@@ -15,9 +15,9 @@ internal sealed record SingletonDependencies(IActorRefFactory ActorFactory, stri
     public ICanTell SelectActor(string name) => ActorFactory.ActorSelection($"{Path}/{name}");
 
     /// <summary>Asks the seed that leads an agent's cluster to remove the agent.</summary>
-    public void DownAgent(Address agent)
+    public void MarkAgentDown(Address agent)
     {
-        if (LinkEvidence.GetProxyManager(agent) is { } seed)
+        if (LinkTracker.GetProxyManager(agent) is { } seed)
         {
             seed.Tell(new AgentNews { Address = agent.ToString(), Status = (int)MemberStatus.Down }, ActorRefs.NoSender);
         }

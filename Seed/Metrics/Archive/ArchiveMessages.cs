@@ -1,10 +1,10 @@
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
-/// <summary>Requests the IDs of all nodes from the registry. The reply is <see cref="NodeIds"/>.</summary>
+/// <summary>Requests the IDs of all nodes from the registry. The reply is <see cref="NodeIdsResponse"/>.</summary>
 internal sealed record GetNodeIds;
 
 /// <summary>The IDs of all nodes that have an aggregate.</summary>
-internal sealed record NodeIds(IReadOnlyList<string> Ids);
+internal sealed record NodeIdsResponse(IReadOnlyList<string> Ids);
 
 /// <summary>
 /// Asks an aggregate how far its journal can be compacted. The aggregate replies with <see cref="CompactionLimit"/> once a snapshot covers

@@ -20,7 +20,7 @@ internal enum ArchiveTier
 }
 
 /// <summary>Provides the time intervals covered by archive rows and buckets.</summary>
-internal static class ArchiveTimes
+internal static class ArchiveIntervals
 {
     public const long HourMs = 3_600_000;
 

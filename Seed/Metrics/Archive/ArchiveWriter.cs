@@ -4,11 +4,11 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
 /// <summary>The changes produced by compacting one node's history. They are applied atomically.</summary>
-/// <param name="CompactedTo">The last journal sequence number included in the rows, or 0 if the change adds no blocks.</param>
-internal sealed record ArchiveChange(string NodeId, long CompactedTo)
+/// <param name="CompactedToSequenceNr">The last journal sequence number included in the rows, or 0 if the change adds no blocks.</param>
+internal sealed record ArchiveChange(string NodeId, long CompactedToSequenceNr)
 {
     /// <summary>The last journal sequence number included in the rows being replaced.</summary>
-    public long CompactedFrom { get; init; }
+    public long CompactedFromSequenceNr { get; init; }
 
     /// <summary>The rows to insert or replace.</summary>
     public List<(ArchiveTier Tier, long StartMs, long Samples, IMessage Row)> Rows { get; } = [];
@@ -36,11 +36,11 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
     public void Write(ArchiveChange change) => ExecuteInTransaction(connection =>
     {
         // Update this row first so that a concurrent transaction from another seed blocks until this one completes.
-        if (change.CompactedTo > 0 && ExecuteNonQuery(
+        if (change.CompactedToSequenceNr > 0 && ExecuteNonQuery(
             connection,
             "INSERT INTO history_node(node_id, compacted_to) VALUES (@a, @b) ON CONFLICT(node_id) DO UPDATE SET compacted_to = "
                 + "excluded.compacted_to WHERE history_node.compacted_to = @c",
-            change.NodeId, change.CompactedTo, change.CompactedFrom) == 0)
+            change.NodeId, change.CompactedToSequenceNr, change.CompactedFromSequenceNr) == 0)
         {
             throw new InvalidDataException($"node {change.NodeId} was compacted concurrently by another seed");
         }
@@ -168,7 +168,7 @@ internal sealed class ArchiveWriter(HistoryDatabase database)
         command.CommandText = sql;
         for (var i = 0; i < values.Length; i++)
         {
-            SqlHistory.AddParameter(command, "@" + (char)('a' + i), values[i]);
+            SqlHistoryStore.AddParameter(command, "@" + (char)('a' + i), values[i]);
         }
 
         return command.ExecuteNonQuery();

@@ -8,9 +8,9 @@ namespace ClusterMonitor.Seed.Metrics.Archive;
 internal sealed record ArchiveSettings(ArchiveRetention Retention)
 {
     /// <summary>Overrides <see cref="Retention"/> when the database is shared. The value can change at run time.</summary>
-    public Func<ArchiveRetention>? SharedRetention { get; init; }
+    public Func<ArchiveRetention>? SharedRetentionProvider { get; init; }
 
-    public ArchiveRetention CurrentRetention => SharedRetention?.Invoke() ?? Retention;
+    public ArchiveRetention CurrentRetention => SharedRetentionProvider?.Invoke() ?? Retention;
 
     /// <summary>The length of the clock-aligned time windows in which blocks are compacted.</summary>
     public TimeSpan CompactionInterval { get; init; } = TimeSpan.FromHours(1);
@@ -42,9 +42,9 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private static readonly TimeSpan InitialPollDelay = TimeSpan.FromSeconds(20);
 
     private readonly ArchiveSettings _settings;
-    private readonly ICanTell _nodes;
+    private readonly ICanTell _nodeRegistry;
     private readonly ICanTell _fleet;
-    private readonly SqlHistory _history;
+    private readonly SqlHistoryStore _history;
     private readonly ArchiveWriter _writer;
     private readonly TimeProvider _clock;
     private readonly Queue<string> _pendingNodeIds = [];
@@ -57,21 +57,21 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private string _lastError = "";
     private long? _lastSizeReportMs;
 
-    public Compactor(ArchiveSettings settings, ICanTell nodes, ICanTell fleet, SqlHistory history, TimeProvider clock)
+    public Compactor(ArchiveSettings settings, ICanTell nodes, ICanTell fleet, SqlHistoryStore history, TimeProvider clock)
     {
         _settings = settings;
-        _nodes = nodes;
+        _nodeRegistry = nodes;
         _fleet = fleet;
         _history = history;
         _writer = new ArchiveWriter(history.Database);
         _clock = clock;
-        Receive<Poll>(_ => _nodes.Tell(new GetNodeIds(), Self));
-        Receive<NodeIds>(ids => ScheduleCompactions(ids.Ids));
+        Receive<Poll>(_ => _nodeRegistry.Tell(new GetNodeIds(), Self));
+        Receive<NodeIdsResponse>(ids => ScheduleCompactions(ids.Ids));
         Receive<CompactionLimit>(StartCompaction);
         Receive<NodeMoved>(_ => ProcessNextNode(), moved => moved.NodeId == _currentNodeId);
         Receive<CompactionResult>(OnCompactionFinished);
         Receive<RequestTimedOut>(_ => ProcessNextNode());
-        Receive<Resume>(_ => ProcessNextNode());
+        Receive<ResumeCompaction>(_ => ProcessNextNode());
         Receive<NodeRemoved>(removed => DeleteNodeArchive(removed.NodeId));
         Receive<RetryDelete>(retry =>
         {
@@ -90,8 +90,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
     private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private long BoundaryMs =>
-        ArchiveTimes.Floor(NowMs - (long)_settings.GracePeriod.TotalMilliseconds, (long)_settings.CompactionInterval.TotalMilliseconds);
+    private long CompactionBoundaryMs =>
+        ArchiveIntervals.Floor(NowMs - (long)_settings.GracePeriod.TotalMilliseconds, (long)_settings.CompactionInterval.TotalMilliseconds);
 
     /// <inheritdoc/>
     protected override void PreStart() =>
@@ -156,7 +156,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         var writer = _writer;
         var database = _history.Database;
         var retention = _settings.CurrentRetention;
-        Task.Run(() => new HistorySizeReport(writer.GetDatabaseSize(), ArchiveForecast.EstimateBytes(database, ids, retention)))
+        Task.Run(() => new HistorySizeReport(writer.GetDatabaseSize(), ArchiveSizeEstimator.EstimateBytes(database, ids, retention)))
             .PipeTo(Self, Self, null, e => new SizeQueryFailed(e.Message));
     }
 
@@ -169,7 +169,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         {
             _currentNodeId = id;
             Timers.StartSingleTimer(nameof(RequestTimedOut), new RequestTimedOut(), ResponseTimeout);
-            _nodes.Tell(new GetCompactionLimit(id, BoundaryMs), Self);
+            _nodeRegistry.Tell(new GetCompactionLimit(id, CompactionBoundaryMs), Self);
         }
     }
 
@@ -181,8 +181,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         }
 
         Timers.Cancel(nameof(RequestTimedOut));
-        var boundaryMs = BoundaryMs;
-        if (limit.ToSequenceNr == 0 && _lastExpirationMs.GetValueOrDefault(limit.NodeId, long.MinValue) > NowMs - ArchiveTimes.HourMs)
+        var boundaryMs = CompactionBoundaryMs;
+        if (limit.ToSequenceNr == 0 && _lastExpirationMs.GetValueOrDefault(limit.NodeId, long.MinValue) > NowMs - ArchiveIntervals.HourMs)
         {
             OnCompactionFinished(new CompactionResult(limit.NodeId, boundaryMs, 0, false, TimeSpan.Zero, null));
             return;
@@ -196,17 +196,22 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
     private async Task<CompactionResult> CompactAsync(CompactionJob job, long boundaryMs, long nowMs, ILoggingAdapter log)
     {
         var startTimestamp = _clock.GetTimestamp();
-        var (change, hasMore, previousSequenceNr) = await BackgroundThread.Run(() =>
+        var (change, hasMore, previousSequenceNr) = await LowPriorityThread.Run(() =>
         {
             using var session = _history.Open();
-            var compaction = new NodeCompaction(session, job, _settings.CurrentRetention, text => log.Warning("{Text}", text));
+            var compaction = new NodeCompactor(session, job, _settings.CurrentRetention, text => log.Warning("{Text}", text));
             return (compaction.CreateChange(boundaryMs, nowMs), compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
         }).ConfigureAwait(false);
 
-        _writer.Write(change ?? NodeCompaction.CreateExpirationChange(job.NodeId, _settings.CurrentRetention, nowMs));
+        _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.CurrentRetention, nowMs));
         _writer.ReclaimSpace(maxPages: 256);
         return new CompactionResult(
-            job.NodeId, boundaryMs, change?.CompactedTo ?? previousSequenceNr, hasMore, _clock.GetElapsedTime(startTimestamp), null);
+            job.NodeId,
+            boundaryMs,
+            change?.CompactedToSequenceNr ?? previousSequenceNr,
+            hasMore,
+            _clock.GetElapsedTime(startTimestamp),
+            null);
     }
 
     private void OnCompactionFinished(CompactionResult result)
@@ -240,8 +245,9 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
             if (result.ToSequenceNr > 0 && !_removedNodeIds.Contains(result.NodeId))
             {
-                _nodes.Tell(
-                    new CompactionCompleted(result.NodeId, result.ToSequenceNr, result.HasMore ? long.MinValue : result.BoundaryMs), Self);
+                _nodeRegistry.Tell(
+                    new CompactionCompleted(
+                        result.NodeId, result.ToSequenceNr, result.HasMore ? long.MinValue : result.CompactionBoundaryMs), Self);
             }
 
             if (result.HasMore)
@@ -261,7 +267,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
         // Delay in proportion to the elapsed time to stay within the CPU budget.
         var delay = result.Duration * ((1 / _settings.MaxCpuFraction) - 1);
-        Timers.StartSingleTimer(nameof(Resume), new Resume(), delay > TimeSpan.Zero ? delay : TimeSpan.FromMilliseconds(1));
+        Timers.StartSingleTimer(
+            nameof(ResumeCompaction), new ResumeCompaction(), delay > TimeSpan.Zero ? delay : TimeSpan.FromMilliseconds(1));
     }
 
     private void DeleteNodeArchive(string nodeId)
@@ -303,8 +310,8 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
 
     private sealed record RequestTimedOut;
 
-    private sealed record Resume;
+    private sealed record ResumeCompaction;
 
     private sealed record CompactionResult(
-        string NodeId, long BoundaryMs, long ToSequenceNr, bool HasMore, TimeSpan Duration, Exception? Error);
+        string NodeId, long CompactionBoundaryMs, long ToSequenceNr, bool HasMore, TimeSpan Duration, Exception? Error);
 }

@@ -129,7 +129,7 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
             ("@firsts", ranges.Select(p => p.range.From).ToArray()),
             ("@lasts", ranges.Select(p => p.range.To).ToArray()),
             ("@serializer", MonitorSerializer.SerializerIdentifier),
-            ("@manifest", SqlHistory.BlockManifest));
+            ("@manifest", SqlHistoryStore.BlockManifest));
         while (reader.Read())
         {
             var nodeId = reader.GetString(0);
@@ -147,7 +147,7 @@ internal sealed class PrefetchedHistorySession(IHistorySession inner, long fromM
             RowHeadersSql,
             ("@nodes", nodes.Select(n => n.NodeId).ToArray()),
             ("@bytes", RowHeaderBytes),
-            ("@from", ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs)),
+            ("@from", ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs)),
             ("@to", toMs));
         while (reader.Read())
         {

@@ -18,7 +18,7 @@ internal static class RawHourCodec
         var detailRow = new RawHour();
         foreach (var run in runs.SelectMany(SplitByMaxValues))
         {
-            var summaryColumns = VitalsReader.ForSchema(run.Schema).GetColumns();
+            var summaryColumns = NodeSummaryReader.ForSchema(run.Schema).GetColumns();
             if (summaryColumns.Length > 0)
             {
                 summaryRow.Runs.Add(EncodeSummaryRun(run, summaryColumns));
@@ -136,7 +136,7 @@ internal static class RawHourCodec
         var times = run.Samples.Times;
         for (var from = 0; from < times.Length;)
         {
-            var chunk = ArchiveTimes.Floor(times[from], SummaryChunkMs);
+            var chunk = ArchiveIntervals.Floor(times[from], SummaryChunkMs);
             var to = from;
             while (to < times.Length && times[to] < chunk + SummaryChunkMs)
             {
@@ -168,8 +168,8 @@ internal static class RawHourCodec
             Incarnation = run.Incarnation,
             SchemaHash = run.Schema.Hash,
             SealedBySeed = run.IsSealedBySeed,
-            FirstMs = run.FirstMs,
-            LastMs = run.LastMs,
+            FirstMs = run.FirstTimestampMs,
+            LastMs = run.LastTimestampMs,
             Samples = run.Count,
         };
         row.Columns.Add(columns);

@@ -3,7 +3,7 @@ namespace ClusterMonitor.Seed.Metrics.Archive;
 /// <summary>The sample that serves as the baseline for the next rate calculation.</summary>
 internal readonly record struct PreviousSample(MetricSchema Schema, long TimeMs, IReadOnlyList<long> Values)
 {
-    public static PreviousSample FromLastSample(SampleRun run) => new(run.Schema, run.LastMs, run.Samples.Row(run.Count - 1));
+    public static PreviousSample FromLastSample(SampleRun run) => new(run.Schema, run.LastTimestampMs, run.Samples.Row(run.Count - 1));
 }
 
 /// <summary>
@@ -37,7 +37,7 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
     {
         long[] minutes = [.. parts
             .SelectMany(p => p.Run.Samples.Times)
-            .Select(t => ArchiveTimes.Floor(t, ArchiveTimes.MinuteMs))
+            .Select(t => ArchiveIntervals.Floor(t, ArchiveIntervals.MinuteMs))
             .Distinct()
             .Order()];
         var buckets = new Rollup[layout.Count][];
@@ -93,9 +93,9 @@ internal sealed class RollupBuilder(Func<MetricSchema, RollupLayout> getLayout)
         var spans = new List<BucketSpan>();
         for (var from = 0; from < times.Length;)
         {
-            var minute = ArchiveTimes.Floor(times[from], ArchiveTimes.MinuteMs);
+            var minute = ArchiveIntervals.Floor(times[from], ArchiveIntervals.MinuteMs);
             var to = from + 1;
-            while (to < times.Length && times[to] < minute + ArchiveTimes.MinuteMs)
+            while (to < times.Length && times[to] < minute + ArchiveIntervals.MinuteMs)
             {
                 to++;
             }
@@ -170,7 +170,7 @@ internal sealed class RateCalculator(SampleRun run, PreviousSample previous)
 /// </summary>
 internal sealed class SumCalculator
 {
-    private const long Unknown = long.MaxValue;
+    private const long UnknownValue = long.MaxValue;
 
     private readonly RollupLayout _layout;
     private readonly long[][] _sums;
@@ -197,9 +197,9 @@ internal sealed class SumCalculator
             {
                 if (observations[i] == MetricValue.Missing)
                 {
-                    sum[i] = readings[i] == MetricValue.Missing ? sum[i] : Unknown;
+                    sum[i] = readings[i] == MetricValue.Missing ? sum[i] : UnknownValue;
                 }
-                else if (sum[i] != Unknown)
+                else if (sum[i] != UnknownValue)
                 {
                     sum[i] = sum[i] == MetricValue.Missing ? observations[i] : AddOrUnknown(sum[i], observations[i]);
                 }
@@ -219,7 +219,7 @@ internal sealed class SumCalculator
         var values = _sums[sum];
         for (var i = 0; i < values.Length; i++)
         {
-            values[i] = values[i] == Unknown ? MetricValue.Missing : Math.Min(values[i], maxValue);
+            values[i] = values[i] == UnknownValue ? MetricValue.Missing : Math.Min(values[i], maxValue);
         }
 
         return values;
@@ -228,6 +228,6 @@ internal sealed class SumCalculator
     private static long AddOrUnknown(long left, long right)
     {
         var sum = unchecked(left + right);
-        return ((left ^ sum) & (right ^ sum)) < 0 ? Unknown : sum;
+        return ((left ^ sum) & (right ^ sum)) < 0 ? UnknownValue : sum;
     }
 }

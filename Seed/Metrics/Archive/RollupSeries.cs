@@ -93,7 +93,7 @@ internal sealed class RollupLayout
     /// Returns the columns to sum for a selector. Returns null if there are fewer than two columns or if they differ in scale or kind.
     /// </summary>
     private static int[]? GetSummableColumns(MetricSchema schema, string[] keys, List<int> columns) =>
-        SelectorResolver.TryNarrow(schema, key => !keys.Contains(key), ref columns)
+        SelectorResolver.TryApplyAttributeDefaults(schema, key => !keys.Contains(key), ref columns)
         && columns.Count > 1
         && columns.DistinctBy(c => (schema.Descriptors[c].Scale, schema.Descriptors[c].Kind)).Count() == 1
             ? [.. columns]

@@ -10,9 +10,9 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
 {
     public int Count => Samples.Count;
 
-    public long FirstMs => Samples.Times[0];
+    public long FirstTimestampMs => Samples.Times[0];
 
-    public long LastMs => Samples.Times[^1];
+    public long LastTimestampMs => Samples.Times[^1];
 
     /// <summary>Decodes a journal block.</summary>
     /// <param name="columns">The column indexes to decode in ascending order, or null for all columns.</param>
@@ -43,7 +43,8 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
                 .SelectMany(r => r.Samples.Times).ToHashSet();
             var agentBlocks = blocks.Where(b => b.Incarnation == incarnationRuns.Key && !b.IsSealedBySeed).ToList();
             runs.AddRange(incarnationRuns
-                .Select(run => run.Where(time => !agentBlocks.Exists(s => time >= s.FirstMs && time <= s.LastMs) && seenTimes.Add(time)))
+                .Select(run => run.Where(
+                    time => !agentBlocks.Exists(s => time >= s.FirstTimestampMs && time <= s.LastTimestampMs) && seenTimes.Add(time)))
                 .OfType<SampleRun>());
         }
 
@@ -84,15 +85,15 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
             }
         }
 
-        runs.Sort((a, b) => a.FirstMs.CompareTo(b.FirstMs));
+        runs.Sort((a, b) => a.FirstTimestampMs.CompareTo(b.FirstTimestampMs));
         return runs;
     }
 
     /// <summary>Returns the samples in the range [<paramref name="fromMs"/>, <paramref name="toMs"/>), or null if there are none.</summary>
     public SampleRun? Slice(long fromMs, long toMs)
     {
-        var first = LowerBound(fromMs);
-        return Gather([new SamplePiece(0, first, LowerBound(toMs) - first)]);
+        var first = FindLowerBound(fromMs);
+        return Gather([new SamplePiece(0, first, FindLowerBound(toMs) - first)]);
     }
 
     private SampleRun? Where(Func<long, bool> predicate)
@@ -117,7 +118,7 @@ internal sealed record SampleRun(ulong Incarnation, bool IsSealedBySeed, MetricS
             _ => this with { Samples = SampleColumns.Gather([Samples], pieces) },
         };
 
-    private int LowerBound(long timeMs)
+    private int FindLowerBound(long timeMs)
     {
         var index = Array.BinarySearch(Samples.Times, timeMs);
         return index < 0 ? ~index : index;

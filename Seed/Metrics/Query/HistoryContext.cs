@@ -1,7 +1,7 @@
 namespace ClusterMonitor.Seed.Metrics.Query;
 
 /// <summary>A range of consecutive blocks in a node's journal, and the time range of their samples.</summary>
-internal readonly record struct HotRun(SequenceRange Range, long FirstMs, long LastMs);
+internal readonly record struct JournalRun(SequenceRange Range, long FirstTimestampMs, long LastTimestampMs);
 
 /// <summary>A point-in-time copy of the aggregate state that is required to read a node's history.</summary>
 /// <param name="Name">The display name of the node.</param>
@@ -14,14 +14,14 @@ internal sealed record HistoryContext(
     string Name,
     IReadOnlyDictionary<ulong, MetricSchema> Schemas,
     MetricSchema? LatestSchema,
-    IReadOnlyList<HotRun> JournalRuns,
-    IReadOnlyList<LiveEntry> Tail)
+    IReadOnlyList<JournalRun> JournalRuns,
+    IReadOnlyList<LiveSampleEntry> Tail)
 {
     /// <summary>The timestamp of the oldest sample known to the aggregate, or <see cref="long.MaxValue"/> if there is none.</summary>
-    public required long OldestMs { get; init; }
+    public required long OldestTimestampMs { get; init; }
 
     /// <summary>The timestamp of the newest sample known to the aggregate, or <see cref="long.MinValue"/> if there is none.</summary>
-    public required long NewestMs { get; init; }
+    public required long NewestTimestampMs { get; init; }
 
     /// <summary>The current time on the seed, as Unix time in milliseconds.</summary>
     public required long NowMs { get; init; }
@@ -36,7 +36,7 @@ internal sealed record HistoryContext(
         var ranges = new List<SequenceRange>();
         foreach (var run in JournalRuns)
         {
-            if (run.LastMs < fromMs || run.FirstMs >= toMs)
+            if (run.LastTimestampMs < fromMs || run.FirstTimestampMs >= toMs)
             {
                 continue;
             }

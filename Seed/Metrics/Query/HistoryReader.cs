@@ -103,19 +103,19 @@ internal sealed class HistoryReader(INodeJournal journal, Action<string> logWarn
         var rawRange = session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
         var minuteRange = session.GetTimeRange(context.NodeId, ArchiveTier.Minutes);
         var hourRange = session.GetTimeRange(context.NodeId, ArchiveTier.Hours);
-        var rawFromMs = Math.Min(context.OldestMs, rawRange?.First ?? long.MaxValue);
-        var choice = TierChoice.ForQuery(query, rawFromMs, minuteRange?.First ?? long.MaxValue, hourRange?.First ?? long.MaxValue);
+        var rawFromMs = Math.Min(context.OldestTimestampMs, rawRange?.First ?? long.MaxValue);
+        var choice = TierSelection.ForQuery(query, rawFromMs, minuteRange?.First ?? long.MaxValue, hourRange?.First ?? long.MaxValue);
         var oldestMs = choice.Tier switch
         {
             ArchiveTier.Hours => Math.Min(rawFromMs, hourRange?.First ?? long.MaxValue),
             ArchiveTier.Minutes => Math.Min(rawFromMs, minuteRange?.First ?? long.MaxValue),
             _ => rawFromMs,
         };
-        var newestMs = Math.Max(context.NewestMs, rawRange is { } r ? r.Last + ArchiveTimes.HourMs : long.MinValue);
+        var newestMs = Math.Max(context.NewestTimestampMs, rawRange is { } r ? r.Last + ArchiveIntervals.HourMs : long.MinValue);
         var adjustedQuery = query.Clone();
         adjustedQuery.StepMs = choice.StepMs;
         var range = HistoryRange.FromQuery(
-            adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestMs, context.NowMs)), context.NowMs, maxPoints);
+            adjustedQuery, oldestMs, Math.Min(newestMs, Math.Max(context.NewestTimestampMs, context.NowMs)), context.NowMs, maxPoints);
 
         var schemas = new NodeHistoryReader(session, context, logWarning).Schemas;
         var metrics = query.Selectors.Select(s => SelectorResolver.GetFirstMatch(schemas, s)).ToList();

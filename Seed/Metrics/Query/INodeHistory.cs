@@ -16,10 +16,10 @@ internal interface INodeHistory
 
     /// <summary>
     /// Returns the summary of each node's latest sample at or before the specified time. Nodes without a sample within
-    /// <see cref="InstantReader.MaxSampleAgeMs"/> are omitted.
+    /// <see cref="PointInTimeReader.MaxSampleAgeMs"/> are omitted.
     /// </summary>
     /// <param name="timeMs">The Unix time in milliseconds.</param>
-    Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+    Task<IReadOnlyDictionary<string, HistoricalNodeSummary>> ReadAtAsync(
         IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default);
 
     /// <summary>Reads the history of multiple nodes in parallel. Unknown nodes and nodes without a result are omitted.</summary>

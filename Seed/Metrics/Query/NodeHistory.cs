@@ -21,7 +21,7 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly HistoryReader _reader = new(journal, logWarning);
-    private readonly InstantReader _instantReader = new(logWarning);
+    private readonly PointInTimeReader _pointInTimeReader = new(logWarning);
 
     /// <summary>Creates a function that reads any of the specified nodes from the session.</summary>
     private delegate Func<HistoryContext, T?> NodeReaderFactory<T>(IHistorySession session, HistoryContext[] nodes);
@@ -39,17 +39,17 @@ internal sealed class NodeHistory(ICanTell nodes, INodeJournal journal, Action<s
     }
 
     /// <inheritdoc/>
-    public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+    public Task<IReadOnlyDictionary<string, HistoricalNodeSummary>> ReadAtAsync(
         IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
     {
-        var fromMs = timeMs - InstantReader.LookbackMs;
+        var fromMs = timeMs - PointInTimeReader.LookbackMs;
         var toMs = timeMs + 1;
         return ReadManyAsync(nodeIds, fromMs, toMs, CreateReader, cancellationToken);
 
-        Func<HistoryContext, NodeAtInstant?> CreateReader(IHistorySession session, HistoryContext[] nodes)
+        Func<HistoryContext, HistoricalNodeSummary?> CreateReader(IHistorySession session, HistoryContext[] nodes)
         {
             var prefetched = session.Prefetch(nodes, fromMs, toMs);
-            return node => _instantReader.Read(prefetched, node, timeMs, cancellationToken);
+            return node => _pointInTimeReader.Read(prefetched, node, timeMs, cancellationToken);
         }
     }
 

@@ -43,19 +43,19 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
 
     /// <summary>
     /// Returns the top processes from the latest sample at or before the specified time, or null if there is no sample within
-    /// <see cref="InstantReader.MaxSampleAgeMs"/>.
+    /// <see cref="PointInTimeReader.MaxSampleAgeMs"/>.
     /// </summary>
     public ProcessList? GetProcessesAt(long timeMs, CancellationToken cancellationToken)
     {
         var sampleReader = new SampleReader(session, context, logWarning, _ => [], withProcesses: true);
-        if (sampleReader.Read(timeMs - InstantReader.MaxSampleAgeMs + 1, timeMs + 1, cancellationToken)
-            .MaxBy(run => run.LastMs) is not { } latest)
+        if (sampleReader.Read(timeMs - PointInTimeReader.MaxSampleAgeMs + 1, timeMs + 1, cancellationToken)
+            .MaxBy(run => run.LastTimestampMs) is not { } latest)
         {
             return null;
         }
 
         var processes = latest.Samples.Processes.IsEmpty ? [] : latest.Samples.Processes[^1];
-        var list = new ProcessList { TimeMs = latest.LastMs, BusiestOnly = true, Total = processes.Length };
+        var list = new ProcessList { TimeMs = latest.LastTimestampMs, BusiestOnly = true, Total = processes.Length };
         list.Processes.Add(processes.Select(p => new ProcessLine
         {
             Pid = p.Pid,
@@ -85,8 +85,8 @@ internal sealed class NodeHistoryReader(IHistorySession session, HistoryContext 
         var series = selections.Select(w => new SeriesBuilder(w.Columns, w.Metric, range, w.IncludeLastValue)).ToList();
         var tier = stepMs switch
         {
-            ArchiveTimes.HourMs => ArchiveTier.Hours,
-            >= ArchiveTimes.MinuteMs => ArchiveTier.Minutes,
+            ArchiveIntervals.HourMs => ArchiveTier.Hours,
+            >= ArchiveIntervals.MinuteMs => ArchiveTier.Minutes,
             _ => ArchiveTier.RawDetail,
         };
         new SeriesReader(session, context, logWarning).Read(tier, series, fromMs, toMs, cancellationToken);

@@ -21,19 +21,19 @@ internal sealed class SampleReader(
     public IEnumerable<SampleRun> Read(long fromMs, long toMs, CancellationToken cancellationToken)
     {
         // Skip the existence check for short ranges, where reading the data is just as fast.
-        var archivedRange = toMs - fromMs < ArchiveTimes.HourMs
+        var archivedRange = toMs - fromMs < ArchiveIntervals.HourMs
             ? (fromMs, toMs)
             : session.GetTimeRange(context.NodeId, ArchiveTier.RawDetail);
         for (var from = fromMs; from < toMs;)
         {
             // Align the windows to hour boundaries to match the archive rows.
-            var to = Math.Min(toMs, ArchiveTimes.Floor(from, ArchiveTimes.HourMs) + ArchiveTimes.HourMs);
+            var to = Math.Min(toMs, ArchiveIntervals.Floor(from, ArchiveIntervals.HourMs) + ArchiveIntervals.HourMs);
             if (MayContainSamples(archivedRange, from, to))
             {
                 foreach (var run in SampleRun.Deduplicate(ReadArchived(from, to), ReadUnarchived(from, to, cancellationToken))
                     .Select(r => r.Slice(from, to))
                     .OfType<SampleRun>()
-                    .OrderBy(r => r.FirstMs))
+                    .OrderBy(r => r.FirstTimestampMs))
                 {
                     yield return run;
                 }
@@ -48,11 +48,11 @@ internal sealed class SampleReader(
     /// to 1970 has about half a million empty hours.
     /// </summary>
     private bool MayContainSamples((long First, long Last)? archivedRange, long fromMs, long toMs) =>
-        (archivedRange is { } range && toMs > range.First && fromMs < range.Last + ArchiveTimes.HourMs)
+        (archivedRange is { } range && toMs > range.First && fromMs < range.Last + ArchiveIntervals.HourMs)
         || context.GetSequenceRanges(fromMs, toMs).Count > 0
         || GetTailEntries(fromMs, toMs).Any();
 
-    private IEnumerable<LiveEntry> GetTailEntries(long fromMs, long toMs) =>
+    private IEnumerable<LiveSampleEntry> GetTailEntries(long fromMs, long toMs) =>
         context.Tail.Where(e => e.Sample.TimeMs >= fromMs && e.Sample.TimeMs < toMs);
 
     /// <summary>Reads samples from the journal and the live tail.</summary>
@@ -78,7 +78,7 @@ internal sealed class SampleReader(
             }
         }
 
-        foreach (var (incarnation, schema, samples) in LiveTail.SplitIntoRuns(GetTailEntries(fromMs, toMs)))
+        foreach (var (incarnation, schema, samples) in LiveSampleTail.SplitIntoRuns(GetTailEntries(fromMs, toMs)))
         {
             var columns = GetColumns(schema);
             runs.Add(new SampleRun(incarnation, IsSealedBySeed: true, schema, SampleColumns.Of(columns, samples), columns));
@@ -92,7 +92,7 @@ internal sealed class SampleReader(
     /// </summary>
     private List<SampleRun> ReadArchived(long fromMs, long toMs)
     {
-        var hour = ArchiveTimes.Floor(fromMs, ArchiveTimes.HourMs);
+        var hour = ArchiveIntervals.Floor(fromMs, ArchiveIntervals.HourMs);
         var runs = new List<SampleRun>();
         try
         {

@@ -26,16 +26,16 @@ internal static class SelectorResolver
     /// <summary>
     /// Attributes that identify a transient resource. A selector must specify them even if only one such resource currently exists.
     /// </summary>
-    private static readonly string[] OwnerAttributes = ["container", "unit"];
+    private static readonly string[] TransientResourceAttributes = ["container", "unit"];
 
     /// <summary>Returns the columns to sum for a selector, or an empty array if the schema has no match.</summary>
     /// <exception cref="QueryRefusedException">Multiple series match and cannot be summed meaningfully.</exception>
     public static int[] ResolveColumns(MetricSchema schema, MetricSelector selector)
     {
         var matches = Enumerable.Range(0, schema.Count)
-            .Where(i => Matches(schema.Descriptors[i], selector) && !IsReplaced(schema, i))
+            .Where(i => Matches(schema.Descriptors[i], selector) && !IsSupersededByNextColumn(schema, i))
             .ToList();
-        return TryNarrow(schema, key => !selector.Attributes.ContainsKey(key), ref matches)
+        return TryApplyAttributeDefaults(schema, key => !selector.Attributes.ContainsKey(key), ref matches)
             ? [.. matches]
             : throw CreateAmbiguityException(schema, selector, matches);
     }
@@ -46,11 +46,12 @@ internal static class SelectorResolver
     /// <summary>Applies the defaults for omitted attributes to the matching columns. Returns false if the selector is ambiguous.</summary>
     /// <param name="isOmitted">Returns true if the selector omits the specified attribute.</param>
     /// <param name="matches">On return, the columns to sum, or the candidates if the selector is ambiguous.</param>
-    public static bool TryNarrow(MetricSchema schema, Func<string, bool> isOmitted, ref List<int> matches)
+    public static bool TryApplyAttributeDefaults(MetricSchema schema, Func<string, bool> isOmitted, ref List<int> matches)
     {
         string? GetAttribute(int column, string key) => schema.Descriptors[column].Attribute(key);
 
-        if (matches is [var first, ..] && OwnerAttributes.Any(owner => isOmitted(owner) && GetAttribute(first, owner) is not null))
+        if (matches is [var first, ..]
+            && TransientResourceAttributes.Any(owner => isOmitted(owner) && GetAttribute(first, owner) is not null))
         {
             return false;
         }
@@ -98,7 +99,7 @@ internal static class SelectorResolver
     /// <exception cref="QueryRefusedException">No metric matches the name and attributes.</exception>
     public static MetricDescriptor GetFirstMatch(IReadOnlyCollection<MetricSchema> schemas, MetricSelector selector)
     {
-        var descriptors = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !IsReplaced(s, column))).ToList();
+        var descriptors = schemas.SelectMany(s => s.Descriptors.Where((_, column) => !IsSupersededByNextColumn(s, column))).ToList();
         if (descriptors.FirstOrDefault(d => Matches(d, selector)) is { } match)
         {
             return match;
@@ -146,7 +147,7 @@ internal static class SelectorResolver
 
     // When the type or unit of a custom metric changes, older agents keep the old column for an hour. The old column immediately precedes
     // its replacement.
-    private static bool IsReplaced(MetricSchema schema, int column) => column + 1 < schema.Count
+    private static bool IsSupersededByNextColumn(MetricSchema schema, int column) => column + 1 < schema.Count
         && schema.Descriptors[column].Name == schema.Descriptors[column + 1].Name
         && schema.Descriptors[column].Attributes.AsSpan().SequenceEqual(schema.Descriptors[column + 1].Attributes.AsSpan());
 

@@ -14,10 +14,10 @@ internal sealed class SeriesBuilder : IDisposable
     private readonly int[] _counts;
 
     // The arrays are pooled because one hour at one-second resolution takes about 100 KB. Entries with a count of 0 are uninitialized.
-    private double[] _min;
-    private double[] _max;
-    private double[] _sum;
-    private readonly double[]? _last;
+    private double[] _minValues;
+    private double[] _maxValues;
+    private double[] _sums;
+    private readonly double[]? _lastValues;
     private readonly Dictionary<ulong, int[]> _columnsBySchema = [];
     private readonly Dictionary<ulong, CounterReading> _previousReadings = [];
 
@@ -39,16 +39,16 @@ internal sealed class SeriesBuilder : IDisposable
     {
         if (includeLastValue)
         {
-            _last = new double[range.StepCount];
-            Array.Fill(_last, double.NaN);
+            _lastValues = new double[range.StepCount];
+            Array.Fill(_lastValues, double.NaN);
         }
 
         _selectColumns = columns;
         _metric = metric;
         _range = range;
-        _min = Rent();
-        _max = Rent();
-        _sum = Rent();
+        _minValues = Rent();
+        _maxValues = Rent();
+        _sums = Rent();
         _counts = new int[range.StepCount];
 
         double[] Rent() => ArrayPool<double>.Shared.Rent(range.StepCount);
@@ -72,7 +72,7 @@ internal sealed class SeriesBuilder : IDisposable
 
     /// <summary>Returns the columns to read from rollups. For infrequently sampled counters, these are the rate columns.</summary>
     public int[] GetRollupColumns(MetricSchema schema) =>
-        (_last is null ? schema.Rates.OfAll(GetColumns(schema)) : null) ?? GetColumns(schema);
+        (_lastValues is null ? schema.Rates.OfAll(GetColumns(schema)) : null) ?? GetColumns(schema);
 
     /// <summary>The selector, or null if the builder was created from explicit columns.</summary>
     public MetricSelector? Selector { get; }
@@ -95,19 +95,19 @@ internal sealed class SeriesBuilder : IDisposable
         var min = metric.ToDouble(rollup.Min) / divisor;
         var max = metric.ToDouble(rollup.Max) / divisor;
         var i = (int)((timeMs - _range.FromMs) / _range.StepMs);
-        _min[i] = _counts[i] == 0 ? min : Math.Min(_min[i], min);
-        _max[i] = _counts[i] == 0 ? max : Math.Max(_max[i], max);
+        _minValues[i] = _counts[i] == 0 ? min : Math.Min(_minValues[i], min);
+        _maxValues[i] = _counts[i] == 0 ? max : Math.Max(_maxValues[i], max);
 
         // Compute the mean on the raw integers so that it is rounded at most once, and is exact for constant values.
         var mean = rollup.Sum % rollup.Count == 0
             ? metric.ToDouble((long)(rollup.Sum / rollup.Count))
             : (double)rollup.Sum / rollup.Count * Math.Pow(10, metric.Scale);
-        _sum[i] = (_counts[i] == 0 ? 0 : _sum[i]) + (mean / divisor * rollup.Count);
+        _sums[i] = (_counts[i] == 0 ? 0 : _sums[i]) + (mean / divisor * rollup.Count);
         _counts[i] += rollup.Count;
-        if (_last is not null && rollup.Last != MetricValue.Missing)
+        if (_lastValues is not null && rollup.Last != MetricValue.Missing)
         {
             // Keep the highest counter value, because runs with different schemas can appear in any order within an hour.
-            _last[i] = double.MaxNumber(_last[i], metric.ToDouble(rollup.Last));
+            _lastValues[i] = double.MaxNumber(_lastValues[i], metric.ToDouble(rollup.Last));
         }
     }
 
@@ -147,9 +147,10 @@ internal sealed class SeriesBuilder : IDisposable
         {
             if (_counts[i] > 0)
             {
-                yield return new HistoryPoint(_range.FromMs + (i * _range.StepMs), _counts[i], _min[i], _sum[i] / _counts[i], _max[i])
+                yield return new HistoryPoint(
+                    _range.FromMs + (i * _range.StepMs), _counts[i], _minValues[i], _sums[i] / _counts[i], _maxValues[i])
                 {
-                    Last = _last?[i] ?? double.NaN,
+                    Last = _lastValues?[i] ?? double.NaN,
                 };
             }
         }
@@ -170,12 +171,12 @@ internal sealed class SeriesBuilder : IDisposable
     /// <summary>Returns the buffers to the pool. The builder must not be used afterward.</summary>
     public void Dispose()
     {
-        foreach (var rented in new[] { _min, _max, _sum })
+        foreach (var rented in new[] { _minValues, _maxValues, _sums })
         {
             ArrayPool<double>.Shared.Return(rented);
         }
 
-        _min = _max = _sum = [];
+        _minValues = _maxValues = _sums = [];
     }
 
     private void AddRates(SampleRun run, int[] columns, long[][] values, long includeFromMs)
@@ -194,7 +195,7 @@ internal sealed class SeriesBuilder : IDisposable
                 {
                     rates.Add(storedRates[c] is { } storedRate
                         ? run.Schema.Descriptors[rateColumns[c]].ToDouble(storedRate[i])
-                        : CounterRate.PerSecond(
+                        : CounterRate.CalculatePerSecond(
                             run.Schema.Descriptors[columns[c]], previous.Values[c], currentValue, timeMs - previous.TimeMs));
                 }
 
@@ -203,9 +204,9 @@ internal sealed class SeriesBuilder : IDisposable
 
             previous.TimeMs = timeMs;
             AddValue(timeMs, rates.Value, includeFromMs);
-            if (_last is not null && timeMs >= _range.FromMs && timeMs < _range.ToMs && previous.Values[0] != MetricValue.Missing)
+            if (_lastValues is not null && timeMs >= _range.FromMs && timeMs < _range.ToMs && previous.Values[0] != MetricValue.Missing)
             {
-                _last[(timeMs - _range.FromMs) / _range.StepMs] = run.Schema.Descriptors[columns[0]].ToDouble(previous.Values[0]);
+                _lastValues[(timeMs - _range.FromMs) / _range.StepMs] = run.Schema.Descriptors[columns[0]].ToDouble(previous.Values[0]);
             }
         }
     }
@@ -237,9 +238,9 @@ internal sealed class SeriesBuilder : IDisposable
         }
 
         var i = (int)((timeMs - _range.FromMs) / _range.StepMs);
-        _min[i] = _counts[i] == 0 ? value : Math.Min(_min[i], value);
-        _max[i] = _counts[i] == 0 ? value : Math.Max(_max[i], value);
-        _sum[i] = _counts[i] == 0 ? value : _sum[i] + value;
+        _minValues[i] = _counts[i] == 0 ? value : Math.Min(_minValues[i], value);
+        _maxValues[i] = _counts[i] == 0 ? value : Math.Max(_maxValues[i], value);
+        _sums[i] = _counts[i] == 0 ? value : _sums[i] + value;
         _counts[i]++;
     }
 

@@ -21,8 +21,8 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         }
 
         var unarchivedHours = GetUnarchivedHours(fromMs, toMs);
-        var rowDurationMs = ArchiveTimes.GetRowDurationMs(tier);
-        foreach (var row in session.ReadRows(context.NodeId, tier, ArchiveTimes.Floor(fromMs, rowDurationMs), toMs))
+        var rowDurationMs = ArchiveIntervals.GetRowDurationMs(tier);
+        foreach (var row in session.ReadRows(context.NodeId, tier, ArchiveIntervals.Floor(fromMs, rowDurationMs), toMs))
         {
             cancellationToken.ThrowIfCancellationRequested();
             try
@@ -54,7 +54,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         var compactedSequenceNr = session.GetCompactedSequenceNr(context.NodeId);
         foreach (var run in context.JournalRuns.Where(r => r.Range.To > compactedSequenceNr))
         {
-            AddHours(Math.Max(run.FirstMs, fromMs), Math.Min(run.LastMs, toMs - 1));
+            AddHours(Math.Max(run.FirstTimestampMs, fromMs), Math.Min(run.LastTimestampMs, toMs - 1));
         }
 
         foreach (var entry in context.Tail.Where(e => e.Sample.TimeMs >= fromMs && e.Sample.TimeMs < toMs))
@@ -66,7 +66,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
 
         void AddHours(long firstMs, long lastMs)
         {
-            for (var hour = ArchiveTimes.Floor(firstMs, ArchiveTimes.HourMs); hour <= lastMs; hour += ArchiveTimes.HourMs)
+            for (var hour = ArchiveIntervals.Floor(firstMs, ArchiveIntervals.HourMs); hour <= lastMs; hour += ArchiveIntervals.HourMs)
             {
                 unarchivedHours.Add(hour);
             }
@@ -92,9 +92,9 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         foreach (var hour in hours)
         {
             rangeStartMs ??= hour;
-            if (!hours.Contains(hour + ArchiveTimes.HourMs))
+            if (!hours.Contains(hour + ArchiveIntervals.HourMs))
             {
-                yield return (Math.Max(fromMs, rangeStartMs.Value), Math.Min(toMs, hour + ArchiveTimes.HourMs));
+                yield return (Math.Max(fromMs, rangeStartMs.Value), Math.Min(toMs, hour + ArchiveIntervals.HourMs));
                 rangeStartMs = null;
             }
         }
@@ -127,7 +127,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
         var metric = reader.Layout.GetMetric(seriesIndex >= 0 ? seriesIndex : columns[0]);
         for (var i = 0; i < rollups.Length; i++)
         {
-            if (!unarchivedHours.Contains(ArchiveTimes.Floor(reader.Times[i], ArchiveTimes.HourMs)))
+            if (!unarchivedHours.Contains(ArchiveIntervals.Floor(reader.Times[i], ArchiveIntervals.HourMs)))
             {
                 builder.Add(reader.Times[i], rollups[i], metric);
             }

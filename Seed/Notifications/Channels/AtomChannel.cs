@@ -21,8 +21,8 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
 
     public string Destination => $"Atom feed {File}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new AtomChannel(
-        fields.GetOptionalPath("file") ?? throw fields.InvalidValueError("file", "an absolute path"),
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new AtomChannel(
+        fields.GetOptionalPath("file") ?? throw fields.CreateInvalidValueError("file", "an absolute path"),
         fields.Name,
         fields.GetOptionalString("title") ?? "ClusterMonitor",
         fields.GetInt32("entries", 100, 1, 10_000));
@@ -64,10 +64,10 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
             using var content = System.IO.File.OpenRead(file);
             using var reader = XmlReader.Create(content, settings);
             var feed = XDocument.Load(reader).Root;
-            return feed?.Name == AtomFeed.Atom + "feed"
-                && feed.Element(AtomFeed.Atom + "id")?.Value is { } id
+            return feed?.Name == AtomFeedWriter.AtomNamespace + "feed"
+                && feed.Element(AtomFeedWriter.AtomNamespace + "id")?.Value is { } id
                 && id.StartsWith(FeedIdPrefix, StringComparison.Ordinal)
-                ? new ExistingFeed(id, [.. feed.Elements(AtomFeed.Atom + "entry")])
+                ? new ExistingFeed(id, [.. feed.Elements(AtomFeedWriter.AtomNamespace + "entry")])
                 : null;
         }
         catch (XmlException)
@@ -81,18 +81,19 @@ internal sealed record AtomChannel(string File, string Name, string Title, int M
         // Feeds created by earlier releases have no random ID suffix and use the legacy entry ID prefix.
         var entry = CreateEntry(
             existing.Id[FeedIdPrefix.Length..].Contains(':', StringComparison.Ordinal) ? existing.Id : "urn:clustermonitor", notification);
-        var id = entry.Element(AtomFeed.Atom + "id")!.Value;
-        var entries = existing.Entries.Where(e => e.Element(AtomFeed.Atom + "id")?.Value != id).Prepend(entry).Take(MaxEntries);
-        return AtomFeed.Write(existing.Id, Title, notification.Timestamp, entries);
+        var id = entry.Element(AtomFeedWriter.AtomNamespace + "id")!.Value;
+        var entries = existing.Entries.Where(e => e.Element(AtomFeedWriter.AtomNamespace + "id")?.Value != id).Prepend(entry)
+            .Take(MaxEntries);
+        return AtomFeedWriter.Write(existing.Id, Title, notification.Timestamp, entries);
     }
 
     private static XElement CreateEntry(string idPrefix, Notification notification) =>
-        AtomFeed.CreateEntry(
+        AtomFeedWriter.CreateEntry(
             $"{idPrefix}:page:{Uri.EscapeDataString(notification.Key)}",
-            NotificationText.FormatSubject(notification),
+            NotificationTextFormatter.FormatSubject(notification),
             notification.Timestamp,
-            NotificationText.FormatBody(notification, MaxListedAlerts),
-            NotificationJson.FormatKind(notification.Kind),
+            NotificationTextFormatter.FormatBody(notification, MaxListedAlerts),
+            NotificationJsonSerializer.FormatKind(notification.Kind),
             notification.Severity.Word());
 
     private sealed record ExistingFeed(string Id, IReadOnlyList<XElement> Entries);

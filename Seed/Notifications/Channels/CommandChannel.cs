@@ -24,12 +24,12 @@ internal sealed record CommandChannel(
 
     public string Destination => $"command {Command[0]}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var command = fields.GetRequiredStrings("command");
         if (!Path.IsPathFullyQualified(command[0]))
         {
-            throw fields.InvalidValueError(
+            throw fields.CreateInvalidValueError(
                 "command", "a list that starts with an absolute executable path, such as [\"/usr/local/bin/notify\", \"--verbose\"]");
         }
 
@@ -45,7 +45,7 @@ internal sealed record CommandChannel(
         {
             var outputTask = Task.WhenAll(
                 ReadTailAsync(process.StandardOutput, cancellationToken), ReadTailAsync(process.StandardError, cancellationToken));
-            await WriteInputAsync(process, NotificationJson.Serialize(notification), cancellationToken).ConfigureAwait(false);
+            await WriteInputAsync(process, NotificationJsonSerializer.Serialize(notification), cancellationToken).ConfigureAwait(false);
             await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
             var output = await DrainOutputAsync(outputTask, cancellationToken).ConfigureAwait(false);
             var reason = $"{Command[0]} exited with code {process.ExitCode}: {GetLastLine(output)}";
@@ -96,10 +96,10 @@ internal sealed record CommandChannel(
         }
 
         startInfo.Environment["PAGE_KEY"] = TextSanitizer.ToSingleLine(notification.Key);
-        startInfo.Environment["PAGE_KIND"] = NotificationJson.FormatKind(notification.Kind);
+        startInfo.Environment["PAGE_KIND"] = NotificationJsonSerializer.FormatKind(notification.Kind);
         startInfo.Environment["PAGE_SEVERITY"] = notification.Severity.Word();
         startInfo.Environment["PAGE_RECEIVER"] = notification.Receiver;
-        startInfo.Environment["PAGE_TITLE"] = NotificationText.FormatSubject(notification);
+        startInfo.Environment["PAGE_TITLE"] = NotificationTextFormatter.FormatSubject(notification);
         startInfo.Environment["PAGE_LINK"] = notification.Link;
         return startInfo;
     }

@@ -8,16 +8,17 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Sends notifications through a Discord webhook (docs.discord.com/developers/resources/webhook). Webhooks cannot reply to messages, so the
 /// resolution is also added to the original message as an embed.
 /// </summary>
-internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+internal sealed record DiscordChannel(EndpointUrl Address, TlsTrustOptions Tls, ChannelDependencies Dependencies) : IChannel
 {
     private const int MaxMessageLength = 2_000;
     private const int MaxTitleLength = 256;
     private const int ResolvedColor = 0x2a8f3c;
 
     /// <summary>Error 50035 indicates an invalid field and 50006 an empty message (developers/topics/opcodes-and-status-codes).</summary>
-    private static readonly HttpService Service = new("Discord", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor Service = new("Discord", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "code", code => code is "50035" or "50006")))
+        || (status == HttpStatusCode.BadRequest
+            && HttpServiceDescriptor.JsonValueMatches(responseBody, "code", code => code is "50035" or "50006")))
     {
         MessageIdPath = "id",
         BacksOffOnNotFound = true,
@@ -27,7 +28,7 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
 
     public string LegacyDestination => $"Discord by {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new DiscordChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
@@ -41,7 +42,8 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
                 $"{webhook.GetLeftPart(UriPartial.Path)}/messages/{Uri.EscapeDataString(notification.FirstMessageId)}{webhook.Query}";
             var resolvedEmbed = new JsonObject
             {
-                ["title"] = Markdown.Escape(TextSanitizer.Truncate(NotificationText.FormatSubject(notification), MaxTitleLength / 2)),
+                ["title"] = MarkdownEscaper.Escape(
+                    TextSanitizer.Truncate(NotificationTextFormatter.FormatSubject(notification), MaxTitleLength / 2)),
                 ["color"] = ResolvedColor,
             };
 
@@ -52,21 +54,22 @@ internal sealed record DiscordChannel(WebAddress Address, TlsTrust Tls, ChannelD
 
         var message = new JsonObject
         {
-            ["content"] = ChatText.Format(notification, MaxMessageLength, Markdown.Escape, boldMarker: "**"),
+            ["content"] = ChatMessageFormatter.Format(notification, MaxMessageLength, MarkdownEscaper.Escape, boldMarker: "**"),
             ["allowed_mentions"] = new JsonObject { ["parse"] = new JsonArray() },
         };
         return await RequestAsync(HttpMethod.Post, new Uri($"{webhook.AbsoluteUri}{separator}wait=true"), message).ConfigureAwait(false);
 
         async Task<DeliveryResult> RequestAsync(HttpMethod method, Uri uri, JsonObject body)
         {
-            using var content = HttpPost.CreateJsonContent(body);
-            using var request = HttpPost.CreateRequest(uri, notification, content);
+            using var content = HttpNotificationSender.CreateJsonContent(body);
+            using var request = HttpNotificationSender.CreateRequest(uri, notification, content);
             request.Method = method;
 
             // Discord may block requests with other User-Agent formats (developers/reference, "User Agent").
             request.Headers.UserAgent.Clear();
             request.Headers.TryAddWithoutValidation("User-Agent", $"DiscordBot (ClusterMonitor, {ProgramContext.Version})");
-            return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+            return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 }

@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Outbound;
 
 namespace ClusterMonitor.Seed.Notifications.Channels;
 
-internal enum MailTls
+internal enum SmtpTlsMode
 {
     /// <summary>No encryption. Intended for a local relay.</summary>
     None,
@@ -22,13 +22,13 @@ internal enum MailTls
 /// </summary>
 internal sealed partial record EmailChannel(
     HostPort Server,
-    MailTls Tls,
-    TlsTrust Trust,
+    SmtpTlsMode Tls,
+    TlsTrustOptions Trust,
     string? User,
     Secret? Password,
     string From,
-    Recipients To,
-    MailSubject Subject,
+    RecipientTracker To,
+    EmailSubjectStyle Subject,
     TimeSpan StepTimeout,
     TimeProvider Clock) : IChannel
 {
@@ -44,32 +44,34 @@ internal sealed partial record EmailChannel(
 
     public string Destination => $"email to {string.Join(", ", To.All)} via {Server}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var tls = fields.GetChoice("tls", "starttls", "starttls", "implicit", "none") switch
         {
-            "starttls" => MailTls.StartTls,
-            "implicit" => MailTls.Implicit,
-            _ => MailTls.None,
+            "starttls" => SmtpTlsMode.StartTls,
+            "implicit" => SmtpTlsMode.Implicit,
+            _ => SmtpTlsMode.None,
         };
         var user = fields.GetOptionalString("user");
         var password = user is null ? fields.GetOptionalSecret("password") : fields.GetSecret("password");
         if (user is null && password is not null)
         {
-            throw fields.InvalidValueError("user", "set when a password is configured");
+            throw fields.CreateInvalidValueError("user", "set when a password is configured");
         }
 
-        return user is not null && tls == MailTls.None
-            ? throw fields.InvalidValueError("tls", "starttls or implicit to avoid sending the password unencrypted")
+        return user is not null && tls == SmtpTlsMode.None
+            ? throw fields.CreateInvalidValueError("tls", "starttls or implicit to avoid sending the password unencrypted")
             : new EmailChannel(
-                fields.GetEndpoint("server", tls == MailTls.Implicit ? 465 : 587),
+                fields.GetEndpoint("server", tls == SmtpTlsMode.Implicit ? 465 : 587),
                 tls,
                 fields.ReadTlsTrust(),
                 user,
                 password,
                 fields.GetValidatedString("from", ValidateAddress),
-                new Recipients(fields.GetValidatedStrings("to", ValidateAddress)),
-                fields.GetChoice("subject", "title", "title", "incident") == "title" ? MailSubject.Title : MailSubject.AlertGroup,
+                new RecipientTracker(fields.GetValidatedStrings("to", ValidateAddress)),
+                fields.GetChoice("subject", "title", "title", "incident") == "title"
+                    ? EmailSubjectStyle.Title
+                    : EmailSubjectStyle.AlertGroup,
                 fields.GetDuration("timeout", DefaultStepTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10)),
                 dependencies.Clock)
             {
@@ -80,12 +82,12 @@ internal sealed partial record EmailChannel(
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
         var password = Password is null ? null : redactor.Resolve(Password);
-        using var timeouts = new SmtpTimeouts(StepTimeout, Clock);
+        using var timeouts = new SmtpTimeoutTracker(StepTimeout, Clock);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeouts.Token);
         using var session = new SmtpSession(Trust, timeouts);
         try
         {
-            var mail = MailMessage.Create(notification, From, To.All, Subject);
+            var mail = EmailMessageBuilder.Create(notification, From, To.All, Subject);
             var delivery = await session.DeliverAsync(this, password, mail, To.GetPending(notification), redactor, linkedSource.Token)
                 .ConfigureAwait(false);
             To.MarkCompleted(notification, session.DeliveredRecipients);

@@ -5,7 +5,7 @@ using ClusterMonitor.Seed.Outbound;
 namespace ClusterMonitor.Seed.Notifications.Channels;
 
 /// <summary>Sends push notifications through a Gotify server (gotify.net/docs/pushmsg, gotify.net/docs/msgextras).</summary>
-internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+internal sealed record GotifyChannel(EndpointUrl Server, Secret Token, TlsTrustOptions Tls, ChannelDependencies Dependencies) : IChannel
 {
     private const int MaxMessageLength = 4_000;
 
@@ -13,22 +13,23 @@ internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust T
     /// The payload is always valid, so a 400 response indicates a configuration error, such as using a client token (see CreateMessage in
     /// api/message.go).
     /// </summary>
-    private static readonly HttpService Service = new("Gotify", (status, _) => status is HttpStatusCode.RequestEntityTooLarge)
+    private static readonly HttpServiceDescriptor Service = new("Gotify", (status, _) => status is HttpStatusCode.RequestEntityTooLarge)
     {
         ErrorMessagePath = "errorDescription",
     };
 
     public string Destination => $"Gotify at {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new GotifyChannel(fields.GetUrl("url"), fields.GetSecret("token"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpPost.CreateRequest(Server.Resolve(redactor, "message"), notification, content);
+        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, "message"), notification, content);
         request.Headers.TryAddWithoutValidation("X-Gotify-Key", redactor.Resolve(Token));
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+        return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private static JsonObject CreatePayload(Notification notification)
@@ -41,8 +42,8 @@ internal sealed record GotifyChannel(WebAddress Server, Secret Token, TlsTrust T
 
         return new JsonObject
         {
-            ["title"] = NotificationText.FormatSubject(notification),
-            ["message"] = ChatText.FormatWithoutSubject(notification, MaxMessageLength),
+            ["title"] = NotificationTextFormatter.FormatSubject(notification),
+            ["message"] = ChatMessageFormatter.FormatWithoutSubject(notification, MaxMessageLength),
             ["priority"] = GetPriority(notification),
             ["extras"] = extras,
         };

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// </summary>
 internal sealed partial record IrcChannel(
     HostPort Server,
-    TlsTrust? Tls,
+    TlsTrustOptions? Tls,
     string Nick,
     string Target,
     Secret? Password,
@@ -27,7 +27,7 @@ internal sealed partial record IrcChannel(
 
     public string Destination => $"IRC {Target} at {Server}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var useTls = fields.GetBoolean("tls", true);
         var trust = fields.ReadTlsTrust();
@@ -39,7 +39,7 @@ internal sealed partial record IrcChannel(
         var saslPassword = user is null ? fields.GetOptionalSecret("sasl-password") : fields.GetSecret("sasl-password");
         if (saslPassword is not null && !useTls)
         {
-            throw fields.InvalidValueError("tls", "on to avoid sending the password unencrypted");
+            throw fields.CreateInvalidValueError("tls", "on to avoid sending the password unencrypted");
         }
 
         return new IrcChannel(
@@ -81,19 +81,20 @@ internal sealed partial record IrcChannel(
 
     public IReadOnlyList<string> FormatLines(Notification notification)
     {
-        var totalCount = notification.Alerts.Length + notification.TruncatedAlerts;
+        var totalCount = notification.Alerts.Length + notification.TruncatedAlertCount;
         var listedCount = totalCount + 1 <= MaxLines ? notification.Alerts.Length : Math.Max(0, MaxLines - 2);
-        var subject = NotificationText.FormatSubject(notification)
-            + (NotificationText.FormatAcknowledgeCommand(notification) is { } command ? $" ({command})" : "");
-        if (NotificationText.SubjectContainsAlertText(notification))
+        var subject = NotificationTextFormatter.FormatSubject(notification)
+            + (NotificationTextFormatter.FormatAcknowledgeCommand(notification) is { } command ? $" ({command})" : "");
+        if (NotificationTextFormatter.SubjectContainsAlertText(notification))
         {
             // The subject already describes all alerts.
             listedCount = 0;
             totalCount = 0;
         }
 
-        var lines = notification.Alerts.Take(listedCount).Select(NotificationText.FormatAlertLine).Prepend(subject);
-        if (totalCount > listedCount && MaxLines > 1 && NotificationText.FormatOmittedCount(notification, listedCount) is { } overflowLine)
+        var lines = notification.Alerts.Take(listedCount).Select(NotificationTextFormatter.FormatAlertLine).Prepend(subject);
+        if (totalCount > listedCount && MaxLines > 1
+            && NotificationTextFormatter.FormatOmittedCount(notification, listedCount) is { } overflowLine)
         {
             lines = lines.Append(overflowLine);
         }

@@ -19,10 +19,10 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     /// <summary>
     /// Reads are never canceled because a partially read line would be lost. An abandoned read is reused by the next caller.
     /// </summary>
-    private Task<IrcLine>? _pendingRead;
+    private Task<IrcMessage>? _pendingRead;
 
     public static async Task<IrcSession> OpenAsync(
-        HostPort server, TlsTrust? tls, TimeProvider clock, CancellationToken cancellationToken) =>
+        HostPort server, TlsTrustOptions? tls, TimeProvider clock, CancellationToken cancellationToken) =>
             new(await LineConnection.OpenAsync(server, tls, cancellationToken).ConfigureAwait(false), clock);
 
     /// <summary>Registers the connection. Underscores are appended to the nickname if it is already in use.</summary>
@@ -177,7 +177,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
 
     private static IrcException CreateRegistrationError(string reason) => new($"server rejected the registration: {reason}");
 
-    private async Task<IrcLine> ReceiveRegistrationReplyAsync(string lastError, CancellationToken cancellationToken)
+    private async Task<IrcMessage> ReceiveRegistrationReplyAsync(string lastError, CancellationToken cancellationToken)
     {
         try
         {
@@ -190,7 +190,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     }
 
     /// <summary>Reads until the expected reply arrives. Throws on an error reply unless it refers to another channel.</summary>
-    private async Task WaitForReplyAsync(Func<IrcLine, bool> isExpected, string target, CancellationToken cancellationToken)
+    private async Task WaitForReplyAsync(Func<IrcMessage, bool> isExpected, string target, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -208,7 +208,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     }
 
     /// <summary>Reads the next message and automatically responds to PING.</summary>
-    private async Task<IrcLine> ReceiveAsync(CancellationToken cancellationToken)
+    private async Task<IrcMessage> ReceiveAsync(CancellationToken cancellationToken)
     {
         var message = await GetPendingRead().WaitAsync(cancellationToken).ConfigureAwait(false);
         _pendingRead = null;
@@ -220,9 +220,9 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
         return message;
     }
 
-    private Task<IrcLine> GetPendingRead() => _pendingRead ??= ReadAsync();
+    private Task<IrcMessage> GetPendingRead() => _pendingRead ??= ReadAsync();
 
-    private async Task<IrcLine> ReadAsync() => IrcLine.Parse(await connection.ReadLineAsync().ConfigureAwait(false));
+    private async Task<IrcMessage> ReadAsync() => IrcMessage.Parse(await connection.ReadLineAsync().ConfigureAwait(false));
 
     /// <summary>Reply codes 400 to 599 are errors, except 422, which only indicates a missing message of the day.</summary>
     private static bool IsError(string command) => command == "ERROR"
@@ -230,7 +230,7 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
             && number is >= 400 and < 600 and not 422);
 
     /// <summary>Returns true if an error refers to a channel other than the target. The first parameter is the client's nickname.</summary>
-    private static bool IsForOtherChannel(IrcLine message, string target) =>
+    private static bool IsForOtherChannel(IrcMessage message, string target) =>
         message.Parameters is [_, [('#' or '&' or '+' or '!'), ..] channel, _, ..]
             && !channel.Equals(target, StringComparison.OrdinalIgnoreCase);
 

@@ -26,7 +26,7 @@ internal sealed class LineConnection : IDisposable
     }
 
     /// <param name="trust">The TLS settings, or null for an unencrypted connection.</param>
-    public static async Task<LineConnection> OpenAsync(HostPort server, TlsTrust? trust, CancellationToken cancellationToken)
+    public static async Task<LineConnection> OpenAsync(HostPort server, TlsTrustOptions? trust, CancellationToken cancellationToken)
     {
         var client = new TcpClient { NoDelay = true };
         try

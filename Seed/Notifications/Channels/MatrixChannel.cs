@@ -8,16 +8,16 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Sends notifications to a Matrix room (spec.matrix.org, client-server API, "Sending events to a room"). The notification key is used as
 /// the transaction ID, so retries are idempotent. Follow-ups are sent as replies to the alert group's first message.
 /// </summary>
-internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Room, TlsTrust Tls, ChannelDependencies Dependencies)
+internal sealed record MatrixChannel(EndpointUrl Server, Secret Token, string Room, TlsTrustOptions Tls, ChannelDependencies Dependencies)
     : IChannel
 {
     /// <summary>Events are limited to 65,536 bytes and contain the text twice, as plain text and as HTML.</summary>
     private const int MaxMessageLength = 4_000;
 
-    private static readonly HttpService Service = new("Matrix", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor Service = new("Matrix", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest
-            && HttpService.JsonValueMatches(responseBody, "errcode", code => code is "M_BAD_JSON" or "M_NOT_JSON")))
+            && HttpServiceDescriptor.JsonValueMatches(responseBody, "errcode", code => code is "M_BAD_JSON" or "M_NOT_JSON")))
     {
         MessageIdPath = "event_id",
         ErrorMessagePath = "error",
@@ -27,7 +27,7 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
 
     public string LegacyDestination => $"Matrix room {Room} by {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new MatrixChannel(
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new MatrixChannel(
         fields.GetUrl("url"),
         fields.GetSecret("token"),
         fields.GetValidatedString(
@@ -39,17 +39,18 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
     {
         var transactionId = Uri.EscapeDataString(notification.Key.Replace('/', '-'));
         var uri = Server.Resolve(redactor, $"_matrix/client/v3/rooms/{Uri.EscapeDataString(Room)}/send/m.room.message/{transactionId}");
-        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpPost.CreateRequest(uri, notification, content);
+        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpNotificationSender.CreateRequest(uri, notification, content);
         request.Method = HttpMethod.Put;
         request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {redactor.Resolve(Token)}");
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+        return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private static JsonObject CreatePayload(Notification notification)
     {
         // Code formatting prevents untrusted text from being rendered as links or mentions.
-        var text = ChatText.Format(notification with { Link = "" }, MaxMessageLength);
+        var text = ChatMessageFormatter.Format(notification with { Link = "" }, MaxMessageLength);
         var html = string.Join("<br>", text.Split('\n').Select(line => $"<code>{WebUtility.HtmlEncode(line)}</code>"));
         var link = WebUtility.HtmlEncode(notification.Link);
         var body = new JsonObject
@@ -59,7 +60,7 @@ internal sealed record MatrixChannel(WebAddress Server, Secret Token, string Roo
             ["format"] = "org.matrix.custom.html",
             ["formatted_body"] = link.Length == 0
                 ? html
-                : $"{html}<br><a href=\"{link}\">{NotificationText.GetLinkLabel(notification)}</a>",
+                : $"{html}<br><a href=\"{link}\">{NotificationTextFormatter.GetLinkLabel(notification)}</a>",
 
             // An empty m.mentions object disables legacy mention matching in the message text.
             ["m.mentions"] = new JsonObject(),

@@ -9,10 +9,10 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// appears in HTTP headers.
 /// </summary>
 internal sealed partial record NtfyChannel(
-    WebAddress Server,
+    EndpointUrl Server,
     string Topic,
     Secret? Token,
-    TlsTrust Tls,
+    TlsTrustOptions Tls,
     ChannelDependencies Dependencies) : IChannel
 {
     /// <summary>ntfy converts messages longer than 4096 bytes into attachments.</summary>
@@ -30,14 +30,14 @@ internal sealed partial record NtfyChannel(
     /// Codes 40009 and 40010 indicate an invalid or disallowed topic (server/errors.go). These are configuration errors, so delivery is
     /// retried.
     /// </summary>
-    private static readonly HttpService Service = new("ntfy", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor Service = new("ntfy", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest
-            && HttpService.JsonValueMatches(responseBody, "code", code => code is not ("40009" or "40010"))));
+            && HttpServiceDescriptor.JsonValueMatches(responseBody, "code", code => code is not ("40009" or "40010"))));
 
     public string Destination => $"ntfy topic {Topic} at {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new NtfyChannel(
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new NtfyChannel(
         fields.GetUrl("url", "https://ntfy.sh"),
         fields.GetValidatedString("topic", t => TopicNameRegex().IsMatch(t) ? null : "must be 1 to 64 letters, digits, - or _"),
         fields.GetOptionalSecret("token"),
@@ -46,14 +46,15 @@ internal sealed partial record NtfyChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpPost.CreateRequest(Server.Resolve(redactor), notification, content);
+        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor), notification, content);
         if (Token is not null)
         {
             request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {redactor.Resolve(Token)}");
         }
 
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+        return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public byte[] CreatePayload(Notification notification)
@@ -69,12 +70,12 @@ internal sealed partial record NtfyChannel(
         return body;
     }
 
-    private byte[] CreatePayload(Notification notification, int maxMessageBytes) => NotificationJson.WriteCompact(json =>
+    private byte[] CreatePayload(Notification notification, int maxMessageBytes) => NotificationJsonSerializer.WriteCompact(json =>
     {
         json.WriteString("topic", Topic);
-        json.WriteString("title", TextSanitizer.TruncateUtf8(NotificationText.FormatSubject(notification), MaxTitleBytes));
+        json.WriteString("title", TextSanitizer.TruncateUtf8(NotificationTextFormatter.FormatSubject(notification), MaxTitleBytes));
         json.WriteString(
-            "message", TextSanitizer.TruncateUtf8(NotificationText.FormatBody(notification, MaxListedAlerts), maxMessageBytes));
+            "message", TextSanitizer.TruncateUtf8(NotificationTextFormatter.FormatBody(notification, MaxListedAlerts), maxMessageBytes));
         json.WriteNumber("priority", GetPriority(notification));
         if (notification.Link.Length > 0)
         {

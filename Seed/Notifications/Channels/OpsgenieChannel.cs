@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Creates alerts in Opsgenie (docs.opsgenie.com/docs/alert-api) or Jira Service Management, which has a compatible API. All notifications
 /// for an alert group share one alias, which is also used to close the alert.
 /// </summary>
-internal sealed record OpsgenieChannel(WebAddress Server, Secret Key, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+internal sealed record OpsgenieChannel(EndpointUrl Server, Secret Key, TlsTrustOptions Tls, ChannelDependencies Dependencies) : IChannel
 {
     private const int MaxMessageLength = 130;
     private const int MaxDescriptionLength = 15_000;
@@ -18,14 +18,14 @@ internal sealed record OpsgenieChannel(WebAddress Server, Secret Key, TlsTrust T
     /// </summary>
     private static readonly string[] UpdatedFields = ["priority", "message", "description"];
 
-    private static readonly HttpService Service = new("Opsgenie", (status, _) =>
+    private static readonly HttpServiceDescriptor Service = new("Opsgenie", (status, _) =>
         status is HttpStatusCode.UnprocessableEntity or HttpStatusCode.RequestEntityTooLarge);
 
     public string Destination => $"Opsgenie at {Server.DisplayText}";
 
     public bool TracksIncidents => true;
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new OpsgenieChannel(
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new OpsgenieChannel(
         fields.GetUrl("url", "https://api.opsgenie.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
@@ -52,25 +52,26 @@ internal sealed record OpsgenieChannel(WebAddress Server, Secret Key, TlsTrust T
 
         async Task<DeliveryResult> RequestAsync(HttpMethod method, string path, JsonObject body)
         {
-            using var content = HttpPost.CreateJsonContent(body);
-            using var request = HttpPost.CreateRequest(Server.Resolve(redactor, path), notification, content);
+            using var content = HttpNotificationSender.CreateJsonContent(body);
+            using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, path), notification, content);
             request.Method = method;
             request.Headers.TryAddWithoutValidation("Authorization", $"GenieKey {redactor.Resolve(Key)}");
-            return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+            return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 
     private static JsonObject CreateClosePayload(Notification notification) => new()
     {
         ["source"] = "ClusterMonitor",
-        ["note"] = NotificationText.FormatSubject(notification),
+        ["note"] = NotificationTextFormatter.FormatSubject(notification),
     };
 
     private static JsonObject CreateAlertPayload(Notification notification) => new()
     {
-        ["message"] = TextSanitizer.Truncate(NotificationText.FormatTitle(notification), MaxMessageLength),
+        ["message"] = TextSanitizer.Truncate(NotificationTextFormatter.FormatTitle(notification), MaxMessageLength),
         ["alias"] = notification.ThreadId,
-        ["description"] = ChatText.FormatWithoutSubject(notification, MaxDescriptionLength),
+        ["description"] = ChatMessageFormatter.FormatWithoutSubject(notification, MaxDescriptionLength),
         ["source"] = "ClusterMonitor",
         ["priority"] = notification.Severity switch { Severity.Critical => "P1", Severity.Warning => "P3", _ => "P5" },
     };

@@ -8,13 +8,13 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Sends events to the PagerDuty Events API v2 (developer.pagerduty.com). A trigger with an existing <c>dedup_key</c> only adds a log
 /// entry, so a new key is used whenever the severity rises. All keys are resolved when the alert group resolves.
 /// </summary>
-internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+internal sealed record PagerDutyChannel(EndpointUrl Server, Secret Key, TlsTrustOptions Tls, ChannelDependencies Dependencies) : IChannel
 {
     private const int MaxSummaryLength = 1_024;
     private const int MaxDetailsLength = 8_000;
 
     /// <summary>PagerDuty also returns 400 for an invalid routing key. That is a configuration error, so delivery is retried.</summary>
-    private static readonly HttpService Service = new("PagerDuty", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor Service = new("PagerDuty", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest && !responseBody.Contains("routing", StringComparison.OrdinalIgnoreCase)));
 
@@ -22,7 +22,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
 
     public bool TracksIncidents => true;
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PagerDutyChannel(
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new PagerDutyChannel(
         fields.GetUrl("url", "https://events.pagerduty.com"), fields.GetSecret("key"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
@@ -30,9 +30,10 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
         var delivery = DeliveryResult.Delivered();
         foreach (var dedupKey in GetDedupKeys(notification))
         {
-            using var content = HttpPost.CreateJsonContent(CreatePayload(notification, redactor.Resolve(Key), dedupKey));
-            using var request = HttpPost.CreateRequest(Server.Resolve(redactor, "v2/enqueue"), notification, content);
-            delivery = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+            using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification, redactor.Resolve(Key), dedupKey));
+            using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, "v2/enqueue"), notification, content);
+            delivery = await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+                .ConfigureAwait(false);
             if (delivery.Outcome != DeliveryOutcome.Delivered)
             {
                 break;
@@ -56,7 +57,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
     private static JsonObject CreatePayload(Notification notification, string routingKey, string dedupKey)
     {
         var isResolved = notification.Kind == NotificationKind.Resolved;
-        var node = notification.Alerts is [var firstAlert, ..] ? NotificationText.FormatNodeName(firstAlert) : "";
+        var node = notification.Alerts is [var firstAlert, ..] ? NotificationTextFormatter.FormatNodeName(firstAlert) : "";
         var body = new JsonObject
         {
             ["routing_key"] = routingKey,
@@ -64,11 +65,12 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
             ["dedup_key"] = dedupKey,
             ["payload"] = new JsonObject
             {
-                ["summary"] = TextSanitizer.Truncate(NotificationText.FormatTitle(notification), MaxSummaryLength),
+                ["summary"] = TextSanitizer.Truncate(NotificationTextFormatter.FormatTitle(notification), MaxSummaryLength),
                 ["source"] = node.Length == 0 ? "ClusterMonitor" : node,
                 ["severity"] = notification.Severity.Word(),
                 ["timestamp"] = notification.Timestamp.ToString("O", CultureInfo.InvariantCulture),
-                ["custom_details"] = new JsonObject { ["alerts"] = ChatText.FormatWithoutSubject(notification, MaxDetailsLength) },
+                ["custom_details"] =
+                    new JsonObject { ["alerts"] = ChatMessageFormatter.FormatWithoutSubject(notification, MaxDetailsLength) },
             },
         };
         if (notification.Link.Length > 0)
@@ -76,7 +78,7 @@ internal sealed record PagerDutyChannel(WebAddress Server, Secret Key, TlsTrust 
             body["links"] = new JsonArray(new JsonObject
             {
                 ["href"] = notification.Link,
-                ["text"] = NotificationText.GetLinkLabel(notification),
+                ["text"] = NotificationTextFormatter.GetLinkLabel(notification),
             });
         }
 

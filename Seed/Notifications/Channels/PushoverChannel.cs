@@ -8,7 +8,13 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Pushover or the alerts resolve.
 /// </summary>
 internal sealed record PushoverChannel(
-    WebAddress Server, Secret Token, Secret User, string? Device, bool UseEmergencyPriority, TlsTrust Tls, ChannelDependencies Dependencies)
+    EndpointUrl Server,
+    Secret Token,
+    Secret User,
+    string? Device,
+    bool UseEmergencyPriority,
+    TlsTrustOptions Tls,
+    ChannelDependencies Dependencies)
         : IChannel
 {
     private const int MaxMessageLength = 1_024;
@@ -19,13 +25,13 @@ internal sealed record PushoverChannel(
     /// A 400 response lists the invalid fields as keys. An error in any field other than the message is a configuration error and is
     /// retried.
     /// </summary>
-    private static readonly HttpService Service = new("Pushover", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor Service = new("Pushover", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.GetJsonValue(responseBody, "message") is not null));
+        || (status == HttpStatusCode.BadRequest && HttpServiceDescriptor.GetJsonValue(responseBody, "message") is not null));
 
     public string Destination => $"Pushover at {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new PushoverChannel(
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new PushoverChannel(
         fields.GetUrl("url", "https://api.pushover.net"),
         fields.GetSecret("token"),
         fields.GetSecret("user"),
@@ -51,8 +57,9 @@ internal sealed record PushoverChannel(
         async Task<DeliveryResult> PostAsync(string path, IEnumerable<KeyValuePair<string, string>> form)
         {
             using var content = new FormUrlEncodedContent(form.Prepend(new("token", apiToken)));
-            using var request = HttpPost.CreateRequest(Server.Resolve(redactor, $"1/{path}"), notification, content);
-            return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+            using var request = HttpNotificationSender.CreateRequest(Server.Resolve(redactor, $"1/{path}"), notification, content);
+            return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 
@@ -61,8 +68,8 @@ internal sealed record PushoverChannel(
         var form = new Dictionary<string, string>
         {
             ["user"] = user,
-            ["title"] = TextSanitizer.Truncate(NotificationText.FormatSubject(notification), MaxTitleLength),
-            ["message"] = ChatText.FormatWithoutSubject(notification with { Link = "" }, MaxMessageLength),
+            ["title"] = TextSanitizer.Truncate(NotificationTextFormatter.FormatSubject(notification), MaxTitleLength),
+            ["message"] = ChatMessageFormatter.FormatWithoutSubject(notification with { Link = "" }, MaxMessageLength),
             ["timestamp"] = notification.Timestamp.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
             ["priority"] = "0",
         };
@@ -74,7 +81,7 @@ internal sealed record PushoverChannel(
         if (notification.Link.Length is > 0 and <= MaxUrlLength)
         {
             form["url"] = notification.Link;
-            form["url_title"] = NotificationText.GetLinkLabel(notification);
+            form["url_title"] = NotificationTextFormatter.GetLinkLabel(notification);
         }
 
         if (notification is { Severity: Severity.Critical, Kind: not (NotificationKind.Resolved or NotificationKind.Test) })

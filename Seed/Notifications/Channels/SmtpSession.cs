@@ -18,18 +18,18 @@ internal sealed partial class SmtpSession : SmtpClient
 {
     private static readonly TimeSpan QuitTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly TlsTrust _trust;
-    private readonly List<(string Recipient, SmtpResponse Reply)> _rejected = [];
-    private readonly List<string> _accepted = [];
+    private readonly TlsTrustOptions _trust;
+    private readonly List<(string Recipient, SmtpResponse Reply)> _rejectedRecipients = [];
+    private readonly List<string> _acceptedRecipients = [];
     private string? _certificateError;
     private bool _isConnected;
 
     /// <param name="timeouts">The per-step timeouts. The session takes ownership of this instance.</param>
-    public SmtpSession(TlsTrust trust, SmtpTimeouts timeouts)
+    public SmtpSession(TlsTrustOptions trust, SmtpTimeoutTracker timeouts)
         : base(timeouts)
     {
         _trust = trust;
-        Timeout = System.Threading.Timeout.Infinite; // Timeouts are enforced by SmtpTimeouts instead.
+        Timeout = System.Threading.Timeout.Infinite; // Timeouts are enforced by SmtpTimeoutTracker instead.
         ServerCertificateValidationCallback = (_, _, chain, errors) =>
         {
             _certificateError = errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain);
@@ -63,9 +63,10 @@ internal sealed partial class SmtpSession : SmtpClient
 
             failureDescription = "refused the message";
             await SendAsync(mail, ToMailbox(channel.From), recipients.Select(ToMailbox), cancellationToken).ConfigureAwait(false);
-            DeliveredRecipients = _accepted;
+            DeliveredRecipients = _acceptedRecipients;
         }
-        catch (SmtpCommandException e) when (_accepted.Count == 0 && _rejected.Count > 0 && e.ErrorCode != SmtpErrorCode.SenderNotAccepted)
+        catch (SmtpCommandException e)
+            when (_acceptedRecipients.Count == 0 && _rejectedRecipients.Count > 0 && e.ErrorCode != SmtpErrorCode.SenderNotAccepted)
         {
             // All recipients were rejected. The failure is reported below.
         }
@@ -90,7 +91,7 @@ internal sealed partial class SmtpSession : SmtpClient
         {
             return DeliveryResult.Retry($"server requires authentication: {e.Message}");
         }
-        catch (SslHandshakeException) when (_certificateError is not null && channel is { Tls: MailTls.StartTls, User: null })
+        catch (SslHandshakeException) when (_certificateError is not null && channel is { Tls: SmtpTlsMode.StartTls, User: null })
         {
             // Suggest tls = none only in this case. The setting is not valid with authentication or on an implicit TLS port.
             return DeliveryResult.Retry(
@@ -103,7 +104,7 @@ internal sealed partial class SmtpSession : SmtpClient
                 ?? $"TLS handshake failed ({e.InnerException?.Message ?? e.Message}); "
                     + "use tls = implicit for port 465 and tls = starttls for other ports");
         }
-        catch (NotSupportedException) when (channel.Tls == MailTls.StartTls && !IsSecure)
+        catch (NotSupportedException) when (channel.Tls == SmtpTlsMode.StartTls && !IsSecure)
         {
             // Never fall back to plaintext, because a man-in-the-middle could have stripped the STARTTLS capability.
             return DeliveryResult.Retry(
@@ -130,10 +131,10 @@ internal sealed partial class SmtpSession : SmtpClient
     }
 
     protected override void OnRecipientAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response) =>
-        _accepted.Add(mailbox.Address);
+        _acceptedRecipients.Add(mailbox.Address);
 
     protected override void OnRecipientNotAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response) =>
-        _rejected.Add((mailbox.Address, response));
+        _rejectedRecipients.Add((mailbox.Address, response));
 
     /// <summary>
     /// Opens the socket and uses its local IP address in the SMTP greeting. Servers often reject unresolvable host names but accept address
@@ -178,10 +179,10 @@ internal sealed partial class SmtpSession : SmtpClient
 
     private static MailboxAddress ToMailbox(string address) => new("", address);
 
-    private static SecureSocketOptions ToSocketOptions(MailTls tls) => tls switch
+    private static SecureSocketOptions ToSocketOptions(SmtpTlsMode tls) => tls switch
     {
-        MailTls.StartTls => SecureSocketOptions.StartTls,
-        MailTls.Implicit => SecureSocketOptions.SslOnConnect,
+        SmtpTlsMode.StartTls => SecureSocketOptions.StartTls,
+        SmtpTlsMode.Implicit => SecureSocketOptions.SslOnConnect,
         _ => SecureSocketOptions.None,
     };
 
@@ -219,16 +220,16 @@ internal sealed partial class SmtpSession : SmtpClient
     /// </summary>
     private DeliveryResult GetDeliveryResult()
     {
-        if (_rejected.Count == 0)
+        if (_rejectedRecipients.Count == 0)
         {
             return DeliveryResult.Delivered();
         }
 
-        var reason = string.Join("; ", _rejected.Select(r => $"{r.Recipient}: {(int)r.Reply.StatusCode} {r.Reply.Response}"));
-        return _rejected.Any(r => !IsPermanentFailure(r.Reply.StatusCode, r.Reply.Response))
+        var reason = string.Join("; ", _rejectedRecipients.Select(r => $"{r.Recipient}: {(int)r.Reply.StatusCode} {r.Reply.Response}"));
+        return _rejectedRecipients.Any(r => !IsPermanentFailure(r.Reply.StatusCode, r.Reply.Response))
             ? DeliveryResult.Retry(
-                $"server {(_rejected.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} recipient {reason}")
-            : _accepted.Count > 0 ? DeliveryResult.Delivered($"not delivered to {reason}")
+                $"server {(_rejectedRecipients.Any(r => (int)r.Reply.StatusCode < 500) ? "deferred" : "rejected")} recipient {reason}")
+            : _acceptedRecipients.Count > 0 ? DeliveryResult.Delivered($"not delivered to {reason}")
             : DeliveryResult.Rejected($"server rejected recipient {reason}");
     }
 

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// Sends Adaptive Cards to a Microsoft Teams workflow with the "When a Teams webhook request is received" trigger
 /// (learn.microsoft.com/connectors/teams). The workflow does not return a message ID, so notifications cannot be threaded.
 /// </summary>
-internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDependencies Dependencies) : IChannel
+internal sealed record TeamsChannel(EndpointUrl Address, TlsTrustOptions Tls, ChannelDependencies Dependencies) : IChannel
 {
     /// <summary>Teams limits a message to 28 KB. Each line adds 100 bytes of overhead, and an escaped character takes six bytes.</summary>
     private const int MaxTextLength = 3_500;
@@ -16,26 +16,27 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
     /// <summary>
     /// Any status other than 413, such as the response for a deleted or disabled workflow, is treated as a configuration error.
     /// </summary>
-    private static readonly HttpService Service = new("Teams", (status, _) => status == HttpStatusCode.RequestEntityTooLarge)
+    private static readonly HttpServiceDescriptor Service = new("Teams", (status, _) => status == HttpStatusCode.RequestEntityTooLarge)
     {
         ErrorMessagePath = "error.message",
     };
 
     public string Destination => $"Teams via {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         new TeamsChannel(fields.GetUrl("url"), fields.ReadTlsTrust(), dependencies);
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpNotificationSender.CreateRequest(Address.Resolve(redactor), notification, content);
+        return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private static JsonObject CreatePayload(Notification notification)
     {
-        var lines = ChatText.Format(notification with { Link = "" }, MaxTextLength).Split('\n');
+        var lines = ChatMessageFormatter.Format(notification with { Link = "" }, MaxTextLength).Split('\n');
         var card = new JsonObject
         {
             ["$schema"] = "http://adaptivecards.io/schemas/adaptive-card.json",
@@ -49,7 +50,7 @@ internal sealed record TeamsChannel(WebAddress Address, TlsTrust Tls, ChannelDep
             card["actions"] = new JsonArray(new JsonObject
             {
                 ["type"] = "Action.OpenUrl",
-                ["title"] = NotificationText.GetLinkLabel(notification),
+                ["title"] = NotificationTextFormatter.GetLinkLabel(notification),
                 ["url"] = notification.Link,
             });
         }

@@ -10,20 +10,20 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// first message of the alert group.
 /// </summary>
 internal sealed partial record TelegramChannel(
-    WebAddress Server,
+    EndpointUrl Server,
     Secret Token,
     string Chat,
     int TopicId,
-    TlsTrust Tls,
+    TlsTrustOptions Tls,
     ChannelDependencies Dependencies) : IChannel
 {
     public const string DefaultApiUrl = "https://api.telegram.org";
     private const int MaxTextLength = 4_096;
 
     /// <summary>Telegram also returns 400 for an unknown chat, so the error description must be checked.</summary>
-    private static readonly HttpService Service = new("Telegram", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor Service = new("Telegram", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
-        || (status == HttpStatusCode.BadRequest && HttpService.JsonValueMatches(responseBody, "description", text =>
+        || (status == HttpStatusCode.BadRequest && HttpServiceDescriptor.JsonValueMatches(responseBody, "description", text =>
             text.Contains("is too long", StringComparison.Ordinal) || text.Contains("is empty", StringComparison.Ordinal))))
     {
         MessageIdPath = "result.message_id",
@@ -34,7 +34,7 @@ internal sealed partial record TelegramChannel(
 
     public string LegacyDestination => $"Telegram chat {Chat} by {Server.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) => new TelegramChannel(
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) => new TelegramChannel(
         fields.GetUrl("url", DefaultApiUrl),
         fields.GetSecret("token"),
         fields.GetValidatedString(
@@ -45,10 +45,11 @@ internal sealed partial record TelegramChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpPost.CreateRequest(
+        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpNotificationSender.CreateRequest(
             Server.Resolve(redactor, $"bot{redactor.Resolve(Token)}/sendMessage"), notification, content);
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+        return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private JsonObject CreatePayload(Notification notification)
@@ -57,7 +58,7 @@ internal sealed partial record TelegramChannel(
         var hasButton = Uri.TryCreate(notification.Link, UriKind.Absolute, out var link)
             && link.Host.Contains('.', StringComparison.Ordinal);
         var linkSuffix = hasButton || notification.Link.Length == 0 ? "" : $"\n{notification.Link}";
-        var text = ChatText.Format(notification with { Link = "" }, MaxTextLength - linkSuffix.Length);
+        var text = ChatMessageFormatter.Format(notification with { Link = "" }, MaxTextLength - linkSuffix.Length);
         var body = new JsonObject
         {
             ["chat_id"] = Chat,
@@ -79,7 +80,7 @@ internal sealed partial record TelegramChannel(
 
         if (hasButton)
         {
-            var button = new JsonObject { ["text"] = NotificationText.GetLinkLabel(notification), ["url"] = notification.Link };
+            var button = new JsonObject { ["text"] = NotificationTextFormatter.GetLinkLabel(notification), ["url"] = notification.Link };
             body["reply_markup"] = new JsonObject { ["inline_keyboard"] = new JsonArray(new JsonArray(button)) };
         }
 

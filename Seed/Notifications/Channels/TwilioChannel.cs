@@ -9,14 +9,14 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// form POST to /2010-04-01/Accounts/SID/Messages.json with basic authentication.
 /// </summary>
 internal sealed partial record TwilioChannel(
-    WebAddress Address,
+    EndpointUrl Address,
     string Account,
     string User,
     Secret Token,
     string From,
-    Recipients To,
+    RecipientTracker To,
     int MaxLength,
-    TlsTrust Tls,
+    TlsTrustOptions Tls,
     ChannelDependencies Dependencies) : IChannel
 {
     /// <summary>
@@ -24,16 +24,17 @@ internal sealed partial record TwilioChannel(
     /// indicate a problem with the text (empty or too long) or the recipient (invalid, unsubscribed or not a mobile number). See
     /// twilio.com/docs/api/errors.
     /// </summary>
-    private static readonly HttpService Service = new("Twilio", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor Service = new("Twilio", (status, responseBody) =>
         status == HttpStatusCode.BadRequest
-        && HttpService.JsonValueMatches(responseBody, "code", code => code is "21602" or "21617" or "21211" or "21610" or "21614"))
+        && HttpServiceDescriptor.JsonValueMatches(
+            responseBody, "code", code => code is "21602" or "21617" or "21211" or "21610" or "21614"))
     {
         ErrorMessagePath = "message",
     };
 
     public string Destination => $"SMS to {string.Join(", ", To.All)} via {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies)
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var account = fields.GetValidatedString(
             "account", a => AccountSidRegex().IsMatch(a) ? null : "must be an account SID (AC followed by 32 hexadecimal digits)");
@@ -48,7 +49,7 @@ internal sealed partial record TwilioChannel(
                     ? null
                     : "must be a phone number such as +4930123456, an alphanumeric sender ID of up to 11 characters, "
                         + "or a messaging service SID"),
-            new Recipients(fields.GetValidatedStrings(
+            new RecipientTracker(fields.GetValidatedStrings(
                 "to", n => PhoneNumberRegex().IsMatch(n) ? null : "must be a phone number in international format, such as +4930123456")),
             fields.GetInt32("max-length", 2 * SmsFormatter.GsmSegmentLength, 70, 1_600),
             fields.ReadTlsTrust(),
@@ -57,16 +58,18 @@ internal sealed partial record TwilioChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var authorization = HttpPost.CreateBasicAuthHeader(User, redactor.Resolve(Token), redactor);
+        var authorization = HttpNotificationSender.CreateBasicAuthHeader(User, redactor.Resolve(Token), redactor);
         var uri = new Uri(Address.Resolve(redactor), $"/2010-04-01/Accounts/{Account}/Messages.json");
         var delivery = DeliveryResult.Delivered();
         var firstRetry = (DeliveryResult?)null;
         foreach (var number in To.GetPending(notification))
         {
             using var content = new FormUrlEncodedContent(CreateFormFields(notification, number));
-            using var request = HttpPost.CreateRequest(uri, notification with { Key = $"{notification.Key}:{number}" }, content);
+            using var request = HttpNotificationSender.CreateRequest(
+                uri, notification with { Key = $"{notification.Key}:{number}" }, content);
             request.Headers.TryAddWithoutValidation("Authorization", authorization);
-            var result = await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+            var result = await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+                .ConfigureAwait(false);
             result = result.Outcome == DeliveryOutcome.Delivered ? result : result with { Reason = $"{number}: {result.Reason}" };
             if (result.Outcome != DeliveryOutcome.Retry)
             {

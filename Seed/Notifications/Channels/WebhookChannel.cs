@@ -9,14 +9,14 @@ namespace ClusterMonitor.Seed.Notifications.Channels;
 /// (developers.mattermost.com/integrate/webhooks/incoming).
 /// </summary>
 internal sealed record WebhookChannel(
-    WebAddress Address,
+    EndpointUrl Address,
     string Format,
     Secret? Authorization,
-    TlsTrust Tls,
+    TlsTrustOptions Tls,
     ChannelDependencies Dependencies) : IChannel
 {
-    public const string Slack = "slack";
-    public const string Mattermost = "mattermost";
+    public const string SlackFormat = "slack";
+    public const string MattermostFormat = "mattermost";
     private const string JsonFormat = "json";
 
     /// <summary>Chat services truncate or reject longer messages.</summary>
@@ -25,7 +25,7 @@ internal sealed record WebhookChannel(
     /// <summary>
     /// Slack returns a plain-text error code (api.slack.com/changelog/2016-05-17-changes-to-errors-for-incoming-webhooks).
     /// </summary>
-    private static readonly HttpService SlackService = new("Slack", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor SlackService = new("Slack", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest
             && (responseBody.StartsWith("invalid_payload", StringComparison.Ordinal)
@@ -35,21 +35,22 @@ internal sealed record WebhookChannel(
     /// Mattermost also returns 400 for a deleted webhook. Only the listed error IDs indicate an invalid message (see HandleIncomingWebhook
     /// in server/channels/app/webhook.go). Recent versions return the ambiguous ID <c>general</c> for all errors.
     /// </summary>
-    private static readonly HttpService MattermostService = new("Mattermost", (status, responseBody) =>
+    private static readonly HttpServiceDescriptor MattermostService = new("Mattermost", (status, responseBody) =>
         status == HttpStatusCode.RequestEntityTooLarge
         || (status == HttpStatusCode.BadRequest
-            && HttpService.JsonValueMatches(
+            && HttpServiceDescriptor.JsonValueMatches(
                 responseBody, "id", id => id is "web.incoming_webhook.parse.app_error" or "web.incoming_webhook.decode.app_error"
                     or "web.incoming_webhook.text.app_error")));
 
-    private HttpService Service => Format switch { Slack => SlackService, Mattermost => MattermostService, _ => HttpService.Generic };
+    private HttpServiceDescriptor Service =>
+        Format switch { SlackFormat => SlackService, MattermostFormat => MattermostService, _ => HttpServiceDescriptor.Generic };
 
     public string Destination => $"{Format} webhook at {Address.DisplayText}";
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies) =>
-        Read(fields, dependencies, fields.GetChoice("format", JsonFormat, JsonFormat, Slack, Mattermost));
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
+        Read(fields, dependencies, fields.GetChoice("format", JsonFormat, JsonFormat, SlackFormat, MattermostFormat));
 
-    public static IChannel Read(ReceiverFields fields, ChannelDependencies dependencies, string format) => new WebhookChannel(
+    public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies, string format) => new WebhookChannel(
         fields.GetUrl("url"),
         format,
         fields.GetOptionalSecret("authorization"),
@@ -58,23 +59,26 @@ internal sealed record WebhookChannel(
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var content = HttpPost.CreateJsonContent(CreatePayload(notification));
-        using var request = HttpPost.CreateRequest(Address.Resolve(redactor), notification, content);
+        using var content = HttpNotificationSender.CreateJsonContent(CreatePayload(notification));
+        using var request = HttpNotificationSender.CreateRequest(Address.Resolve(redactor), notification, content);
         if (Authorization is not null && !request.Headers.TryAddWithoutValidation("Authorization", redactor.Resolve(Authorization)))
         {
             return DeliveryResult.Retry(
                 $"{Authorization.Reference} does not contain a valid Authorization header value, such as \"Bearer TOKEN\"");
         }
 
-        return await HttpPost.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken).ConfigureAwait(false);
+        return await HttpNotificationSender.SendAsync(request, Service, Tls, Dependencies, redactor, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public byte[] CreatePayload(Notification notification) => Format switch
     {
-        Slack => CreateChatPayload(ChatText.Format(notification, MaxChatTextLength, SlackText.Escape, boldMarker: "*")),
-        Mattermost => CreateChatPayload(ChatText.Format(notification, MaxChatTextLength, Markdown.Escape, boldMarker: "**")),
-        _ => NotificationJson.Serialize(notification),
+        SlackFormat =>
+            CreateChatPayload(ChatMessageFormatter.Format(notification, MaxChatTextLength, SlackTextEscaper.Escape, boldMarker: "*")),
+        MattermostFormat =>
+            CreateChatPayload(ChatMessageFormatter.Format(notification, MaxChatTextLength, MarkdownEscaper.Escape, boldMarker: "**")),
+        _ => NotificationJsonSerializer.Serialize(notification),
     };
 
-    private static byte[] CreateChatPayload(string text) => NotificationJson.Write(json => json.WriteString("text", text));
+    private static byte[] CreateChatPayload(string text) => NotificationJsonSerializer.Write(json => json.WriteString("text", text));
 }

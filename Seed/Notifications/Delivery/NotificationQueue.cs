@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Notifications.Delivery;
 
-internal sealed record Attempt(Receiver Receiver, Notification Notification);
+internal sealed record DeliveryAttempt(Receiver Receiver, Notification Notification);
 
 /// <summary>
 /// Holds the pending notifications of this process in one queue per receiver, along with recent delivery results. The instance outlives the
@@ -13,12 +13,12 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
 
     private readonly Dictionary<string, ReceiverQueue> _receiverQueues = new(StringComparer.Ordinal);
     private readonly HashSet<string> _pendingKeys = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, NotificationEnded> _completed = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, NotificationCompleted> _completed = new(StringComparer.Ordinal);
     private readonly Queue<string> _completionOrder = new();
     private readonly Dictionary<string, string> _firstMessageIdsByThread = new(StringComparer.Ordinal);
     private List<DeliveryEvent> _events = [];
     private ReceiverSet _receivers = ReceiverSet.Empty;
-    private bool _isSending;
+    private bool _isSendingEnabled;
 
     public bool IsEmpty => _pendingKeys.Count == 0;
 
@@ -41,7 +41,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         }
         else if (_pendingKeys.Add(notification.Key) && GetOrCreateQueue(notification.Receiver).Add(notification, now) is { } oldest)
         {
-            Complete(new NotificationEnded(
+            Complete(new NotificationCompleted(
                 oldest.Key,
                 oldest.Receiver,
                 false,
@@ -54,7 +54,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     public IReadOnlyList<Receiver> UpdateReceivers(ReceiverSet receivers)
     {
         var previous = _receivers.ByName;
-        _isSending = true;
+        _isSendingEnabled = true;
         _receivers = new ReceiverSet(receivers.ByName.ToImmutableSortedDictionary(
             r => r.Key,
             r => previous.GetValueOrDefault(r.Key) is { } old && old.Definition == r.Value.Definition ? old : r.Value,
@@ -81,7 +81,7 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     /// <returns>The number of dropped notifications.</returns>
     public int Stop()
     {
-        _isSending = false;
+        _isSendingEnabled = false;
         var dropped = _receiverQueues.Values.SelectMany(queue => queue.Clear()).ToList();
         dropped.ForEach(notification => _pendingKeys.Remove(notification.Key));
         return dropped.Count;
@@ -90,21 +90,21 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
     /// <summary>
     /// Returns the attempts that are due. Each attempt remains in progress until <see cref="CompleteAttempt"/> is called.
     /// </summary>
-    public IReadOnlyList<Attempt> StartDueAttempts(TimeSpan now)
+    public IReadOnlyList<DeliveryAttempt> StartDueAttempts(TimeSpan now)
     {
-        var attempts = new List<Attempt>();
-        foreach (var (name, queue) in _isSending ? _receiverQueues.ToList() : [])
+        var attempts = new List<DeliveryAttempt>();
+        foreach (var (name, queue) in _isSendingEnabled ? _receiverQueues.ToList() : [])
         {
             if (!_receivers.ByName.TryGetValue(name, out var receiver))
             {
                 foreach (var notification in queue.Clear())
                 {
-                    Complete(new NotificationEnded(notification.Key, name, false, $"receiver {name} not found"));
+                    Complete(new NotificationCompleted(notification.Key, name, false, $"receiver {name} not found"));
                 }
             }
             else if (queue.StartNextAttempt(now) is { } notification)
             {
-                attempts.Add(new Attempt(receiver, WithReplyTarget(notification)));
+                attempts.Add(new DeliveryAttempt(receiver, WithReplyTarget(notification)));
             }
 
             if (queue.IsEmpty && queue.Failure is null)
@@ -123,19 +123,20 @@ internal sealed class NotificationQueue(RetryPolicy retryPolicy)
         AddEvent(result.Event);
         if (result.Completed is { } notification)
         {
-            Complete(new NotificationEnded(notification.Key, receiver, result.Delivered, result.Reason) { MessageId = delivery.MessageId });
+            Complete(
+                new NotificationCompleted(notification.Key, receiver, result.Delivered, result.Reason) { MessageId = delivery.MessageId });
             return false;
         }
 
-        if (!_isSending)
+        if (!_isSendingEnabled)
         {
             Stop();
         }
 
-        return _isSending;
+        return _isSendingEnabled;
     }
 
-    private void Complete(NotificationEnded completion)
+    private void Complete(NotificationCompleted completion)
     {
         _pendingKeys.Remove(completion.Key);
         _events.Add(completion);

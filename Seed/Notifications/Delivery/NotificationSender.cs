@@ -28,7 +28,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
             _queue.Add(send.Notification, Now);
             ProcessQueue();
         });
-        Receive<UseReceivers>(message =>
+        Receive<UpdateReceivers>(message =>
         {
             foreach (var removed in _queue.UpdateReceivers(message.Receivers))
             {
@@ -44,11 +44,11 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
                 _log.Info("Handed over {Count} pending notification(s) to the new leader", droppedCount);
             }
         });
-        Receive<AttemptEnded>(HandleAttemptEnded);
-        Receive<Tick>(_ => ProcessQueue());
+        Receive<AttemptCompleted>(HandleAttemptCompleted);
+        Receive<TickMessage>(_ => ProcessQueue());
     }
 
-    private enum Tick
+    private enum TickMessage
     {
         Instance,
     }
@@ -61,7 +61,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
 
     protected override void PreStart() => ProcessQueue();
 
-    private void HandleAttemptEnded(AttemptEnded ended)
+    private void HandleAttemptCompleted(AttemptCompleted ended)
     {
         if (_queue.CompleteAttempt(ended.Receiver, ended.Delivery, Now, Clock.GetUtcNow(), _dependencies.Random.NextDouble()))
         {
@@ -78,8 +78,8 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
             receiver.TrySendAsync(notification, _dependencies.Channels).PipeTo(
                 Self,
                 Self,
-                delivery => new AttemptEnded(receiver.Name, delivery),
-                e => new AttemptEnded(receiver.Name, DeliveryResult.Retry(e.Message)));
+                delivery => new AttemptCompleted(receiver.Name, delivery),
+                e => new AttemptCompleted(receiver.Name, DeliveryResult.Retry(e.Message)));
         }
 
         foreach (var deliveryEvent in _queue.DrainEvents())
@@ -90,21 +90,21 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
 
         if (_queue.IsEmpty)
         {
-            Timers.Cancel(Tick.Instance);
+            Timers.Cancel(TickMessage.Instance);
         }
-        else if (!Timers.IsTimerActive(Tick.Instance))
+        else if (!Timers.IsTimerActive(TickMessage.Instance))
         {
-            Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _dependencies.TickInterval);
+            Timers.StartPeriodicTimer(TickMessage.Instance, TickMessage.Instance, _dependencies.TickInterval);
         }
     }
 
     private void LogDeliveryEvent(DeliveryEvent deliveryEvent)
     {
-        if (deliveryEvent is NotificationEnded { Delivered: false } failed)
+        if (deliveryEvent is NotificationCompleted { Delivered: false } failed)
         {
             _log.Error("Failed to deliver notification {Key} to {Receiver}: {Error}", failed.Key, failed.Receiver, failed.Detail);
         }
-        else if (deliveryEvent is NotificationEnded { Detail.Length: > 0 } delivered)
+        else if (deliveryEvent is NotificationCompleted { Detail.Length: > 0 } delivered)
         {
             _log.Warning(
                 "Delivered notification {Key} to {Receiver} with a warning: {Warning}",
@@ -114,5 +114,5 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         }
     }
 
-    private sealed record AttemptEnded(string Receiver, DeliveryResult Delivery);
+    private sealed record AttemptCompleted(string Receiver, DeliveryResult Delivery);
 }

@@ -12,7 +12,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     private int _consecutiveFailures;
     private DateTimeOffset _failingSince;
     private string? _reportedError;
-    private TimeSpan _notBefore = TimeSpan.MinValue;
+    private TimeSpan _nextAttemptTime = TimeSpan.MinValue;
     private bool _isAttemptStale;
 
     public Notification? InFlight { get; private set; }
@@ -42,7 +42,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     /// </summary>
     public void ResetBackoff()
     {
-        _notBefore = TimeSpan.MinValue;
+        _nextAttemptTime = TimeSpan.MinValue;
         _isAttemptStale = InFlight is not null;
     }
 
@@ -52,7 +52,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     /// </summary>
     public Notification? StartNextAttempt(TimeSpan now)
     {
-        if (InFlight is not null || now < _notBefore)
+        if (InFlight is not null || now < _nextAttemptTime)
         {
             return null;
         }
@@ -76,7 +76,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
 
         _failingSince = _consecutiveFailures == 0 ? utcNow : _failingSince;
         _consecutiveFailures++;
-        pending.Failures++;
+        pending.FailureCount++;
         var isExpired = now - pending.EnqueuedAt >= retryPolicy.MaxRetryDuration;
         if (delivery.Outcome == DeliveryOutcome.Rejected || isExpired)
         {
@@ -88,7 +88,9 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
         }
 
         var delay = retryPolicy.GetDelay(_consecutiveFailures, jitter);
-        _notBefore = isStale ? TimeSpan.MinValue : now + (delivery.RetryAfter is { } retryAfter && retryAfter > delay ? retryAfter : delay);
+        _nextAttemptTime = isStale
+            ? TimeSpan.MinValue
+            : now + (delivery.RetryAfter is { } retryAfter && retryAfter > delay ? retryAfter : delay);
         return new AttemptResult(
             null, false, delivery.Reason, MarkFailed(pending.Notification.Receiver, delivery.Reason, immediately: delivery.IsConfigError));
     }
@@ -115,10 +117,11 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
         var earlierAlertIds = new HashSet<string>(StringComparer.Ordinal);
         foreach (var pending in _notifications)
         {
-            if (!pending.Notification.Alerts.Any(a => earlierAlertIds.Contains(a.Id)) && (best is null || pending.Failures < best.Failures))
+            if (!pending.Notification.Alerts.Any(a => earlierAlertIds.Contains(a.Id))
+                && (best is null || pending.FailureCount < best.FailureCount))
             {
                 best = pending;
-                if (best.Failures == 0)
+                if (best.FailureCount == 0)
                 {
                     break;
                 }
@@ -134,7 +137,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
     {
         _consecutiveFailures = 0;
         _reportedError = null;
-        _notBefore = TimeSpan.MinValue;
+        _nextAttemptTime = TimeSpan.MinValue;
         var wasFailing = Failure is not null;
         Failure = null;
         return wasFailing ? new ReceiverRecovered(receiver) : null;
@@ -153,7 +156,7 @@ internal sealed class ReceiverQueue(RetryPolicy retryPolicy)
 
     private sealed record PendingNotification(Notification Notification, TimeSpan EnqueuedAt)
     {
-        public int Failures { get; set; }
+        public int FailureCount { get; set; }
     }
 }
 

@@ -5,7 +5,7 @@ namespace ClusterMonitor.Seed.Notifications.Delivery;
 internal sealed record SendNotification(Notification Notification);
 
 /// <summary>Replaces the set of receivers. The sender does not deliver any notifications until it receives this message.</summary>
-internal sealed record UseReceivers(ReceiverSet Receivers);
+internal sealed record UpdateReceivers(ReceiverSet Receivers);
 
 /// <summary>Stops delivery and drops the pending notifications because another seed has taken over sending them.</summary>
 internal sealed record StopSending;
@@ -15,7 +15,7 @@ internal abstract record DeliveryEvent;
 
 /// <summary>Indicates that a notification was delivered or dropped and will not be retried.</summary>
 /// <param name="Detail">The failure reason or a warning from the remote server. May be empty.</param>
-internal sealed record NotificationEnded(string Key, string Receiver, bool Delivered, string Detail) : DeliveryEvent
+internal sealed record NotificationCompleted(string Key, string Receiver, bool Delivered, string Detail) : DeliveryEvent
 {
     /// <summary>The message ID assigned by the service, or an empty string if there is none.</summary>
     public string MessageId { get; init; } = "";

@@ -30,11 +30,11 @@ internal static class SmsFormatter
 
     private static string BuildText(Notification notification, int maxLength, Func<string, int> measure)
     {
-        var text = Truncate(ReplaceTypographicChars(NotificationText.FormatSubject(notification)), maxLength, measure);
+        var text = Truncate(ReplaceTypographicChars(NotificationTextFormatter.FormatSubject(notification)), maxLength, measure);
         var title = ReplaceTypographicChars(TextSanitizer.ToSingleLine(notification.Title));
         for (var i = 0; i < notification.Alerts.Length; i++)
         {
-            var line = ReplaceTypographicChars(NotificationText.FormatAlertLine(notification.Alerts[i]));
+            var line = ReplaceTypographicChars(NotificationTextFormatter.FormatAlertLine(notification.Alerts[i]));
             if (title.Contains(line, StringComparison.Ordinal))
             {
                 continue;
@@ -42,7 +42,7 @@ internal static class SmsFormatter
 
             if (measure(text) + measure(line) + 2 > maxLength)
             {
-                var overflowSuffix = $" +{notification.Alerts.Length - i + notification.TruncatedAlerts}";
+                var overflowSuffix = $" +{notification.Alerts.Length - i + notification.TruncatedAlertCount}";
                 return measure(text) + overflowSuffix.Length <= maxLength ? text + overflowSuffix : text;
             }
 

@@ -9,9 +9,9 @@ namespace ClusterMonitor.Seed.Outputs.Exporters;
 /// <summary>Exports samples to an OpenTelemetry collector using OTLP over HTTP.</summary>
 /// <param name="Headers">Additional request headers. Each value is either a literal or a secret reference.</param>
 internal sealed record OtlpOutput(
-    WebAddress Address,
+    EndpointUrl Address,
     ImmutableSortedDictionary<string, string> Headers,
-    TlsTrust Tls,
+    TlsTrustOptions Tls,
     TimeSpan? SampleInterval,
     ChannelDependencies Dependencies) : IOutput
 {
@@ -32,7 +32,7 @@ internal sealed record OtlpOutput(
 
     public string Description => $"OTLP endpoint at {Address.DisplayText}";
 
-    public static IOutput FromConfig(ReceiverFields fields, ChannelDependencies dependencies)
+    public static IOutput FromConfig(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var headers = fields.GetDictionary("headers");
         if (headers.Keys.FirstOrDefault(name => !IsValidHeaderName(name)) is { } invalidName)
@@ -44,12 +44,12 @@ internal sealed record OtlpOutput(
             fields.GetUrl("url"),
             headers,
             fields.ReadTlsTrust(),
-            SampleIntervalSetting.Read(fields)
-                ?? throw fields.InvalidValueError("samples", "an interval such as 10s (OTLP outputs only send samples)"),
+            SampleIntervalParser.Read(fields)
+                ?? throw fields.CreateInvalidValueError("samples", "an interval such as 10s (OTLP outputs only send samples)"),
             dependencies);
     }
 
-    public async Task RunAsync(OutputRun run, CancellationToken cancellationToken)
+    public async Task RunAsync(OutputRunContext run, CancellationToken cancellationToken)
     {
         using var http = CreateHttpClient(run.Redactor);
         var gzip = GzipSupport.Unknown;
@@ -57,7 +57,7 @@ internal sealed record OtlpOutput(
         {
             var batch = await run.Samples.PeekBatchAsync(cancellationToken).ConfigureAwait(false);
             var errors = new List<string>();
-            foreach (var request in OtlpMetrics.CreateRequests(batch))
+            foreach (var request in OtlpMetricsConverter.CreateRequests(batch))
             {
                 (var error, gzip) = await SendAsync(http, request, gzip, run, cancellationToken).ConfigureAwait(false);
                 errors.Add(error);
@@ -89,7 +89,7 @@ internal sealed record OtlpOutput(
     /// <returns>The error message and the detected gzip support. The message is empty unless data was permanently rejected.</returns>
     /// <exception cref="OutputException">A transient failure occurred.</exception>
     private async Task<(string Error, GzipSupport Gzip)> SendAsync(
-        HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRun run, CancellationToken cancellationToken)
+        HttpClient http, ExportMetricsServiceRequest request, GzipSupport gzip, OutputRunContext run, CancellationToken cancellationToken)
     {
         var compress = gzip != GzipSupport.Unsupported;
         var body = request.ToByteArray();
@@ -104,10 +104,10 @@ internal sealed record OtlpOutput(
         if (response.StatusCode is HttpStatusCode.TooManyRequests or HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable
             or HttpStatusCode.GatewayTimeout)
         {
-            if (HttpPost.GetRetryAfter(response.Headers, run.Time) is { } retryAfter)
+            if (HttpNotificationSender.GetRetryAfter(response.Headers, run.Clock) is { } retryAfter)
             {
                 run.ReportError($"{Description}: {errorMessage}; server requested a retry after {retryAfter.TotalSeconds:0}s");
-                await Task.Delay(retryAfter < MaxRetryAfter ? retryAfter : MaxRetryAfter, run.Time, cancellationToken)
+                await Task.Delay(retryAfter < MaxRetryAfter ? retryAfter : MaxRetryAfter, run.Clock, cancellationToken)
                     .ConfigureAwait(false);
             }
 
@@ -176,7 +176,7 @@ internal sealed record OtlpOutput(
         AllowAutoRedirect = false,
         UseCookies = false,
         SslOptions = Tls.CreateClientOptions(Address.Resolve(redactor).Host),
-        Proxy = new WebProxies(Dependencies.GetEnvironmentVariable),
+        Proxy = new EnvironmentWebProxy(Dependencies.GetEnvironmentVariable),
     })
     {
         Timeout = RequestTimeout,

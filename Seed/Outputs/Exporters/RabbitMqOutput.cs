@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Outputs.Exporters;
 /// <param name="IsRpcEnabled">Whether to serve RPC requests.</param>
 internal sealed record RabbitMqOutput(
     ImmutableArray<HostPort> Servers,
-    TlsTrust? Tls,
+    TlsTrustOptions? Tls,
     string Vhost,
     string User,
     Secret? Password,
@@ -27,24 +27,24 @@ internal sealed record RabbitMqOutput(
 
     public string Description => $"RabbitMQ at {string.Join(", ", Servers)}";
 
-    public static IOutput FromConfig(ReceiverFields fields, ChannelDependencies dependencies)
+    public static IOutput FromConfig(ReceiverConfigReader fields, ChannelDependencies dependencies)
     {
         var useTls = fields.GetBoolean("tls", defaultValue: true);
         var trust = fields.ReadTlsTrust();
         var user = fields.GetOptionalString("user");
         var servers = fields.GetEndpoints("server", useTls ? 5671 : 5672);
         return new RabbitMqOutput(
-            servers.IsEmpty ? throw fields.InvalidValueError("server", HostPort.Hint) : servers,
+            servers.IsEmpty ? throw fields.CreateInvalidValueError("server", HostPort.ExpectedFormat) : servers,
             useTls ? trust : null,
             fields.GetOptionalString("vhost") ?? "/",
             user ?? "guest",
             user is null ? null : fields.GetSecret("password"),
             fields.GetOptionalString("exchange") ?? "clustermonitor",
-            SampleIntervalSetting.Read(fields),
+            SampleIntervalParser.Read(fields),
             fields.GetBoolean("rpc", defaultValue: false));
     }
 
-    public async Task RunAsync(OutputRun run, CancellationToken cancellationToken)
+    public async Task RunAsync(OutputRunContext run, CancellationToken cancellationToken)
     {
         await using var session = await RabbitMqSession.OpenAsync(this, run.Redactor, cancellationToken).ConfigureAwait(false);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -85,7 +85,7 @@ internal sealed record RabbitMqOutput(
     }
 
     /// <summary>Retries until the request queue can be consumed. Events and samples are published in the meantime.</summary>
-    private async Task StartRpcConsumerAsync(OutputRun run, RabbitMqSession session, CancellationToken cancellationToken)
+    private async Task StartRpcConsumerAsync(OutputRunContext run, RabbitMqSession session, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -101,16 +101,16 @@ internal sealed record RabbitMqOutput(
                 run.SetDegraded($"{Description}: cannot serve RPC requests: {e.Message}");
             }
 
-            await Task.Delay(QueueRetryDelay, run.Time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(QueueRetryDelay, run.Clock, cancellationToken).ConfigureAwait(false);
         }
     }
 
     private static Task SendTestAsync(RabbitMqSession session, CancellationToken cancellationToken) =>
         session.SendAsync(["test"], "", """{"test":true}"""u8.ToArray(), isPersistent: false, cancellationToken);
 
-    private static async Task SendEventsAsync(OutputRun run, RabbitMqSession session, CancellationToken cancellationToken)
+    private static async Task SendEventsAsync(OutputRunContext run, RabbitMqSession session, CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(EventPollInterval, run.Time);
+        using var timer = new PeriodicTimer(EventPollInterval, run.Clock);
         do
         {
             foreach (var batch in CreateBatches(await run.Events.ReadPendingAsync(cancellationToken).ConfigureAwait(false)))
@@ -160,7 +160,7 @@ internal sealed record RabbitMqOutput(
         }
     }
 
-    private static async Task SendSamplesAsync(OutputRun run, RabbitMqSession session, CancellationToken cancellationToken)
+    private static async Task SendSamplesAsync(OutputRunContext run, RabbitMqSession session, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -169,7 +169,7 @@ internal sealed record RabbitMqOutput(
                 await Task.WhenAll(chunk.Select(s => session.SendAsync(
                     ["sample", s.Node.Name],
                     $"sample:{s.Latest.NodeId}:{s.Latest.Sample.TimeMs}",
-                    SampleJson.Write(s),
+                    SampleJsonWriter.Write(s),
                     isPersistent: false,
                     cancellationToken))).ConfigureAwait(false);
             }

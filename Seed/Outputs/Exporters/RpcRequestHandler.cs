@@ -8,7 +8,8 @@ namespace ClusterMonitor.Seed.Outputs.Exporters;
 /// </summary>
 internal static class RpcRequestHandler
 {
-    public static async Task<byte[]> HandleAsync(ReadOnlyMemory<byte> requestBody, OutputRun run, CancellationToken cancellationToken)
+    public static async Task<byte[]> HandleAsync(
+        ReadOnlyMemory<byte> requestBody, OutputRunContext run, CancellationToken cancellationToken)
     {
         string? node;
         try

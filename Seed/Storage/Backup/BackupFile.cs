@@ -4,20 +4,20 @@ using Microsoft.Data.Sqlite;
 namespace ClusterMonitor.Seed.Storage.Backup;
 
 /// <summary>
-/// Reads and writes backups. A backup is a single SQLite file with a database snapshot and the <see cref="FolderFiles"/> in the
+/// Reads and writes backups. A backup is a single SQLite file with a database snapshot and the <see cref="BackupFileSet"/> in the
 /// <c>backup_file</c> table. For a seed that uses PostgreSQL, the backup contains only that table. The file is written under a temporary
 /// name and renamed when complete.
 /// </summary>
 internal static class BackupFile
 {
     private const string FilesTable = "backup_file";
-    private const string IncrementalVacuum = "2";
+    private const string IncrementalAutoVacuumMode = "2";
 
     /// <summary>Writes a backup. Can be called while the seed is running.</summary>
     /// <param name="database">The SQLite file, or null if the history is stored in PostgreSQL.</param>
     /// <returns>The included and skipped files.</returns>
     /// <exception cref="UserError">There is nothing to back up, or the backup cannot be written.</exception>
-    public static FolderFiles Write(DataFolder folder, string? database, string file, ProgramContext context)
+    public static BackupFileSet Write(DataFolder folder, string? database, string file, ProgramContext context)
     {
         if (database is null && !File.Exists(folder.SeedCertificate.CaCertificate))
         {
@@ -46,10 +46,10 @@ internal static class BackupFile
         var tempPath = GetTempPath(file);
         try
         {
-            using var progress = new ProgressLine(context, "Backup");
+            using var progress = new ConsoleProgressBar(context, "Backup");
             using var connection = Open(database ?? ":memory:", SqliteOpenMode.ReadWrite);
             progress.Track(() => database is null ? 0 : GetCopyProgress(tempPath, database));
-            var files = FolderFiles.Read(folder, database ?? folder.SeedDatabaseFile);
+            var files = BackupFileSet.Read(folder, database ?? folder.SeedDatabaseFile);
             Write(connection, files.Files, file);
             return files;
         }
@@ -87,7 +87,7 @@ internal static class BackupFile
 
             // The copy inherits the auto_vacuum mode, so set the mode only if it differs. Setting it writes to the source database, which
             // fails on a full disk.
-            if (QueryScalar(connection, "PRAGMA auto_vacuum") != IncrementalVacuum)
+            if (QueryScalar(connection, "PRAGMA auto_vacuum") != IncrementalAutoVacuumMode)
             {
                 HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
             }
@@ -131,8 +131,8 @@ internal static class BackupFile
         var timestamp = context.Time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
         try
         {
-            folder.Create(folder.SeedDirectory);
-            var files = new FolderRestore(folder, ReadFiles(file), timestamp);
+            folder.CreateSubdirectory(folder.SeedDirectory);
+            var files = new DataFolderRestorer(folder, ReadFiles(file), timestamp);
             var restoresHistory = hasHistory && database is not null;
             if (restoresHistory)
             {
@@ -140,10 +140,10 @@ internal static class BackupFile
             }
 
             var messages = files.Run(target).ToList();
-            if ((restoresHistory || files.IsOtherInstallation) && File.Exists(target))
+            if ((restoresHistory || files.IsDifferentInstallation) && File.Exists(target))
             {
                 // The old database may be corrupt, so move it without opening it. The write-ahead log must move with the database.
-                var preservedPath = $"{target}.{FolderFiles.PreRestorePrefix}{timestamp}";
+                var preservedPath = $"{target}.{BackupFileSet.PreRestorePrefix}{timestamp}";
                 foreach (var suffix in new[] { "-shm", "-wal", "" }.Where(suffix => File.Exists(target + suffix)))
                 {
                     File.Move(target + suffix, preservedPath + suffix);
@@ -214,7 +214,7 @@ internal static class BackupFile
 
         try
         {
-            using var progress = new ProgressLine(context, "Verify");
+            using var progress = new ConsoleProgressBar(context, "Verify");
             using var connection = Open(file, SqliteOpenMode.ReadOnly);
             var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
             if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
@@ -297,7 +297,7 @@ internal static class BackupFile
     private static void CopyDatabase(string file, string tempPath, ProgramContext context)
     {
         File.Delete(tempPath);
-        using (var progress = new ProgressLine(context, "Restore"))
+        using (var progress = new ConsoleProgressBar(context, "Restore"))
         {
             progress.Track(() => GetCopyProgress(tempPath, file));
 

@@ -10,12 +10,12 @@ namespace ClusterMonitor.Seed.Storage.Backup;
 internal sealed partial class DeletedDatabaseRecovery : IDisposable
 {
     // SQLITE_FCNTL_HAS_MOVED. See https://www.sqlite.org/c3ref/c_fcntl_begin_atomic_write.html.
-    private const int FileHasMoved = 20;
+    private const int FileControlHasMovedOpcode = 20;
 
     private readonly DataFolder _folder;
     private readonly TimeProvider _timeProvider;
     private readonly SqliteConnection _connection;
-    private FolderFiles _cachedFiles = FolderFiles.Empty;
+    private BackupFileSet _cachedFiles = BackupFileSet.Empty;
 
     /// <exception cref="SqliteException">The database cannot be opened.</exception>
     public DeletedDatabaseRecovery(DataFolder folder, string database, TimeProvider timeProvider)
@@ -33,7 +33,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
     public string? BackupPath { get; private set; }
 
     public bool IsDeletedOrMoved =>
-        FileControl(_connection.Handle!.DangerousGetHandle(), "main", FileHasMoved, out var moved) == 0 && moved != 0;
+        FileControl(_connection.Handle!.DangerousGetHandle(), "main", FileControlHasMovedOpcode, out var moved) == 0 && moved != 0;
 
     /// <summary>Caches the other files that a backup requires, such as keys and rules, in case they are also deleted.</summary>
     /// <exception cref="UnauthorizedAccessException">A file cannot be read.</exception>
@@ -41,7 +41,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
     {
         try
         {
-            _cachedFiles = FolderFiles.Read(_folder, FilePath);
+            _cachedFiles = BackupFileSet.Read(_folder, FilePath);
         }
         catch (IOException)
         {
@@ -58,7 +58,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
                 _folder.Path, $"saved-{_timeProvider.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.backup");
         try
         {
-            _folder.Create(_folder.SeedDirectory);
+            _folder.CreateSubdirectory(_folder.SeedDirectory);
             BackupFile.Write(_connection, _cachedFiles.Files, file);
             return BackupPath = file;
         }

@@ -7,7 +7,7 @@ internal sealed record StateRecovered<TState>(TState State, long SequenceNr, int
 internal sealed record EventsWritten(long SequenceNr);
 
 /// <summary>Confirms that a required snapshot has been committed.</summary>
-internal sealed record StateWritten;
+internal sealed record SnapshotWritten;
 
 /// <summary>Indicates that persistence or recovery failed and the writer is stopping.</summary>
 internal sealed record JournalFailed(string Error);
@@ -26,7 +26,7 @@ internal sealed record WriteEvents(long FirstSequenceNr, IReadOnlyList<IMessage>
 /// <param name="IsRequired">
 /// True if the snapshot contains state that is not in any event. A failure to save such a snapshot is a journal failure.
 /// </param>
-internal sealed record WriteState(IMessage State, bool IsRequired);
+internal sealed record WriteSnapshot(IMessage State, bool IsRequired);
 
 /// <summary>
 /// Persists events on behalf of a <see cref="WriteBehindActor{TState}"/>. This actor stops on a journal failure. The parent keeps running,
@@ -55,7 +55,7 @@ internal sealed class EventWriter<TState> : ReceivePersistentActor
             _state = null;
         });
         Command<WriteEvents>(HandleWriteEvents);
-        Command<WriteState>(request =>
+        Command<WriteSnapshot>(request =>
         {
             _isRequiredSnapshotPending |= request.IsRequired;
             SaveSnapshot(request.State);
@@ -65,7 +65,7 @@ internal sealed class EventWriter<TState> : ReceivePersistentActor
             if (_isRequiredSnapshotPending)
             {
                 _isRequiredSnapshotPending = false;
-                Context.Parent.Tell(new StateWritten(), Self);
+                Context.Parent.Tell(new SnapshotWritten(), Self);
             }
 
             DeleteMessages(saved.Metadata.SequenceNr);
@@ -113,7 +113,7 @@ internal sealed class EventWriter<TState> : ReceivePersistentActor
 
     private void ReportFailure(Exception cause)
     {
-        if (DatabaseErrors.IsConcurrentWriter(cause))
+        if (DatabaseErrors.IsConcurrentWriteError(cause))
         {
             Context.System.EventStream.Publish(new JournalWriteConflict(PersistenceId));
         }

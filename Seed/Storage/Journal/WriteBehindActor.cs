@@ -38,18 +38,18 @@ internal sealed record PersistenceOptions
 /// outage.
 /// </param>
 internal abstract class WriteBehindActor<TState>(
-    string persistenceId, PersistenceOptions options, TimeProvider clock, PendingEvents? pendingEvents =
+    string persistenceId, PersistenceOptions options, TimeProvider clock, PendingEventBuffer? pendingEvents =
         null) : ReceiveActor, IWithTimers, IWithUnboundedStash
     where TState : class, IEventSourcedState, new()
 {
-    private readonly PendingEvents _pendingEvents = pendingEvents ?? new PendingEvents(options.MaxPendingEvents);
+    private readonly PendingEventBuffer _pendingEvents = pendingEvents ?? new PendingEventBuffer(options.MaxPendingEvents);
     private IActorRef? _writer;
     private bool _hasReportedStatus;
-    private int _failures;
+    private int _failureCount;
     private int _eventsSinceSnapshot;
     private bool _isRequiredSnapshotPending;
 
-    private enum Retry
+    private enum RetryJournal
     {
         Instance,
     }
@@ -118,7 +118,7 @@ internal abstract class WriteBehindActor<TState>(
                 persistenceId);
             _pendingEvents.ClearOverflow();
             _isRequiredSnapshotPending = true;
-            _writer!.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: true), Self);
+            _writer!.Tell(new WriteSnapshot(State.ToSnapshot(Now), IsRequired: true), Self);
         }
 
         ResubmitPendingEvents();
@@ -184,11 +184,11 @@ internal abstract class WriteBehindActor<TState>(
         Receive<EventsWritten>(written =>
         {
             _pendingEvents.MarkCommitted(written.SequenceNr);
-            _failures = 0;
+            _failureCount = 0;
             ReportJournalStatus(null);
             SaveSnapshotIfDue();
         });
-        Receive<StateWritten>(_ => _isRequiredSnapshotPending = false);
+        Receive<SnapshotWritten>(_ => _isRequiredSnapshotPending = false);
         Receive<JournalFailed>(failed => ReportJournalStatus(failed.Error));
         Receive<Terminated>(_ =>
         {
@@ -198,9 +198,9 @@ internal abstract class WriteBehindActor<TState>(
             }
 
             ReportJournalStatus(JournalError ?? "the journal writer stopped unexpectedly");
-            Timers.StartSingleTimer(Retry.Instance, Retry.Instance, options.GetRetryDelay(++_failures));
+            Timers.StartSingleTimer(RetryJournal.Instance, RetryJournal.Instance, options.GetRetryDelay(++_failureCount));
         });
-        Receive<Retry>(_ => StartWriter());
+        Receive<RetryJournal>(_ => StartWriter());
     }
 
     /// <summary>Reports only status changes, so that retries do not repeat the same error.</summary>
@@ -225,7 +225,7 @@ internal abstract class WriteBehindActor<TState>(
         if (_writer is { } writer && _pendingEvents.IsEmpty && _eventsSinceSnapshot >= options.EventsPerSnapshot)
         {
             _eventsSinceSnapshot = 0;
-            writer.Tell(new WriteState(State.ToSnapshot(Now), IsRequired: false), Self);
+            writer.Tell(new WriteSnapshot(State.ToSnapshot(Now), IsRequired: false), Self);
         }
     }
 }

@@ -22,7 +22,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     public string Id => context.Request.RouteValues["id"] as string ?? "";
 
     /// <summary>Gets the requested point in time in Unix milliseconds, or null for the current time.</summary>
-    public long? AtMs => context.Request.Query["at"].Count == 0 ? null : ParseTimeMs("at", GetQueryValue("at"));
+    public long? PointInTimeMs => context.Request.Query["at"].Count == 0 ? null : ParseTimeMs("at", GetQueryValue("at"));
 
     public static long ParseDurationMs(string? text) => HoconUnits.TryDuration(text ?? "", out var duration) && duration >= TimeSpan.Zero
         ? (long)duration.TotalMilliseconds
@@ -70,7 +70,7 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 
     private long ParseTimeMs(string name, string text) => TimeParser.TryParse(text, time, out var timestamp)
         ? timestamp.ToUnixTimeMilliseconds()
-        : throw new UsageError($"\"{name}\" must be {TimeParser.Hint}");
+        : throw new UsageError($"\"{name}\" must be {TimeParser.ExpectedFormat}");
 }
 
 internal static class SeedApiExtensions
@@ -79,7 +79,7 @@ internal static class SeedApiExtensions
 
     /// <summary>Records an event for a viewer who attempted an operator-only request.</summary>
     /// <returns>The error message for the viewer.</returns>
-    public static string DenyViewer(this IActorRef router, WebUser viewer)
+    public static string ReportAccessDenied(this IActorRef router, WebUser viewer)
     {
         var refused = new RefusedPeer { Name = viewer.Name, Who = "web UI viewer", Reason = "operator role required" };
         router.Tell(refused, ActorRefs.NoSender);

@@ -12,16 +12,16 @@ internal static class HistoricalNodeReader
         var snapshot = await router.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }, cancellationToken).ConfigureAwait(false);
         var node = snapshot.Nodes.FirstOrDefault(n => n.NodeId == detail.Node.NodeId)
             ?? throw new BadHttpRequestException("node not found at the requested time", StatusCodes.Status404NotFound);
-        var metrics = HistoryRequests.SelectMetrics(detail.Metrics);
+        var metrics = NodeHistoryQueries.SelectMetrics(detail.Metrics);
         var responses = new List<object>();
-        foreach (var batch in metrics.Chunk(HistoryRequests.MaxSeriesPerQuery))
+        foreach (var batch in metrics.Chunk(NodeHistoryQueries.MaxSeriesPerQuery))
         {
             responses.Add(
-                await router.AskAsync<object>(HistoryRequests.CreateValuesQuery(detail.Node.NodeId, batch, atMs), cancellationToken)
+                await router.AskAsync<object>(NodeHistoryQueries.CreateValuesQuery(detail.Node.NodeId, batch, atMs), cancellationToken)
                     .ConfigureAwait(false));
         }
 
-        var result = HistoryRequests.CreateNodeDetail(metrics, responses);
+        var result = NodeHistoryQueries.CreateNodeDetail(metrics, responses);
         result.Node = node;
         result.TimeMs = atMs;
         result.FirstSeenMs = detail.FirstSeenMs;

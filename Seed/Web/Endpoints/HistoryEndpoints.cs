@@ -11,11 +11,11 @@ internal sealed class HistoryEndpoints
     /// <summary>The seed treats all web clients as a single dashboard, and each dashboard can run only one top-N query at a time.</summary>
     private readonly SemaphoreSlim _topQueryLock = new(1, 1);
 
-    public async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.AtMs is { } atMs
+    public async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
         ? FleetState.From(await request.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }).ConfigureAwait(false))
         : FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false)));
 
-    public async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.AtMs is { } atMs
+    public async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
         ? await HistoricalNodeReader.ReadAsync(request.Router, request.Name, atMs, request.RequestAborted).ConfigureAwait(false)
         : await request.AskAsync<NodeDetail>(new NodeQuery { Node = request.Name }).ConfigureAwait(false));
 

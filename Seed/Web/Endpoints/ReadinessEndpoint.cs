@@ -28,7 +28,8 @@ internal sealed class ReadinessEndpoint(ICanTell router)
     {
         try
         {
-            var journal = await router.Ask<JournalWritable>(new ReadyQuery(), Timeout, cancellationToken).ConfigureAwait(false);
+            var journal = await router.Ask<JournalWritabilityChanged>(new ReadinessQuery(), Timeout, cancellationToken)
+                .ConfigureAwait(false);
             return journal.IsWritable ? null : "The seed cannot write to its journal. See the seed log for details.";
         }
         catch (AskTimeoutException)

@@ -111,8 +111,8 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
                 new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
         MapCommand<EmptyRequest>(
             "/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
-        ApiActions.Map(routes);
-        var incidents = new ApiIncidents(statusPage, time);
+        ActionEndpoints.Map(routes);
+        var incidents = new IncidentEndpoints(statusPage, time);
         routes.Get("/incidents", "List status page incidents, newest first", incidents.ListAsync);
         routes.Post<IncidentRequest, IncidentDto>(
             "/incidents", "Create an incident. Set \"from\" and \"for\" to schedule maintenance", incidents.CreateAsync);

@@ -24,8 +24,8 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     private readonly Lock _stateLock = new();
     private readonly Lock _pollLock = new();
     private readonly FleetState _fleet = new();
-    private readonly AlertDeltas _alerts = new();
-    private readonly FleetColumns _columns = new();
+    private readonly AlertChangeTracker _alertTracker = new();
+    private readonly ColumnarFleetSerializer _fleetSerializer = new();
     private readonly Dictionary<(long Known, bool IncludeExtraColumns), byte[]> _messageCache = [];
     private LiveFrame? _latestFrame;
     private Task<LiveFrame>? _pendingPoll;
@@ -51,7 +51,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
             return _messageCache.TryGetValue((sinceFrame, includeExtraColumns), out var cached)
                 ? cached
                 : _messageCache[(sinceFrame, includeExtraColumns)] = CompressedResponse.CreateLiveMessage(
-                    writer => _columns.Write(writer, sinceFrame, includeExtraColumns));
+                    writer => _fleetSerializer.Write(writer, sinceFrame, includeExtraColumns));
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
             return CompressedResponse.CreateLiveMessage(writer =>
             {
                 writer.WriteStartObject();
-                FleetColumns.WriteHeader(writer, _fleet, _alerts.State);
+                ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State);
                 writer.WriteEndObject();
             });
         }
@@ -78,9 +78,9 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
             return CompressedResponse.CreateLiveMessage(writer =>
             {
                 writer.WriteStartObject();
-                FleetColumns.WriteHeader(writer, _fleet, _alerts.State);
-                writer.WriteNumber("frame", _columns.Frame);
-                _alerts.Write(writer, sinceFrame > _columns.Frame ? 0 : sinceFrame);
+                ColumnarFleetSerializer.WriteHeader(writer, _fleet, _alertTracker.State);
+                writer.WriteNumber("frame", _fleetSerializer.FrameNumber);
+                _alertTracker.Write(writer, sinceFrame > _fleetSerializer.FrameNumber ? 0 : sinceFrame);
                 writer.WriteEndObject();
             });
         }
@@ -92,7 +92,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
         lock (_stateLock)
         {
             return CompressedResponse.CreateLiveMessage(
-                new NodeDetailDto(detail, _alerts.State.IsLoaded ? AlertFormatter.CountFiring(_alerts.State.Counts) : null));
+                new NodeDetailDto(detail, _alertTracker.State.IsLoaded ? AlertFormatter.CountFiring(_alertTracker.State.Counts) : null));
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     {
         try
         {
-            return await router.Ask<object>(_alerts.State.CreatePull(), AlertsTimeout).ConfigureAwait(false);
+            return await router.Ask<object>(_alertTracker.State.CreatePullRequest(), AlertsTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException e)
         {
@@ -151,14 +151,14 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     {
         lock (_stateLock)
         {
-            _alerts.Apply(alerts, _columns.Frame + 1);
+            _alertTracker.Apply(alerts, _fleetSerializer.FrameNumber + 1);
 
             if (!_fleet.Apply(changes))
             {
                 return null;
             }
 
-            _columns.Update(_fleet, _alerts.State);
+            _fleetSerializer.Update(_fleet, _alertTracker.State);
             _messageCache.Clear();
             return new LiveFrame(
                 changes.TimeMs,

@@ -44,7 +44,7 @@ internal enum IncidentPhase
 /// <param name="After">
 /// The last incident whose entry ID omits the feed ID. Changing existing entry IDs would make feed readers show them as new.
 /// </param>
-internal sealed record FeedName(string Id, int After);
+internal sealed record FeedIdentity(string Id, int After);
 
 /// <summary>
 /// The status page settings of the running seed. They are saved because CLI commands may run with different settings or in a different time
@@ -54,7 +54,7 @@ internal sealed record StatusPageInfo(ImmutableArray<string> Services, string Zo
 
 /// <summary>An immutable list of all status page incidents, stored in <c>DATA/seed/incidents.json</c>.</summary>
 /// <param name="Incidents">The incidents, oldest first.</param>
-internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incidents) : IVersionedDocument
+internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Incidents) : IVersionedDocument
 {
     private const int MaxTitleLength = 200;
     private const int MaxTextLength = 4_000;
@@ -63,22 +63,22 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     public int Version { get; init; } = 1;
 
     /// <summary>Gets the feed identity, or null if none has been assigned yet.</summary>
-    public FeedName? Feed { get; init; }
+    public FeedIdentity? Feed { get; init; }
 
     /// <summary>Gets the saved status page settings, or null if no seed has served a status page yet.</summary>
     public StatusPageInfo? Page { get; init; }
 
-    public static StatusIncidents Empty { get; } = new(0, []);
+    public static IncidentsDocument Empty { get; } = new(0, []);
 
-    public static JsonFileStore<StatusIncidents> OpenStore(DataFolder folder) =>
+    public static JsonFileStore<IncidentsDocument> OpenStore(DataFolder folder) =>
         new(
             Path.Combine(folder.SeedDirectory, "incidents.json"),
-            IncidentsJsonContext.Default.StatusIncidents,
+            IncidentsJsonContext.Default.IncidentsDocument,
             Empty,
             "remove the file and post the incidents again");
 
     /// <summary>Adds an incident and assigns its ID.</summary>
-    public (StatusIncidents Document, Incident Opened) Open(Incident incident, DateTimeOffset now)
+    public (IncidentsDocument Document, Incident Opened) Open(Incident incident, DateTimeOffset now)
     {
         if (incident.Until <= incident.From)
         {
@@ -97,16 +97,16 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
 
     /// <summary>Assigns the feed ID unless one is already set.</summary>
     /// <param name="id">A globally unique ID.</param>
-    public StatusIncidents EnsureFeedId(string id) => Feed is null ? this with { Feed = new FeedName(id, Last) } : this;
+    public IncidentsDocument EnsureFeedId(string id) => Feed is null ? this with { Feed = new FeedIdentity(id, Last) } : this;
 
-    public StatusIncidents WithPageInfo(StatusPageInfo page) =>
+    public IncidentsDocument WithPageInfo(StatusPageInfo page) =>
         Page?.Zone == page.Zone && Page.Services.SequenceEqual(page.Services) ? this : this with { Page = page };
 
     /// <summary>
     /// Returns a copy for display that includes the current or next window of each public recurring maintenance schedule. The result is not
     /// persisted.
     /// </summary>
-    public StatusIncidents WithRecurringMaintenance(IEnumerable<PlannedMaintenance> schedules) => this with
+    public IncidentsDocument WithRecurringMaintenance(IEnumerable<PlannedMaintenance> schedules) => this with
     {
         Incidents =
         [
@@ -121,20 +121,20 @@ internal sealed record StatusIncidents(int Last, ImmutableArray<Incident> Incide
     };
 
     /// <summary>Adds an update to an unresolved incident.</summary>
-    public (StatusIncidents Document, Incident Changed) AddUpdate(int id, IncidentUpdate update)
+    public (IncidentsDocument Document, Incident Changed) AddUpdate(int id, IncidentUpdate update)
     {
         var normalized = Normalize(update);
         return ModifyActive(id, update.Time, incident => incident with { Updates = incident.Updates.Add(normalized) });
     }
 
-    public (StatusIncidents Document, Incident Changed) Resolve(int id, IncidentUpdate update) =>
+    public (IncidentsDocument Document, Incident Changed) Resolve(int id, IncidentUpdate update) =>
         ModifyActive(id, update.Time, incident => incident with
         {
             Ended = update.Time,
             Updates = update.Text.Length > 0 ? incident.Updates.Add(Normalize(update)) : incident.Updates,
         });
 
-    private (StatusIncidents Document, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
+    private (IncidentsDocument Document, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
     {
         var incident = Incidents.FirstOrDefault(i => i.Id == id && i.GetPhase(now) != IncidentPhase.Resolved)
             ?? throw new UserError($"incident {id} not found or already resolved; run `Seed web incident list` to list incidents");

@@ -8,5 +8,5 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(StatusIncidents))]
+[JsonSerializable(typeof(IncidentsDocument))]
 internal sealed partial class IncidentsJsonContext : JsonSerializerContext;

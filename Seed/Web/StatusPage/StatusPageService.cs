@@ -22,7 +22,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     /// The delay before warnings about unmatched components are logged. On the first startup, the local node and the checks are not
     /// registered immediately.
     /// </summary>
-    private static readonly TimeSpan StartupGrace = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StartupGracePeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>The supported availability ranges for badges, in days.</summary>
     private static readonly Dictionary<string, int> BadgeRangeDays = new() { ["7d"] = 7, ["30d"] = 30, ["90d"] = 90 };
@@ -34,11 +34,11 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private readonly CancellationTokenSource _shutdown = new();
     private readonly long _startedAt;
     private Task _refreshTask = Task.CompletedTask;
-    private IReadOnlyDictionary<string, ServicePast> _histories = ImmutableDictionary<string, ServicePast>.Empty;
+    private IReadOnlyDictionary<string, ServicePast> _componentHistories = ImmutableDictionary<string, ServicePast>.Empty;
     private List<string> _warnings = [];
     private List<string> _reportedWarnings = [];
     private long _lastRefreshMs;
-    private (object? Past, StatusIncidents Incidents, string Maintenance) _renderedInputs = (null, StatusIncidents.Empty, "");
+    private (object? Past, IncidentsDocument Incidents, string Maintenance) _renderedInputs = (null, IncidentsDocument.Empty, "");
     private CachedResponses _responses;
 
     public StatusPageService(
@@ -51,13 +51,13 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         _startedAt = time.GetTimestamp();
         _legacyHistory = new Lazy<LegacyComponentHistory>(
             () => LegacyComponentHistory.Read(folder.SeedDirectory), LazyThreadSafetyMode.PublicationOnly);
-        Incidents = StatusIncidents.OpenStore(folder);
-        _responses = Render(StatusIncidents.Empty);
+        Incidents = IncidentsDocument.OpenStore(folder);
+        _responses = Render(IncidentsDocument.Empty);
     }
 
     public StatusPageSettings Settings { get; }
 
-    public JsonFileStore<StatusIncidents> Incidents { get; }
+    public JsonFileStore<IncidentsDocument> Incidents { get; }
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -121,7 +121,8 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         }
 
         return _responses.GetOrAdd($"badge {days} {name}", state => new CompressedResponse(
-            "image/svg+xml", days == 0 ? Badge.RenderState(state, component) : Badge.RenderAvailability(state, component, days)));
+            "image/svg+xml",
+            days == 0 ? BadgeRenderer.RenderState(state, component) : BadgeRenderer.RenderAvailability(state, component, days)));
     }
 
     private CompressedResponse GetEmbeddedStatus(HttpRequest request)
@@ -129,7 +130,8 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         var theme = request.Query["theme"].ToString();
         return theme is "" or "light" or "dark"
             ? _responses.GetOrAdd(
-                $"embedded {theme}", state => new CompressedResponse("text/html; charset=utf-8", EmbeddedStatus.Render(state, theme)))
+                $"embedded {theme}",
+                state => new CompressedResponse("text/html; charset=utf-8", EmbeddedStatusRenderer.Render(state, theme)))
             : throw new BadHttpRequestException("theme must be light or dark");
     }
 
@@ -168,7 +170,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         {
             var query = new ServicesQuery { Services = { Settings.Components.Select(s => s.Selector) } };
             var histories = await AskAsync<ServicesPast>(query).ConfigureAwait(false);
-            _histories = Settings.ComponentNames.Zip(
+            _componentHistories = Settings.ComponentNames.Zip(
                 histories.Services, (name, history) => (name, _legacyHistory.Value.MergeWith(name, history)))
                 .ToDictionary(StringComparer.Ordinal);
             Incidents.Update(document => (
@@ -184,16 +186,16 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         await ResolveLinkedIncidentsAsync().ConfigureAwait(false);
         var maintenance = await AskAsync<object>(new MaintenanceQuery()).ConfigureAwait(false) as PlannedMaintenances
             ?? new PlannedMaintenances();
-        if (_renderedInputs != (_histories, Incidents.Read(), maintenance.ToString()))
+        if (_renderedInputs != (_componentHistories, Incidents.Read(), maintenance.ToString()))
         {
-            _renderedInputs = (_histories, Incidents.Read(), maintenance.ToString());
+            _renderedInputs = (_componentHistories, Incidents.Read(), maintenance.ToString());
             _responses = Render(_renderedInputs.Incidents.WithRecurringMaintenance(maintenance.Plans));
         }
     }
 
     private void PublishWarnings()
     {
-        if (_warnings.SequenceEqual(_reportedWarnings) || _time.GetElapsedTime(_startedAt) < StartupGrace)
+        if (_warnings.SequenceEqual(_reportedWarnings) || _time.GetElapsedTime(_startedAt) < StartupGracePeriod)
         {
             return;
         }
@@ -224,14 +226,14 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         }
     }
 
-    private CachedResponses Render(StatusIncidents incidents)
+    private CachedResponses Render(IncidentsDocument incidents)
     {
-        var state = new StatusPageSnapshot(Settings, _histories, incidents, _time.GetLocalNow(), _time.LocalTimeZone);
+        var state = new StatusPageSnapshot(Settings, _componentHistories, incidents, _time.GetLocalNow(), _time.LocalTimeZone);
         return new CachedResponses(
             state,
             new CompressedResponse("text/html; charset=utf-8", StatusPageRenderer.Render(state)),
             CompressedResponse.FromJson(StatusPageMapper.ToDto(state)),
-            new CompressedResponse("application/atom+xml; charset=utf-8", StatusPageFeed.Write(state)));
+            new CompressedResponse("application/atom+xml; charset=utf-8", StatusPageFeedWriter.Write(state)));
     }
 
     private sealed record CachedResponses(

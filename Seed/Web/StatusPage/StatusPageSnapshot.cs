@@ -9,7 +9,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 internal sealed record StatusPageSnapshot(
     StatusPageSettings Settings,
     IReadOnlyDictionary<string, ServicePast> Histories,
-    StatusIncidents Incidents,
+    IncidentsDocument Incidents,
     DateTimeOffset Now,
     TimeZoneInfo Zone)
 {
@@ -27,7 +27,7 @@ internal sealed record StatusPageSnapshot(
         history.GetAvailability(Days[^days].FromMs, Days[^1].ToMs);
 
     public ServicePast GetHistory(StatusComponent component) =>
-        Histories.GetValueOrDefault(component.Name) ?? ComponentUptime.CreateUnknownHistory(Now.ToUnixTimeMilliseconds());
+        Histories.GetValueOrDefault(component.Name) ?? ComponentUptimeCalculator.CreateUnknownHistory(Now.ToUnixTimeMilliseconds());
 
     /// <summary>Returns the worse of the component's monitored state and the state implied by its open incidents.</summary>
     public ServiceState GetState(StatusComponent component)

@@ -74,5 +74,5 @@ internal sealed class ActionForm : Form
 
     private bool MatchesTarget(AllowedAction action) => _target.Process is null
         ? action.Target == _target.Target && action.Verb != OutputView.LogCommand
-        : action.Verb == ActionVerbs.Kill;
+        : action.Verb == ActionVerbs.KillWireValue;
 }

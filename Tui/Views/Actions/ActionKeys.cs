@@ -4,10 +4,10 @@ namespace ClusterMonitor.Tui.Views.Actions;
 internal static class ActionKeys
 {
     /// <param name="getTarget">Returns the selected target, or null if nothing is selected.</param>
-    public static ViewKey CreateActionKey(Func<AppState, ActionTarget?> getTarget, int position) =>
+    public static KeyboardShortcut CreateActionKey(Func<AppState, ActionTarget?> getTarget, int position) =>
         new('x', "action", position, state => Open(state, getTarget(state), ShowConfirmation)) { RequiresOperator = true };
 
-    public static ViewKey CreateLogKey(Func<AppState, ActionTarget?> getTarget, int position) =>
+    public static KeyboardShortcut CreateLogKey(Func<AppState, ActionTarget?> getTarget, int position) =>
         new('l', "log", position, state => Open(state, getTarget(state), ShowLog)) { RequiresOperator = true };
 
     private static void ShowConfirmation(AppState state, ActionTarget target) => state.Form = new ActionForm(target);

@@ -13,7 +13,7 @@ internal sealed class ActionsView : IView
 
     private readonly RowList<AllowedAction> _rows = new(static (a, b) => (a.Verb, a.Target) == (b.Verb, b.Target)) { PinsFirstRow = true };
     private readonly ViewTable<AllowedAction> _table;
-    private ActionsAllowed? _allowed;
+    private ActionsAllowed? _allowedActions;
     private AlertInfo? _alert;
     private string _loadedNodeId = "?";
     private string _filter = "";
@@ -23,7 +23,11 @@ internal sealed class ActionsView : IView
     {
         Keys = new KeyMap
         {
-            { "", ViewKey.ForRowSelection(_ => _rows), new ViewKey(Key.Enter, "run", 1, RunSelected) { RequiresOperator = true } },
+            {
+                "",
+                KeyboardShortcut.ForRowSelection(_ => _rows),
+                new KeyboardShortcut(Key.Enter, "run", 1, RunSelected) { RequiresOperator = true }
+            },
             { "", new('/', "filter", 2, BeginFilter), new(Key.Esc, "back", 3, GoBack) },
             { "", CommonKeys.Help.WithPosition(4), CommonKeys.Quit.WithPosition(5) },
         };
@@ -114,13 +118,13 @@ internal sealed class ActionsView : IView
 
     private void HandleResponse(string nodeId, object response)
     {
-        if (response is RequestFailed && _loadedNodeId == nodeId && _allowed is not null)
+        if (response is RequestFailed && _loadedNodeId == nodeId && _allowedActions is not null)
         {
             return; // Keep showing the previous result if a refresh fails.
         }
 
         _loadedNodeId = nodeId;
-        (_allowed, _error) = response switch
+        (_allowedActions, _error) = response switch
         {
             ActionsAllowed allowed => (allowed, allowed.Problem),
             QueryRefused refused => (null, refused.Text),
@@ -132,7 +136,7 @@ internal sealed class ActionsView : IView
     /// <summary>Filters the actions and sorts those whose target is mentioned in the alert to the top.</summary>
     private void UpdateRows() => _rows.SetRows(
     [
-        .. (_allowed?.Actions ?? [])
+        .. (_allowedActions?.Actions ?? [])
             .Where(a => $"{ActionVerbs.ToName(a.Verb)} {a.Target} {a.State}".Contains(_filter, StringComparison.OrdinalIgnoreCase))
             .OrderBy(a => _alert is { } alert && MentionsTarget(alert, a.Target) ? 0 : 1),
     ]);

@@ -18,7 +18,7 @@ internal sealed class OutputView : IView
     public OutputView() => Keys = new KeyMap
     {
         { "", new(Key.Esc, "back", 1, GoBack), new('/', "filter log", 3, BeginFilter) },
-        { "", ViewKey.ForScrolling(Scroll, () => _height, 2), CommonKeys.Help.WithPosition(4), CommonKeys.Quit.WithPosition(5) },
+        { "", KeyboardShortcut.ForScrolling(Scroll, () => _height, 2), CommonKeys.Help.WithPosition(4), CommonKeys.Quit.WithPosition(5) },
     };
 
     public string Name => "output";
@@ -105,7 +105,7 @@ internal sealed class OutputView : IView
     {
         if (session.Error.Length > 0)
         {
-            yield return (session.Error, theme.Bad);
+            yield return (session.Error, theme.Error);
         }
 
         if (session.Result is not { } result)
@@ -115,12 +115,12 @@ internal sealed class OutputView : IView
 
         var succeeded = result.ExitCode == 0;
         yield return (succeeded ? $"succeeded: {result.Text}" : $"failed with exit code {result.ExitCode}: {result.Text}",
-            succeeded ? theme.Good : theme.Bad);
+            succeeded ? theme.Success : theme.Error);
         if (state.Alerts.Alerts.FirstOrDefault(a => a.Id.Length > 0 && a.Id == session.Command.Alert) is { } alert)
         {
             yield return alert.State == AlertState.Resolved
-                ? ($"{alert.Id} is resolved: {alert.Text}", theme.Good)
-                : ($"{alert.Id} is still firing: {alert.Text}", theme.Warn);
+                ? ($"{alert.Id} is resolved: {alert.Text}", theme.Success)
+                : ($"{alert.Id} is still firing: {alert.Text}", theme.Warning);
         }
     }
 

@@ -12,8 +12,8 @@ internal static class AlertColors
 
     public static uint GetColor(Severity severity, Theme theme) => severity switch
     {
-        Severity.Critical => theme.Bad,
-        Severity.Warning => theme.Warn,
+        Severity.Critical => theme.Error,
+        Severity.Warning => theme.Warning,
         _ => theme.Accent,
     };
 

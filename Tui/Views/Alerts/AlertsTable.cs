@@ -29,7 +29,7 @@ internal sealed class AlertsTable
         _table.Draw(screen, area, list, state, theme);
         if (_table[NoteColumn] is { IsVisible: true } note)
         {
-            screen.DrawText(note.X, area.Y, GetNoteTitle(list.Category), theme.Heading, note.Width);
+            screen.DrawText(note.X, area.Y, GetNoteTitle(list.Category), theme.HeadingStyle, note.Width);
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class AlertsView : IView
 
     /// <summary>The amount of time after the event to include when navigating to it.</summary>
     private const long PostEventMarginMs = 10_000;
-    private const long HistoryMs = 7L * 86_400_000;
+    private const long HistoryWindowMs = 7L * 86_400_000;
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RecentAlertAge = TimeSpan.FromSeconds(90);
 
@@ -35,15 +35,17 @@ internal sealed class AlertsView : IView
         {
             {
                 "add and test an alert receiver",
-                new ViewKey('n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
+                new KeyboardShortcut(
+                    'n', "new receiver", 4, static state => state.Form = new ReceiverForm(state)) { RequiresOperator = true }
             },
             {
                 "switch list: firing, acknowledged, silenced, history",
-                new ViewKey("←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
+                new KeyboardShortcut(
+                    "←→", "list", 1, (Key.CursorLeft, _ => _list.CycleCategory(-1)), (Key.CursorRight, _ => _list.CycleCategory(1)))
             },
             {
                 "acknowledge or unacknowledge",
-                new ViewKey('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false)) { RequiresOperator = true }
+                new KeyboardShortcut('a', "acknowledge", 2, state => Acknowledge(state, includeGroup: false)) { RequiresOperator = true }
             },
             {
                 "add or remove a silence",
@@ -60,10 +62,10 @@ internal sealed class AlertsView : IView
                 new('s', "sort", 11, _ => _list.CycleSortOrder()),
                 new('/', "filter", 10, BeginFilter)
             },
-            { "", new ViewKey('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
+            { "", new KeyboardShortcut('A', "ack group", 8, state => Acknowledge(state, includeGroup: true)) { RequiresOperator = true } },
             { "run an action; show the log", ActionKeys.CreateActionKey(GetActionTarget, 3), ActionKeys.CreateLogKey(GetActionTarget, 8) },
-            { "", CommonKeys.Help.WithPosition(6), CommonKeys.Quit.WithPosition(7), ViewKey.ForRowSelection(_ => _list) },
-            { "", new ViewKey(Key.Esc, "", 0, _ => _list.Filter = "") },
+            { "", CommonKeys.Help.WithPosition(6), CommonKeys.Quit.WithPosition(7), KeyboardShortcut.ForRowSelection(_ => _list) },
+            { "", new KeyboardShortcut(Key.Esc, "", 0, _ => _list.Filter = "") },
         };
     }
 
@@ -73,22 +75,23 @@ internal sealed class AlertsView : IView
     {
         var alertState = state.Alerts;
         var nowMs = state.Clock.SeedNowMs;
-        yield return new SeedRequest("alert history", new AlertsQuery { FromMs = nowMs - HistoryMs, ToMs = nowMs + 60_000 }, response =>
-        {
-            if (response is AlertsAnswer pastAlerts)
+        yield return new SeedRequest(
+            "alert history", new AlertsQuery { FromMs = nowMs - HistoryWindowMs, ToMs = nowMs + 60_000 }, response =>
             {
-                alertState.ApplyHistory(pastAlerts);
-            }
-        })
+                if (response is AlertsAnswer pastAlerts)
+                {
+                    alertState.ApplyHistory(pastAlerts);
+                }
+            })
         { Interval = PollInterval };
-        if (_list.Selected is { } alert && AlertCurve.CreateQuery(alert, nowMs) is { } query)
+        if (_list.Selected is { } alert && AlertChartData.CreateQuery(alert, nowMs) is { } query)
         {
             var key = AlertListState.GetKey(alert);
             yield return new SeedRequest($"curve {key}", query, response =>
             {
                 if (response is HistoryAnswer history)
                 {
-                    state.AlertCurve.Load(key, history);
+                    state.AlertChartData.Load(key, history);
                 }
             })
             { Interval = alert.ResolvedMs > 0 ? null : PollInterval, QueueName = "curve" };
@@ -142,19 +145,19 @@ internal sealed class AlertsView : IView
             return;
         }
 
-        var (tabs, body) = inner.CutTop(1);
+        var (tabs, body) = inner.SplitTop(1);
         DrawCategoryTabs(screen, tabs, state, theme);
         if (_list.Rows.Count == 0)
         {
-            DrawEmpty(screen, body, state, theme);
+            DrawEmptyState(screen, body, state, theme);
             return;
         }
 
         if (body.Height >= MinHeightForDetail)
         {
-            var (list, detail) = body.CutTop(body.Height - (body.Height >= MinHeightForChart ? ChartHeight : DetailHeight));
+            var (list, detail) = body.SplitTop(body.Height - (body.Height >= MinHeightForChart ? ChartHeight : DetailHeight));
             _table.Draw(screen, list, _list, state, theme);
-            AlertDetail.Draw(screen, detail, _list.Selected!, state, theme);
+            AlertDetailPanel.Draw(screen, detail, _list.Selected!, state, theme);
         }
         else
         {
@@ -320,10 +323,10 @@ internal sealed class AlertsView : IView
         var alertState = state.Alerts;
         var (text, color) = alertState switch
         {
-            _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.IsSuccess ? theme.Good : theme.Warn),
-            { RulesError.Length: > 0 } => ($"failed to load rules: {alertState.RulesError}", theme.Warn),
+            _ when state.Notice.Text.Length > 0 => (state.Notice.Text, state.Notice.IsSuccess ? theme.Success : theme.Warning),
+            { RulesError.Length: > 0 } => ($"failed to load rules: {alertState.RulesError}", theme.Warning),
             { ReceiverErrors.Count: > 0 } =>
-                ($"receiver {alertState.ReceiverErrors[0].Receiver} is unreachable: {alertState.ReceiverErrors[0].Error}", theme.Warn),
+                ($"receiver {alertState.ReceiverErrors[0].Receiver} is unreachable: {alertState.ReceiverErrors[0].Error}", theme.Warning),
 
             // List the silences here, because a silence that matches no current alert has no row in the table.
             { Silences.Count: > 0 } when _list.Category == AlertCategory.Silenced => (
@@ -335,7 +338,7 @@ internal sealed class AlertsView : IView
         Panel.DrawFooter(screen, area, text, color, theme);
     }
 
-    private void DrawEmpty(Screen screen, Rect body, AppState state, Theme theme)
+    private void DrawEmptyState(Screen screen, Rect body, AppState state, Theme theme)
     {
         var text = !state.Alerts.IsLoaded ? $"loading {theme.Ellipsis}"
             : _list.Filter.Length > 0 ? "no alerts match the filter"

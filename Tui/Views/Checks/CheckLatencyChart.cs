@@ -13,34 +13,38 @@ internal sealed class CheckLatencyChart
     private static readonly (string Phase, string Title)[] Phases =
         [("all", "response time"), ("dns", "DNS lookup"), ("connect", "connect"), ("tls", "TLS handshake"), ("first_byte", "first byte")];
 
-    private readonly Dictionary<(string Service, string Node, string Phase), CompareSeries> _series = [];
-    private ServiceInfo _history = new();
+    private readonly Dictionary<(string Service, string Node, string Phase), ComparisonSeries> _series = [];
+    private ServiceInfo _checkHistory = new();
     private int _phaseIndex;
 
     /// <summary>Splits the area between the list and the chart. The chart area is empty if there is not enough room for both.</summary>
     public static (Rect List, Rect Chart) Split(Rect area, int rowCount)
     {
         var listHeight = Math.Min(rowCount + 3, area.Height - Math.Max(MinHeight, area.Height / 2));
-        return listHeight < 5 ? (area, default) : area.CutTop(listHeight);
+        return listHeight < 5 ? (area, default) : area.SplitTop(listHeight);
     }
 
     public void CyclePhase(int offset) => _phaseIndex = (_phaseIndex + offset + Phases.Length) % Phases.Length;
 
     public bool IsReady(ServiceInfo check) =>
-        _history.Name == check.Name && GetChartedLocations(check).All(p => GetOrAddSeries(check, p).IsLoaded);
+        _checkHistory.Name == check.Name && GetChartedLocations(check).All(p => GetOrAddSeries(check, p).IsLoaded);
 
     public IEnumerable<SeedRequest> GetRequests(ServiceInfo check, AppState state)
     {
         yield return new SeedRequest(
             $"outages of {check.Name}",
             new ChecksPull { Check = check.Name },
-            response => _history = response is ChecksFrame { Services: [var history] } ? history : _history)
+            response => _checkHistory = response is ChecksFrame { Services: [var history] } ? history : _checkHistory)
         { Interval = OutagePollInterval };
         foreach (var location in GetChartedLocations(check))
         {
             var metric = $"check.duration{{check={check.Name},phase={Phases[_phaseIndex].Phase}}}";
             yield return GetOrAddSeries(check, location).CreateRequest(
-                location.NodeId, new MetricChoice(metric, metric, null), state.Node.Range, state.History.AtMs, state.Clock.ViewTimeMs);
+                location.NodeId,
+                new MetricSelection(metric, metric, null),
+                state.Node.Range,
+                state.TimeTravel.SelectedTimeMs,
+                state.Clock.ViewTimeMs);
         }
     }
 
@@ -50,7 +54,7 @@ internal sealed class CheckLatencyChart
         foreach (var (i, location) in GetChartedLocations(check).Index())
         {
             var values = new double[AreaChart.GetColumnCount(area.Width)];
-            GetOrAddSeries(check, location).Sample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
+            GetOrAddSeries(check, location).Resample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
             lines.Add(new ChartLine(
                 state.IsStale ? theme.Muted : CompareView.GetLineColor(i, theme),
                 CompareView.GetLineLabel(i),
@@ -65,7 +69,7 @@ internal sealed class CheckLatencyChart
             new ChartStyle($"{Phases[_phaseIndex].Title} (ms)", ChartUnit.Number),
             lines,
             state.Node.Range.Span,
-            state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");
+            state.TimeTravel.SelectedTimeMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");
         DrawLegend(screen, area, check, theme);
         DrawOutages(screen, area, check, state, theme);
     }
@@ -92,24 +96,24 @@ internal sealed class CheckLatencyChart
         var (spanMs, endMs, columns) = ((long)state.Node.Range.Span.TotalMilliseconds, state.Clock.ViewTimeMs,
             AreaChart.GetColumnCount(area.Width)
                 / 2);
-        foreach (var outage in _history.Name == check.Name ? _history.Outages : [])
+        foreach (var outage in _checkHistory.Name == check.Name ? _checkHistory.Outages : [])
         {
             var from = Math.Max(0, columns - 1 - ((endMs - outage.FromMs) * columns / spanMs));
             var to = Math.Min(columns - 1, columns - 1 - ((endMs - outage.ToMs) * columns / spanMs));
             for (var column = from; column <= to; column++)
             {
                 screen.Put(
-                    area.Right - 1 - columns + (int)column, area.Bottom - 1, theme.GetStateGlyph(AvailabilityDown), new Style(theme.Bad));
+                    area.Right - 1 - columns + (int)column, area.Bottom - 1, theme.GetStateGlyph(AvailabilityDown), new Style(theme.Error));
             }
         }
     }
 
-    private CompareSeries GetOrAddSeries(ServiceInfo check, PlaceSeen location)
+    private ComparisonSeries GetOrAddSeries(ServiceInfo check, PlaceSeen location)
     {
         var key = (check.Name, location.NodeId, Phases[_phaseIndex].Phase);
         if (!_series.TryGetValue(key, out var series))
         {
-            _series.Add(key, series = new CompareSeries());
+            _series.Add(key, series = new ComparisonSeries());
         }
 
         return series;

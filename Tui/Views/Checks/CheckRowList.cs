@@ -49,7 +49,7 @@ internal sealed class CheckRowList() : RowList<ServiceInfo>(static (a, b) => a.N
         _incarnation = frame.SeedIncarnation;
         _version = frame.Version;
         ConfigError = frame.Problem;
-        ConfigMismatchWarning = frame.Differing.Count > 0 ? CheckTables.FormatConfigMismatch(frame.Differing) : "";
+        ConfigMismatchWarning = frame.Differing.Count > 0 ? CheckTableWriter.FormatConfigMismatch(frame.Differing) : "";
         IsLoaded = true;
         UpdateRows();
     }

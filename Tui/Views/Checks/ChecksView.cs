@@ -25,7 +25,8 @@ internal sealed class ChecksView : IView
         },
         {
             new("LATENCY", 7, 7, 8, 4, RightAligned: true),
-            (cell, check, _) => cell.DrawNumber(CheckTables.FormatLatency(CheckTables.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
+            (cell, check, _) =>
+                cell.DrawNumber(CheckTableWriter.FormatLatency(CheckTableWriter.GetMaxLatencyUs(check), cell.Buffer), cell.MutedStyle)
         },
         { new("OK/ALL", 6, 6, 6, 5, RightAligned: true), (cell, check, _) => DrawLocationCount(cell, check) },
         { new("REASON", 16, 60, 400, 1), (cell, check, _) => cell.DrawText(check.Standing.Reason, cell.DefaultStyle) },
@@ -33,9 +34,9 @@ internal sealed class ChecksView : IView
 
     public ChecksView() => Keys = new KeyMap
     {
-        { "", ViewKey.ForRowSelection(_ => _list, 1), new(Key.Enter, "node", 2, OpenNode) },
+        { "", KeyboardShortcut.ForRowSelection(_ => _list, 1), new(Key.Enter, "node", 2, OpenNode) },
         { "", new('s', "phase", 3, _ => _chart.CyclePhase(1)), new('S', "", 0, _ => _chart.CyclePhase(-1)) },
-        { "", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 4), new('/', "filter", 5, BeginFilter) },
+        { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 4), new('/', "filter", 5, BeginFilter) },
         { "", new(Key.Esc, "back", 6, GoBack), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
         { "", CommonKeys.NextView.WithPosition(7), CommonKeys.Help.WithPosition(8), CommonKeys.Quit.WithPosition(9) },
     };
@@ -49,7 +50,9 @@ internal sealed class ChecksView : IView
         completedArgs.Length == 0 ? _list.Rows.Select(s => s.Name) : [];
 
     public string? ApplyArgument(AppState state, string argument) =>
-        _list.Select(argument) ? null : $"unknown check \"{argument}\"{DidYouMean.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
+        _list.Select(argument)
+            ? null
+            : $"unknown check \"{argument}\"{SpellingSuggester.FormatHint(argument, _list.Rows.Select(s => s.Name))}";
 
     public bool IsReady(AppState state) => _list.IsLoaded && (_list.Selected is not { } check || _chart.IsReady(check));
 
@@ -80,12 +83,12 @@ internal sealed class ChecksView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var (upper, lower) = area.Height >= MinHeightForLocations && _list.Selected is { } current
-            ? area.CutTop(area.Height - Math.Min(area.Height / 2, 4 + Math.Max(1, current.Places.Count)))
+            ? area.SplitTop(area.Height - Math.Min(area.Height / 2, 4 + Math.Max(1, current.Places.Count)))
             : (area, default);
         (upper, var chart) = lower.Height > 0 ? CheckLatencyChart.Split(upper, _list.Rows.Count) : (upper, default);
         var title = _list.Filter.Length > 0 ? $"checks: {_list.Filter}" : "checks";
         var inner = Panel.Draw(screen, upper, theme, title, _list.ConfigError.Length > 0 ? "invalid checks.conf" : $"{_list.Rows.Count}");
-        Panel.DrawFooter(screen, upper, _list.ConfigMismatchWarning, theme.Warn, theme);
+        Panel.DrawFooter(screen, upper, _list.ConfigMismatchWarning, theme.Warning, theme);
         if (_list.Selected is not { } selected)
         {
             var text = _list switch
@@ -115,7 +118,7 @@ internal sealed class ChecksView : IView
     {
         var okCount = check.Places.Count(p => p.Says == PlaceSays.Good);
         cell.DrawNumber(
-            $"{okCount}/{check.Places.Count}", okCount == check.Places.Count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warn));
+            $"{okCount}/{check.Places.Count}", okCount == check.Places.Count ? cell.MutedStyle : cell.GetStyle(cell.Theme.Warning));
     }
 
     private void GoBack(AppState state)

@@ -8,7 +8,7 @@ internal sealed class LocationsTable
         {
             new("RESULT", 8, 8, 8, 0),
             (cell, location, _) =>
-                cell.DrawText(CheckTables.FormatResult(location.Says), cell.GetStyle(GetColor(location.Says, cell.Theme)))
+                cell.DrawText(CheckTableWriter.FormatResult(location.Says), cell.GetStyle(GetColor(location.Says, cell.Theme)))
         },
         { new("DNS", 6, 7, 8, 4, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.DnsUs) },
         { new("CONNECT", 7, 7, 8, 3, RightAligned: true), (cell, location, _) => DrawPhase(cell, location.Last?.Phases?.ConnectUs) },
@@ -21,24 +21,24 @@ internal sealed class LocationsTable
     public void Draw(Screen screen, Rect area, ServiceInfo check, AppState state, Theme theme)
     {
         var title = check.Machine.Length > 0 ? $"{check.Name} on {check.Machine}" : check.Name;
-        var inner = Panel.Draw(screen, area, theme, title, CheckTables.FormatTarget(check));
+        var inner = Panel.Draw(screen, area, theme, title, CheckTableWriter.FormatTarget(check));
         if (inner.Height < 3)
         {
             return;
         }
 
         screen.DrawField(inner.X + 1, inner.Y, check.Standing.Reason, inner.Width - 2, new Style(theme.Text));
-        _table.Draw(screen, inner.CutTop(1).Below, check.Places, state, theme);
+        _table.Draw(screen, inner.SplitTop(1).Below, check.Places, state, theme);
     }
 
     private static uint GetColor(PlaceSays result, Theme theme) => result switch
     {
-        PlaceSays.Good => theme.Good,
-        PlaceSays.Bad or PlaceSays.Slow => theme.Bad,
-        PlaceSays.Doubtful => theme.Warn,
+        PlaceSays.Good => theme.Success,
+        PlaceSays.Bad or PlaceSays.Slow => theme.Error,
+        PlaceSays.Doubtful => theme.Warning,
         _ => theme.Muted,
     };
 
     private static void DrawPhase(TableCell cell, long? durationUs) =>
-        cell.DrawNumber(durationUs > 0 ? CheckTables.FormatLatency(durationUs.Value, cell.Buffer) : "", cell.MutedStyle);
+        cell.DrawNumber(durationUs > 0 ? CheckTableWriter.FormatLatency(durationUs.Value, cell.Buffer) : "", cell.MutedStyle);
 }

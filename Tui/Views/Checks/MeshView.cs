@@ -17,7 +17,7 @@ internal sealed class MeshView : IView
         },
         {
             new("PREV", 6, 7, 8, 2, RightAligned: true),
-            (cell, pair, _) => cell.DrawNumber(CheckTables.FormatLatency(pair.BeforeUs, cell.Buffer), cell.MutedStyle)
+            (cell, pair, _) => cell.DrawNumber(CheckTableWriter.FormatLatency(pair.BeforeUs, cell.Buffer), cell.MutedStyle)
         },
         { new("REASON", 12, 40, 400, 3), (cell, pair, _) => cell.DrawText(pair.Reason, cell.MutedStyle) },
     };
@@ -27,7 +27,7 @@ internal sealed class MeshView : IView
 
     public MeshView() => Keys = new KeyMap
     {
-        { "", ViewKey.ForRowSelection(_ => _pairs, 1), new(Key.Enter, "open", 2, OpenSourceNode) },
+        { "", KeyboardShortcut.ForRowSelection(_ => _pairs, 1), new(Key.Enter, "open", 2, OpenSourceNode) },
         { "", new(Key.Esc, "back", 3, CommonKeys.ShowNodesView), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
         { "", CommonKeys.NextView.WithPosition(4), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6) },
     };
@@ -75,8 +75,8 @@ internal sealed class MeshView : IView
     private static void DrawRoundTrip(TableCell cell, MeshPair pair)
     {
         var isLost = pair is { RoundTripUs: 0, BeforeUs: > 0 };
-        cell.DrawNumber(isLost ? "no reply" : CheckTables.FormatLatency(pair.RoundTripUs, cell.Buffer), isLost
-            ? cell.GetStyle(cell.Theme.Bad)
+        cell.DrawNumber(isLost ? "no reply" : CheckTableWriter.FormatLatency(pair.RoundTripUs, cell.Buffer), isLost
+            ? cell.GetStyle(cell.Theme.Error)
             : cell.DefaultStyle);
     }
 

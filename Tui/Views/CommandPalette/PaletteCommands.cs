@@ -64,7 +64,7 @@ internal static class PaletteCommands
         },
         new("redraw", "redraw the screen", static state => state.RedrawRequested = true),
         new("suspend", "suspend to the shell; resume with fg", static state => state.SuspendRequested = true),
-        new("quit", "exit the dashboard", static state => Input.Quit(state)),
+        new("quit", "exit the dashboard", static state => InputDispatcher.Quit(state)),
     ];
 
     /// <summary>Returns the available commands. A built-in command takes precedence over a key binding with the same name.</summary>
@@ -78,7 +78,7 @@ internal static class PaletteCommands
 
     private static PaletteCommand CreateViewCommand(IView view) => new(view.Name, view.ArgumentName, "open the view", (state, argument) =>
     {
-        var error = argument.Length == 0 && !view.CanShowAll ? null : view.ApplyArgument(state, argument);
+        var error = argument.Length == 0 && !view.ShowsAllByDefault ? null : view.ApplyArgument(state, argument);
         if (error is null)
         {
             state.Show(view);
@@ -99,7 +99,7 @@ internal static class PaletteCommands
     {
         var error = "";
         state.Form = text.Length == 0 ? CommonKeys.CreateRuleForm(state)
-            : MetricChoice.Parse(text, out error) is { } metric ? new RuleForm(metric, double.NaN, metric.Column?.Unit ?? "")
+            : MetricSelection.Parse(text, out error) is { } metric ? new RuleForm(metric, double.NaN, metric.Column?.Unit ?? "")
             : null;
         return error.Length > 0 ? error : null;
     }

@@ -8,24 +8,24 @@ internal sealed class CompareView : IView, IMetricView
     /// <summary>The maximum number of lines that remain distinguishable in one chart.</summary>
     public const int MaxLines = 8;
 
-    private static readonly MetricChoice[] DefaultMetrics = [.. new[]
+    private static readonly MetricSelection[] DefaultMetrics = [.. new[]
     {
         "cpu",
         "mem",
         "rx",
         "write",
-    }.Select(name => MetricChoice.FromColumn(SummaryColumn.Find(name)!))];
+    }.Select(name => MetricSelection.FromColumn(SummaryColumn.Find(name)!))];
 
-    private readonly Dictionary<(string Node, string Metric), CompareSeries> _series = [];
-    private MetricChoice? _metric;
+    private readonly Dictionary<(string Node, string Metric), ComparisonSeries> _series = [];
+    private MetricSelection? _metric;
 
     public CompareView() => Keys = new KeyMap
     {
         { "", new('s', "metric", 1, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
-        { "", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 2), CommonKeys.Time.WithPosition(6) },
+        { "", KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 2), CommonKeys.TimeNavigation.WithPosition(6) },
         { "", new(Key.Esc, "back", 3, CommonKeys.ShowNodesView), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
         {
-            "", new ViewKey('u', "unmark all", 7, static state =>
+            "", new KeyboardShortcut('u', "unmark all", 7, static state =>
             {
                 state.Nodes.MarkedIds.Clear();
                 CommonKeys.ShowNodesView(state);
@@ -47,9 +47,9 @@ internal sealed class CompareView : IView, IMetricView
 
     public long? GetArrowStepMs(AppState state) => state.Node.Range.PanStepMs;
 
-    public MetricChoice? Metric => _metric;
+    public MetricSelection? Metric => _metric;
     public string ArgumentName => "METRIC";
-    private IReadOnlyList<MetricChoice> Metrics => _metric is { } selected ? [selected] : DefaultMetrics;
+    private IReadOnlyList<MetricSelection> Metrics => _metric is { } selected ? [selected] : DefaultMetrics;
     public KeyMap Keys { get; }
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
@@ -57,7 +57,7 @@ internal sealed class CompareView : IView, IMetricView
 
     public string? ApplyArgument(AppState state, string argument)
     {
-        if (MetricChoice.Parse(argument, out var error) is { } metric)
+        if (MetricSelection.Parse(argument, out var error) is { } metric)
         {
             _metric = metric;
         }
@@ -70,7 +70,8 @@ internal sealed class CompareView : IView, IMetricView
     public IEnumerable<SeedRequest> GetRequests(AppState state) =>
         from metric in Metrics
         from node in GetMarkedNodes(state)
-        select GetOrAddSeries(node, metric).CreateRequest(node.Id, metric, state.Node.Range, state.History.AtMs, state.Clock.ViewTimeMs);
+        select GetOrAddSeries(node, metric)
+            .CreateRequest(node.Id, metric, state.Node.Range, state.TimeTravel.SelectedTimeMs, state.Clock.ViewTimeMs);
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
@@ -82,7 +83,7 @@ internal sealed class CompareView : IView, IMetricView
             return;
         }
 
-        var (legend, body) = area.CutTop(1);
+        var (legend, body) = area.SplitTop(1);
         DrawLegend(screen, legend, nodes, state, theme);
         var columns = Metrics.Count > 1 && body.Width >= 100 ? 2 : 1;
         var rows = Math.Min((Metrics.Count + columns - 1) / columns, Math.Max(1, body.Height / 5));
@@ -112,12 +113,12 @@ internal sealed class CompareView : IView, IMetricView
     internal static uint GetLineColor(int index, Theme theme) => index switch
     {
         0 => theme.Accent,
-        1 => theme.Serious,
-        2 => theme.Good,
+        1 => theme.SevereWarning,
+        2 => theme.Success,
         3 => theme.Mauve,
-        4 => theme.Warn,
+        4 => theme.Warning,
         5 => theme.Cyan,
-        6 => theme.Bad,
+        6 => theme.Error,
         _ => theme.Text,
     };
 
@@ -136,7 +137,7 @@ internal sealed class CompareView : IView, IMetricView
                 line.Y,
                 nodes[i].Name,
                 Math.Min(maxNameWidth, DisplayWidth.GetTextWidth(nodes[i].Name)),
-                nodes[i].HasCurrentMetrics || state.History.IsActive ? style : new Style(theme.Muted)) + 2;
+                nodes[i].HasCurrentMetrics || state.TimeTravel.IsActive ? style : new Style(theme.Muted)) + 2;
         }
 
         if (state.Nodes.MarkedIds.Count > MaxLines)
@@ -145,7 +146,7 @@ internal sealed class CompareView : IView, IMetricView
         }
     }
 
-    private void DrawChart(Screen screen, Rect area, MetricChoice metric, List<FleetRow> nodes, AppState state, Theme theme)
+    private void DrawChart(Screen screen, Rect area, MetricSelection metric, List<FleetRow> nodes, AppState state, Theme theme)
     {
         var count = AreaChart.GetColumnCount(area.Width);
         var unit = metric.Column?.Unit ?? "";
@@ -153,13 +154,13 @@ internal sealed class CompareView : IView, IMetricView
         for (var i = 0; i < nodes.Count; i++)
         {
             var series = GetOrAddSeries(nodes[i], metric);
-            if (!state.History.IsActive && metric.Column is { } column && column != SummaryColumn.Disk)
+            if (!state.TimeTravel.IsActive && metric.Column is { } column && column != SummaryColumn.Disk)
             {
                 series.Append(nodes[i], column, state.Node.Range);
             }
 
             var values = new double[count];
-            series.Sample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
+            series.Resample(values, state.Node.Range.Span, state.Clock.ViewTimeMs);
             lines.Add(new ChartLine(state.IsStale ? theme.Muted : GetLineColor(i, theme), GetLineLabel(i), values));
             unit = unit.Length == 0 ? series.Unit : unit;
         }
@@ -172,14 +173,14 @@ internal sealed class CompareView : IView, IMetricView
             new ChartStyle(metric.Title, AreaChart.ParseUnit(unit)),
             lines,
             state.Node.Range.Span,
-            state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");
+            state.TimeTravel.SelectedTimeMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now");
     }
 
-    private CompareSeries GetOrAddSeries(FleetRow node, MetricChoice metric)
+    private ComparisonSeries GetOrAddSeries(FleetRow node, MetricSelection metric)
     {
         if (!_series.TryGetValue((node.Id, metric.Text), out var series))
         {
-            _series[(node.Id, metric.Text)] = series = new CompareSeries();
+            _series[(node.Id, metric.Text)] = series = new ComparisonSeries();
         }
 
         return series;
@@ -188,7 +189,7 @@ internal sealed class CompareView : IView, IMetricView
     /// <summary>Cycles through the default metric set and then each summary column.</summary>
     private void CycleMetric(int offset)
     {
-        var all = SummaryColumn.All.Select(MetricChoice.FromColumn).Prepend(null).ToList();
+        var all = SummaryColumn.All.Select(MetricSelection.FromColumn).Prepend(null).ToList();
         _metric = all[(Math.Max(0, all.IndexOf(_metric)) + offset + all.Count) % all.Count];
     }
 }

@@ -4,7 +4,7 @@ namespace ClusterMonitor.Tui.Views.Events;
 
 internal sealed class EventsView : IView
 {
-    private const long HistoryMs = 7L * 86_400_000;
+    private const long HistoryWindowMs = 7L * 86_400_000;
 
     /// <summary>The amount of time after the event to include when navigating to it.</summary>
     private const long PostEventMarginMs = 10_000;
@@ -18,8 +18,13 @@ internal sealed class EventsView : IView
 
     public EventsView() => Keys = new KeyMap
     {
-        { "open the node at the event time", new ViewKey(Key.Enter, "go to event", 2, OpenSelected) },
-        { "", ViewKey.ForRowSelection(_ => _lines, 1), new('/', "filter", 3, BeginFilter), new(Key.Esc, "", 0, _ => _filter = "") },
+        { "open the node at the event time", new KeyboardShortcut(Key.Enter, "go to event", 2, OpenSelected) },
+        {
+            "",
+            KeyboardShortcut.ForRowSelection(_ => _lines, 1),
+            new('/', "filter", 3, BeginFilter),
+            new(Key.Esc, "", 0, _ => _filter = "")
+        },
         { "", CommonKeys.NextView.WithPosition(4), CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6) },
     };
 
@@ -31,7 +36,7 @@ internal sealed class EventsView : IView
         var nowMs = state.Clock.SeedNowMs;
         var query = new EventsQuery
         {
-            FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryMs,
+            FromMs = log.LatestTransitionMs > 0 ? log.LatestTransitionMs : nowMs - HistoryWindowMs,
             ToMs = nowMs + 60_000,
             Limit = 1000,
         };
@@ -43,7 +48,7 @@ internal sealed class EventsView : IView
             }
         })
         { Interval = PollInterval, Timeout = RequestTimeout };
-        yield return new SeedRequest("actions of all nodes", log.CreateActionsQuery(nowMs - HistoryMs, query.ToMs), response =>
+        yield return new SeedRequest("actions of all nodes", log.CreateActionsQuery(nowMs - HistoryWindowMs, query.ToMs), response =>
         {
             if (response is AlertsAnswer actions)
             {
@@ -131,7 +136,7 @@ internal sealed class EventsView : IView
         }
         else
         {
-            cell.DrawLabel('!', line.ToStateName, cell.Theme.Bad);
+            cell.DrawLabel('!', line.ToStateName, cell.Theme.Error);
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class HelpView : IView
     public HelpView() => Keys = new KeyMap
     {
         { "", new(Key.Esc, "back", 1, CommonKeys.ShowNodesView), CommonKeys.NextView.WithPosition(3), CommonKeys.Quit.WithPosition(4) },
-        { "", ViewKey.ForScrolling(
+        { "", KeyboardShortcut.ForScrolling(
             offset => _scrollOffset = Math.Clamp(_scrollOffset + offset, 0, Math.Max(0, _lineCount - _height)), () => _height, 2) },
     };
 
@@ -38,7 +38,7 @@ internal sealed class HelpView : IView
         {
             _lineCount = Math.Max(keys.Count, states.Count);
             _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, _lineCount - _height));
-            var (left, right) = inner.CutLeft(inner.Width / 2);
+            var (left, right) = inner.SplitLeft(inner.Width / 2);
             DrawLines(screen, left, keys, theme);
             DrawLines(screen, right, states, theme);
             return;
@@ -73,13 +73,13 @@ internal sealed class HelpView : IView
 
     private static List<HelpLine> CreateKeyLines(AppState state, Theme theme) =>
     [
-        .. CreateSection("global", Input.GlobalKeys, theme),
+        .. CreateSection("global", InputDispatcher.GlobalKeys, theme),
         .. state.Views
             .Where(v => v.Keys.HelpEntries.Count > 0)
             .OrderBy(v => v is NodesView ? 0 : v is AlertsView ? 1 : 2)
             .SelectMany(v => CreateSection(v.Name, v.Keys, theme)),
         new("history (nodes, node, top and map)"),
-        new(theme.LeftRight, "step 1 second, or 1/10 of the chart range"),
+        new(theme.LeftRightKeysLabel, "step 1 second, or 1/10 of the chart range"),
         new("[ ] { }", "step 10 seconds or 1 minute (Shift/Ctrl+arrow)"),
         new("( ) < >", "step 10 minutes or 1 hour (Alt/Alt+Shift+arrow)"),
         new("t", "go to time: 20:15, 2026-11-20 08:00, 10m (ago)"),

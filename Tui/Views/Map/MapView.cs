@@ -15,7 +15,7 @@ internal sealed class MapView : IView, IMetricView
     /// <summary>The minimum tile width, in columns, at which the metric value is shown.</summary>
     private const int MinWidthForValue = 3;
 
-    private readonly FleetMap _map = new();
+    private readonly FleetMapLayout _layout = new();
     private readonly NodePreview _preview = new();
     private (FleetState? Fleet, long Second, int Shape, string Filter, string? Label) _layoutKey;
     private Rect _area;
@@ -26,7 +26,7 @@ internal sealed class MapView : IView, IMetricView
     public MapView() => Keys = new KeyMap
     {
         { "next or previous metric", new('s', "metric", 2, _ => CycleMetric(1)), new('S', "", 0, _ => CycleMetric(-1)) },
-        { "group by the next label", new ViewKey('g', "group", 3, CycleGroupLabel) },
+        { "group by the next label", new KeyboardShortcut('g', "group", 3, CycleGroupLabel) },
         { "", new(Key.Enter, "open", 1, CommonKeys.OpenSelected), CommonKeys.Filter.WithPosition(4), CommonKeys.NextView.WithPosition(5) },
         {
             "",
@@ -37,15 +37,15 @@ internal sealed class MapView : IView, IMetricView
             CommonKeys.Compare,
             CommonKeys.AddNode
         },
-        { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), ViewKey.ForZoom(_preview.Zoom) },
+        { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), KeyboardShortcut.ForZoom(_preview.Zoom) },
         {
             "",
             new(Key.CursorLeft, "", 0, state => MoveSelection(state, i => i - 1)),
             new(Key.CursorRight, "", 0, state => MoveSelection(state, i => i + 1)),
-            new(Key.CursorUp, "", 0, state => MoveSelection(state, i => _map.Move(i, -1))),
-            new(Key.CursorDown, "", 0, state => MoveSelection(state, i => _map.Move(i, 1))),
+            new(Key.CursorUp, "", 0, state => MoveSelection(state, i => _layout.GetTileAtLineOffset(i, -1))),
+            new(Key.CursorDown, "", 0, state => MoveSelection(state, i => _layout.GetTileAtLineOffset(i, 1))),
             new(Key.Home, "", 0, state => MoveSelection(state, _ => 0)),
-            new(Key.End, "", 0, state => MoveSelection(state, _ => _map.Tiles.Count - 1))
+            new(Key.End, "", 0, state => MoveSelection(state, _ => _layout.Tiles.Count - 1))
         },
     };
 
@@ -61,7 +61,7 @@ internal sealed class MapView : IView, IMetricView
     public long? GetArrowStepMs(AppState state) => 0;
 
     public KeyMap Keys { get; }
-    public MetricChoice Metric => MetricChoice.FromColumn(SummaryColumn.All[_metricIndex]);
+    public MetricSelection Metric => MetricSelection.FromColumn(SummaryColumn.All[_metricIndex]);
     public string ArgumentName => "COLUMN";
 
     public IEnumerable<string> GetCompletions(AppState state, string[] completedArgs) =>
@@ -78,38 +78,38 @@ internal sealed class MapView : IView, IMetricView
         return null;
     }
 
-    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.History.IsLoading && _preview.IsReady(state);
+    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.TimeTravel.IsLoading && _preview.IsReady(state);
 
     public void OnMouse(AppState state, Mouse mouse)
     {
-        var x = mouse.ScreenPosition.X - _area.X - _map.Indent;
+        var x = mouse.ScreenPosition.X - _area.X - _layout.Indent;
         var y = mouse.ScreenPosition.Y;
         if (!mouse.IsLeftPress || x < 0 || !_area.Contains(mouse.ScreenPosition.X, y)
-            || _map.GetTileAt(x / _map.TileWidth, y - _area.Y + _scrollOffset) is not { } tile)
+            || _layout.GetTileAt(x / _layout.TileWidth, y - _area.Y + _scrollOffset) is not { } tile)
         {
             return;
         }
 
-        if (_map.Tiles[tile] == state.Nodes.Selected)
+        if (_layout.Tiles[tile] == state.Nodes.Selected)
         {
             CommonKeys.OpenSelected(state);
         }
         else
         {
-            state.Nodes.Select(_map.Tiles[tile].Id);
+            state.Nodes.Select(_layout.Tiles[tile].Id);
         }
     }
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         UpdateLayout(state);
-        _map.Fit(area.Width - 4, area.Height - 4);
-        area = _preview.Draw(screen, area, _map.LineCount + 2, state, theme);
+        _layout.Fit(area.Width - 4, area.Height - 4);
+        area = _preview.Draw(screen, area, _layout.LineCount + 2, state, theme);
         var metric = SummaryColumn.All[_metricIndex];
         var filter = state.Nodes.FilterText.Length > 0 ? $", {state.Nodes.FilterText}" : "";
         var title = $"map: {metric.Title}{(_groupLabel is null ? "" : $" by {_groupLabel}")}{filter}";
-        var inner = Panel.Draw(screen, area, theme, title, $"{_map.Tiles.Count}");
-        if (_map.Tiles.Count == 0)
+        var inner = Panel.Draw(screen, area, theme, title, $"{_layout.Tiles.Count}");
+        if (_layout.Tiles.Count == 0)
         {
             Panel.DrawMessage(screen, inner, "no nodes", theme);
             return;
@@ -120,22 +120,23 @@ internal sealed class MapView : IView, IMetricView
         _area = new Rect(inner.X + 1, inner.Y, inner.Width - 2, lines);
         var selected = Math.Max(0, IndexOf(state.Nodes.Selected));
         _scrollOffset = Math.Clamp(
-            _scrollOffset, Math.Max(0, _map.GetPosition(selected).Line - lines + 1), _map.GetPosition(selected).Line);
-        _scrollOffset = Math.Min(_scrollOffset, Math.Max(0, _map.LineCount - lines));
+            _scrollOffset, Math.Max(0, _layout.GetPosition(selected).Line - lines + 1), _layout.GetPosition(selected).Line);
+        _scrollOffset = Math.Min(_scrollOffset, Math.Max(0, _layout.LineCount - lines));
         DrawGroups(screen, theme);
-        for (var i = 0; i < _map.Tiles.Count; i++)
+        for (var i = 0; i < _layout.Tiles.Count; i++)
         {
-            var (column, line) = _map.GetPosition(i);
+            var (column, line) = _layout.GetPosition(i);
             if (line >= _scrollOffset && line < _scrollOffset + lines)
             {
-                var bounds = new Rect(_area.X + _map.Indent + (column * _map.TileWidth), _area.Y + line - _scrollOffset, _map.TileWidth, 1);
-                DrawTile(screen, bounds, _map.Tiles[i], metric, i == selected, state.IsStale, theme);
+                var bounds = new Rect(
+                    _area.X + _layout.Indent + (column * _layout.TileWidth), _area.Y + line - _scrollOffset, _layout.TileWidth, 1);
+                DrawTile(screen, bounds, _layout.Tiles[i], metric, i == selected, state.IsStale, theme);
             }
         }
 
         if (lines < inner.Height)
         {
-            DrawSelected(screen, inner.X + 1, inner.Bottom - 1, inner.Width - 2, _map.Tiles[selected], state, theme);
+            DrawSelectedNodeSummary(screen, inner.X + 1, inner.Bottom - 1, inner.Width - 2, _layout.Tiles[selected], state, theme);
         }
     }
 
@@ -146,16 +147,16 @@ internal sealed class MapView : IView, IMetricView
         if (layoutKey != _layoutKey)
         {
             _layoutKey = layoutKey;
-            _map.Arrange(state.Nodes.Rows, _groupLabel);
+            _layout.Arrange(state.Nodes.Rows, _groupLabel);
         }
     }
 
     private void DrawGroups(Screen screen, Theme theme)
     {
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        foreach (var group in _map.Indent > 0 ? _map.Groups : [])
+        foreach (var group in _layout.Indent > 0 ? _layout.Groups : [])
         {
-            var y = _area.Y + _map.GetPosition(group.StartIndex).Line - _scrollOffset;
+            var y = _area.Y + _layout.GetPosition(group.StartIndex).Line - _scrollOffset;
             if (y >= _area.Y && y < _area.Bottom)
             {
                 buffer.TryWrite($"{group.Count}", out var length);
@@ -163,15 +164,15 @@ internal sealed class MapView : IView, IMetricView
                     _area.X,
                     y,
                     group.Value.Length > 0 ? group.Value : $"no {_groupLabel}",
-                    _map.Indent - length - 2,
+                    _layout.Indent - length - 2,
                     new Style(theme.Accent).Bold);
-                screen.DrawTextRight(_area.X + _map.Indent - 1, y, buffer[..length], new Style(theme.Muted));
+                screen.DrawTextRight(_area.X + _layout.Indent - 1, y, buffer[..length], new Style(theme.Muted));
             }
         }
     }
 
     /// <summary>Returns the metric value normalized so that 0 is idle and 1 is fully loaded, or NaN if the value is unknown.</summary>
-    private static double GetHeat(SummaryColumn column, FleetRow row)
+    private static double GetNormalizedValue(SummaryColumn column, FleetRow row)
     {
         var value = row.GetValue(column);
         return column.Unit switch
@@ -186,7 +187,7 @@ internal sealed class MapView : IView, IMetricView
 
     private static void DrawTile(Screen screen, Rect bounds, FleetRow row, SummaryColumn metric, bool isSelected, bool isStale, Theme theme)
     {
-        var heat = GetHeat(metric, row);
+        var heat = GetNormalizedValue(metric, row);
         var style = theme.IsMonochrome
             ? new Style(0, 0, heat >= 0.9 ? TextStyle.Bold : TextStyle.None)
             : new Style(theme.Text, isStale || !row.HasCurrentMetrics ? Rgb.Default : theme.GetTileColor(heat));
@@ -224,7 +225,7 @@ internal sealed class MapView : IView, IMetricView
         }
     }
 
-    private static void DrawSelected(Screen screen, int x, int y, int width, FleetRow row, AppState state, Theme theme)
+    private static void DrawSelectedNodeSummary(Screen screen, int x, int y, int width, FleetRow row, AppState state, Theme theme)
     {
         var end = x + width;
         screen.Put(x, y, theme.GetStateGlyph(row.State), new Style(theme.GetStateColor(row.State)));
@@ -252,9 +253,9 @@ internal sealed class MapView : IView, IMetricView
 
     private int IndexOf(FleetRow? row)
     {
-        for (var i = 0; i < _map.Tiles.Count; i++)
+        for (var i = 0; i < _layout.Tiles.Count; i++)
         {
-            if (_map.Tiles[i] == row)
+            if (_layout.Tiles[i] == row)
             {
                 return i;
             }
@@ -265,10 +266,10 @@ internal sealed class MapView : IView, IMetricView
 
     private void MoveSelection(AppState state, Func<int, int> getNextIndex)
     {
-        if (_map.Tiles.Count > 0)
+        if (_layout.Tiles.Count > 0)
         {
-            var index = Math.Clamp(getNextIndex(Math.Max(0, IndexOf(state.Nodes.Selected))), 0, _map.Tiles.Count - 1);
-            state.Nodes.Select(_map.Tiles[index].Id);
+            var index = Math.Clamp(getNextIndex(Math.Max(0, IndexOf(state.Nodes.Selected))), 0, _layout.Tiles.Count - 1);
+            state.Nodes.Select(_layout.Tiles[index].Id);
         }
     }
 
@@ -277,7 +278,7 @@ internal sealed class MapView : IView, IMetricView
     /// <summary>Groups by the next label, or turns grouping off after the last label.</summary>
     private void CycleGroupLabel(AppState state)
     {
-        var labels = FleetMap.GetLabelNames(state.Fleet.Rows);
+        var labels = FleetMapLayout.GetLabelNames(state.Fleet.Rows);
         var next = _groupLabel is null ? 0 : labels.TakeWhile(l => l != _groupLabel).Count() + 1;
         _groupLabel = next < labels.Count ? labels[next] : null;
     }

@@ -14,7 +14,7 @@ internal static class CoreGrid
 
     public static void Draw(Screen screen, Rect inner, AppState state, Theme theme)
     {
-        var cores = state.Node.Metrics?.Cores ?? [];
+        var cores = state.Node.Metrics?.CoreUtilization ?? [];
         var perRow = Math.Max(1, inner.Width / CellWidth);
         if (DivideRoundUp(cores.Count, perRow) > MaxRows)
         {
@@ -30,7 +30,7 @@ internal static class CoreGrid
             var y = inner.Y + (i / perRow);
             buffer.TryWrite($"{i,2}", out var length);
             screen.DrawText(x, y, buffer[..length], new Style(theme.Muted));
-            Bar.Draw(screen, x + 3, y, width - 9, cores[i], theme, default, state.IsStale ? theme.Muted : Rgb.Default);
+            BarGauge.Draw(screen, x + 3, y, width - 9, cores[i], theme, default, state.IsStale ? theme.Muted : Rgb.Default);
             screen.DrawTextRight(x + width - 1, y, Quantity.Percent(cores[i], buffer), new Style(state.IsStale ? theme.Muted : theme.Text));
         }
     }

@@ -10,7 +10,7 @@ internal sealed class NodeCharts
     // Each row contains indexes into the list returned by ChartDefinition.GetDefaults. Rows are in priority order.
     private static readonly int[][] ChartRows = [[0], [2, 3], [1], [4, 5], [6, 7]];
 
-    private double[] _columns = [];
+    private double[] _columnValues = [];
 
     public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
     {
@@ -22,7 +22,7 @@ internal sealed class NodeCharts
         for (var i = 0; i < count; i++)
         {
             var height = i == count - 1 ? remaining.Height : i == 0 ? (int)Math.Round(rowHeight * 1.5) : (int)Math.Round(rowHeight);
-            var (rowArea, below) = remaining.CutTop(height);
+            var (rowArea, below) = remaining.SplitTop(height);
             DrawRow(screen, rowArea, ChartRows[i], row, state, theme);
             remaining = below;
         }
@@ -36,7 +36,7 @@ internal sealed class NodeCharts
         var remaining = rowArea;
         for (var i = 0; i < chartIndexes.Length; i++)
         {
-            var (area, right) = remaining.CutLeft(remaining.Width / (chartIndexes.Length - i));
+            var (area, right) = remaining.SplitLeft(remaining.Width / (chartIndexes.Length - i));
             DrawChart(screen, area, chartIndexes[i], row, state, theme);
             remaining = right;
         }
@@ -45,17 +45,17 @@ internal sealed class NodeCharts
     private void DrawChart(Screen screen, Rect area, int index, FleetRow row, AppState state, Theme theme)
     {
         var count = AreaChart.GetColumnCount(area.Width);
-        if (_columns.Length < count)
+        if (_columnValues.Length < count)
         {
-            _columns = new double[count];
+            _columnValues = new double[count];
         }
 
-        var columns = _columns.AsSpan(0, count);
+        var columns = _columnValues.AsSpan(0, count);
         var nodeState = state.Node;
         nodeState.Series[index].Resample(columns, nodeState.Range.Span, state.Clock.ViewTimeMs);
         var chart = nodeState.Charts[index];
         Span<char> endLabelBuffer = stackalloc char[Quantity.BufferSize];
-        var endLabel = state.History.AtMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
+        var endLabel = state.TimeTravel.SelectedTimeMs is { } atMs ? state.Clock.FormatTimestamp(atMs, endLabelBuffer) : "now";
         var currentValue = row.GetValue(chart.Column);
         AreaChart.Draw(
             screen,
@@ -66,7 +66,7 @@ internal sealed class NodeCharts
             currentValue,
             nodeState.Range.Span,
             endLabel,
-            state.IsStale || (!state.History.IsActive && !row.HasCurrentMetrics));
-        AlertMarks.Draw(screen, area, chart, index == 0, state, theme);
+            state.IsStale || (!state.TimeTravel.IsActive && !row.HasCurrentMetrics));
+        AlertMarkerRenderer.Draw(screen, area, chart, index == 0, state, theme);
     }
 }

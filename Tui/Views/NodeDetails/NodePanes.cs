@@ -28,8 +28,8 @@ internal sealed class NodePanes
                 height = remaining.Height;
             }
 
-            var (top, next) = remaining.CutTop(height);
-            var note = next.Height < 3 && panesBelow > 0 ? $"{theme.UpDown} {panesBelow} more" : panes[i].Note;
+            var (top, next) = remaining.SplitTop(height);
+            var note = next.Height < 3 && panesBelow > 0 ? $"{theme.UpDownKeysLabel} {panesBelow} more" : panes[i].Note;
             var inner = Panel.Draw(screen, top, theme, panes[i].Title, note);
             panes[i].Draw(screen, new Rect(inner.X + 1, inner.Y, inner.Width - 2, inner.Height), state, theme);
             remaining = next;
@@ -68,14 +68,15 @@ internal sealed class NodePanes
         {
             panes.Add(new Pane(
                 "processes",
-                state.History.IsActive ? "top (historical)" : "top 5 by CPU",
+                state.TimeTravel.IsActive ? "top (historical)" : "top 5 by CPU",
                 state.Node.Processes.Count + 1,
                 _tables.DrawProcesses));
         }
 
-        if (metrics.Cores.Count > 0)
+        if (metrics.CoreUtilization.Count > 0)
         {
-            panes.Add(new Pane("cores", $"{metrics.Cores.Count}", CoreGrid.GetRowCount(metrics.Cores.Count, width), CoreGrid.Draw));
+            panes.Add(new Pane(
+                "cores", $"{metrics.CoreUtilization.Count}", CoreGrid.GetRowCount(metrics.CoreUtilization.Count, width), CoreGrid.Draw));
         }
 
         AddPane("containers", metrics.Containers.Count, _tables.DrawContainers);

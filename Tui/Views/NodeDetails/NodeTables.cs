@@ -19,14 +19,16 @@ internal sealed class NodeTables
         { new("", 8, 19, 28, 0), (cell, usage, _) => cell.DrawText(usage.Mount, cell.DefaultStyle) },
         {
             new("", 6, 10, 30, 1),
-            (cell, usage, _) => Bar.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, usage.Fraction, cell.Theme, default)
+            (cell, usage, _) =>
+                BarGauge.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, usage.Utilization, cell.Theme, default)
         },
         {
             new("", 4, 4, 4, 0),
             (cell, usage, _) =>
-                cell.DrawNumber(Quantity.Percent(usage.Fraction, cell.Buffer), cell.GetStyle(cell.Theme.GetLevelColor(usage.Fraction)))
+                cell.DrawNumber(
+                    Quantity.Percent(usage.Utilization, cell.Buffer), cell.GetStyle(cell.Theme.GetLevelColor(usage.Utilization)))
         },
-        { new("", 19, 19, 19, 2), (cell, usage, _) => DrawUsage(cell, usage.Used, usage.Limit) },
+        { new("", 19, 19, 19, 2), (cell, usage, _) => DrawUsage(cell, usage.UsedBytes, usage.LimitBytes) },
     };
 
     private readonly ViewTable<InterfaceActivity> _interfaces = new()
@@ -34,11 +36,11 @@ internal sealed class NodeTables
         { new("", 6, 10, 18, 0), (cell, nic, _) => cell.DrawText(nic.Device, cell.DefaultStyle) },
         {
             new("", 11, 11, 11, 0),
-            (cell, nic, _) => DrawLabeledValue(cell, "rx", Quantity.Rate(nic.Receive, cell.Buffer), cell.Theme.Cyan)
+            (cell, nic, _) => DrawLabeledValue(cell, "rx", Quantity.Rate(nic.ReceiveRate, cell.Buffer), cell.Theme.Cyan)
         },
         {
             new("", 11, 11, 11, 0),
-            (cell, nic, _) => DrawLabeledValue(cell, "tx", Quantity.Rate(nic.Transmit, cell.Buffer), cell.Theme.Mauve)
+            (cell, nic, _) => DrawLabeledValue(cell, "tx", Quantity.Rate(nic.TransmitRate, cell.Buffer), cell.Theme.Mauve)
         },
         { new("", 11, 11, 16, 1), (cell, nic, _) => DrawPacketLoss(cell, nic) },
     };
@@ -48,16 +50,16 @@ internal sealed class NodeTables
         { new("", 6, 10, 18, 0), (cell, disk, _) => cell.DrawText(disk.Device, cell.DefaultStyle) },
         {
             new("", 11, 11, 11, 0),
-            (cell, disk, _) => DrawLabeledValue(cell, "r", Quantity.Rate(disk.Read, cell.Buffer), cell.Theme.Accent)
+            (cell, disk, _) => DrawLabeledValue(cell, "r", Quantity.Rate(disk.ReadRate, cell.Buffer), cell.Theme.Accent)
         },
         {
             new("", 11, 11, 11, 0),
-            (cell, disk, _) => DrawLabeledValue(cell, "w", Quantity.Rate(disk.Write, cell.Buffer), cell.Theme.Serious)
+            (cell, disk, _) => DrawLabeledValue(cell, "w", Quantity.Rate(disk.WriteRate, cell.Buffer), cell.Theme.SevereWarning)
         },
-        { new("", 9, 9, 9, 1), (cell, disk, _) => DrawBusy(cell, disk.Busy) },
+        { new("", 9, 9, 9, 1), (cell, disk, _) => DrawDiskUtilization(cell, disk.Utilization) },
     };
 
-    private readonly ViewTable<HardwarePart> _hardware = new()
+    private readonly ViewTable<HardwareComponent> _hardware = new()
     {
         { new("", 8, 16, 28, 0), (cell, part, _) => cell.DrawText(part.Name, cell.DefaultStyle) },
         { new("", 10, 24, 44, 1), (cell, part, _) => cell.DrawText(part.Readings, cell.MutedStyle) },
@@ -76,8 +78,8 @@ internal sealed class NodeTables
     private readonly ViewTable<WorkloadUsage> _workloads = new()
     {
         { new("", 10, 20, 40, 0), (cell, workload, _) => cell.DrawText(workload.Name, cell.DefaultStyle) },
-        { new("", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.Cpu) },
-        { new("", 19, 19, 19, 1), (cell, workload, _) => DrawUsage(cell, workload.Memory, workload.Limit) },
+        { new("", 5, 5, 6, 0, RightAligned: true), (cell, workload, _) => DrawCpu(cell, workload.CpuCores) },
+        { new("", 19, 19, 19, 1), (cell, workload, _) => DrawUsage(cell, workload.MemoryBytes, workload.MemoryLimitBytes) },
     };
 
     public void DrawContainers(Screen screen, Rect inner, AppState state, Theme theme) =>
@@ -111,7 +113,7 @@ internal sealed class NodeTables
         {
             var sensor = state.Node.Metrics.Temperatures[i];
             screen.DrawField(inner.X, inner.Y + i, sensor.Name, inner.Width - 8, new Style(theme.Text));
-            buffer.TryWrite(CultureInfo.InvariantCulture, $"{sensor.Celsius:0} {theme.Degree}C", out var length);
+            buffer.TryWrite(CultureInfo.InvariantCulture, $"{sensor.Celsius:0} {theme.DegreeGlyph}C", out var length);
             screen.DrawTextRight(inner.Right, inner.Y + i, buffer[..length], new Style(theme.GetHeatColor((sensor.Celsius - 30) / 60)));
         }
     }
@@ -126,7 +128,7 @@ internal sealed class NodeTables
             var y = inner.Y + i;
             var x = screen.DrawText(inner.X, y, state.Clock.FormatLongTime(outage.FromMs, buffer), new Style(theme.Muted), inner.Width) + 2;
             var duration = Durations.Write(TimeSpan.FromMilliseconds(Math.Max(0, outage.ToMs - outage.FromMs)), buffer);
-            x = screen.DrawText(x, y, duration, new Style(theme.Bad), inner.Right - x) + 2;
+            x = screen.DrawText(x, y, duration, new Style(theme.Error), inner.Right - x) + 2;
             if (inner.Right - x >= 6)
             {
                 screen.DrawField(x, y, outage.Reason, inner.Right - x, new Style(theme.Text));
@@ -170,9 +172,9 @@ internal sealed class NodeTables
     private static uint GetSeverityColor(int severity, Theme theme) => severity switch
     {
         0 => theme.Muted,
-        1 => theme.Warn,
-        2 => theme.Serious,
-        _ => theme.Bad,
+        1 => theme.Warning,
+        2 => theme.SevereWarning,
+        _ => theme.Error,
     };
 
     private static void DrawCpu(TableCell cell, double fraction) =>
@@ -191,14 +193,14 @@ internal sealed class NodeTables
 
     private static void DrawPacketLoss(TableCell cell, InterfaceActivity nic)
     {
-        var lostPerSecond = (double.IsNaN(nic.Errors) ? 0 : nic.Errors) + (double.IsNaN(nic.Drops) ? 0 : nic.Drops);
+        var lostPerSecond = (double.IsNaN(nic.ErrorRate) ? 0 : nic.ErrorRate) + (double.IsNaN(nic.DropRate) ? 0 : nic.DropRate);
         if (lostPerSecond > 0)
         {
-            DrawLabeledValue(cell, "lost/s", Quantity.Number(lostPerSecond, cell.Buffer), cell.Theme.Bad);
+            DrawLabeledValue(cell, "lost/s", Quantity.Number(lostPerSecond, cell.Buffer), cell.Theme.Error);
         }
     }
 
-    private static void DrawBusy(TableCell cell, double busy)
+    private static void DrawDiskUtilization(TableCell cell, double busy)
     {
         if (!double.IsNaN(busy))
         {

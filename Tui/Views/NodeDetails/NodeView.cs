@@ -7,26 +7,32 @@ internal sealed class NodeView : IView
 {
     private const int PanesPerPage = 3;
 
-    public static readonly ViewKey AdjacentNodeKeys =
+    public static readonly KeyboardShortcut AdjacentNodeKeys =
         new(", .", "prev/next", 0, (',', static state => OpenAdjacentNode(state, -1)), ('.', static state => OpenAdjacentNode(state, 1)));
 
-    private readonly NodeBody _body = new();
-    private bool _showEvidence;
+    private readonly NodeDetailRenderer _detailRenderer = new();
+    private bool _showDiagnostics;
 
     public NodeView() => Keys = new KeyMap
     {
-        { "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d", ViewKey.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1) },
+        {
+            "chart range: 1m 5m 15m 1h 3h 6h 12h 24h 3d 7d 30d",
+            KeyboardShortcut.ForZoom(static (state, offset) => state.Node.Zoom(offset), 1)
+        },
         { "previous or next node", AdjacentNodeKeys.WithPosition(9) },
-        { "scroll the tables", ViewKey.ForScrolling(_body.Scroll, static () => PanesPerPage, 10) },
-        { "show state details and recent state changes", new ViewKey('e', "state details", 7, _ => _showEvidence = !_showEvidence) },
-        { "back to the node list", new ViewKey(Key.Esc, "back", 4, GoBack) },
+        { "scroll the tables", KeyboardShortcut.ForScrolling(_detailRenderer.Scroll, static () => PanesPerPage, 10) },
+        {
+            "show state details and recent state changes",
+            new KeyboardShortcut('e', "state details", 7, _ => _showDiagnostics = !_showDiagnostics)
+        },
+        { "back to the node list", new KeyboardShortcut(Key.Esc, "back", 4, GoBack) },
         {
             "",
             CommonKeys.Processes.WithPosition(2),
             CommonKeys.NewAlert.WithPosition(3),
             CommonKeys.Help.WithPosition(5),
             CommonKeys.Quit.WithPosition(6),
-            CommonKeys.Time.WithPosition(8)
+            CommonKeys.TimeNavigation.WithPosition(8)
         },
         { "show containers", CommonKeys.Containers },
         { "", new(Key.Backspace, "", 0, GoBack), CommonKeys.Compare },
@@ -51,7 +57,7 @@ internal sealed class NodeView : IView
     {
         if (state.Fleet.FindByName(name) is not { } node)
         {
-            return $"unknown node \"{name}\"{DidYouMean.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
+            return $"unknown node \"{name}\"{SpellingSuggester.FormatHint(name, PaletteCommands.GetNodeNames(state))}";
         }
 
         state.Nodes.Select(node.Id);
@@ -59,9 +65,9 @@ internal sealed class NodeView : IView
         return null;
     }
 
-    public bool IsReady(AppState state) => NodeBody.IsReady(state);
+    public bool IsReady(AppState state) => NodeDetailRenderer.IsReady(state);
 
-    public void OnMouse(AppState state, Mouse mouse) => _body.Scroll(Math.Sign(mouse.WheelDelta));
+    public void OnMouse(AppState state, Mouse mouse) => _detailRenderer.Scroll(Math.Sign(mouse.WheelDelta));
 
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
@@ -70,24 +76,24 @@ internal sealed class NodeView : IView
         {
             var inner = Panel.Draw(screen, area, theme, "node");
             var text = state.Node.Id is null ? "no node selected; select one in the nodes view (1)"
-                : state.History.Fleet is not null ? "the node did not exist at this time; press n to return to live data"
+                : state.TimeTravel.Fleet is not null ? "the node did not exist at this time; press n to return to live data"
                 : "the node no longer exists";
             Panel.DrawMessage(screen, inner, text, theme);
             return;
         }
 
-        _body.Draw(screen, area, row, state, theme);
-        if (_showEvidence)
+        _detailRenderer.Draw(screen, area, row, state, theme);
+        if (_showDiagnostics)
         {
-            EvidencePanel.Draw(screen, area, row, state, theme);
+            NodeDiagnosticsPanel.Draw(screen, area, row, state, theme);
         }
     }
 
     private void GoBack(AppState state)
     {
-        if (_showEvidence)
+        if (_showDiagnostics)
         {
-            _showEvidence = false;
+            _showDiagnostics = false;
         }
         else
         {

@@ -69,7 +69,7 @@ internal sealed class ColumnChooser
         screen.DrawField(
             inner.X + 1,
             inner.Bottom - 1,
-            $"Space toggle  {theme.LeftRight} move  + add metric  0 reset",
+            $"Space toggle  {theme.LeftRightKeysLabel} move  + add metric  0 reset",
             inner.Width - 2,
             new Style(theme.Muted));
     }

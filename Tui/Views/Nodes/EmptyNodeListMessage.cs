@@ -7,7 +7,7 @@ internal static class EmptyNodeListMessage
         var seed = state.Fleet.Seed.Address.Length > 0 ? GetHostAndPort(state.Fleet.Seed.Address) : state.SeedAddress;
         var (title, hint) = state switch
         {
-            { History.Fleet: not null } => ("no nodes existed at this time", "press n to return to live data"),
+            { TimeTravel.Fleet: not null } => ("no nodes existed at this time", "press n to return to live data"),
             { Fleet.IsLoaded: false } => ($"connecting to seed {state.SeedAddress} {theme.Ellipsis}", state.ConnectionError),
             _ => ("no nodes yet", $"press a to add a node, or run `NodeAgent --seed {seed}`"),
         };

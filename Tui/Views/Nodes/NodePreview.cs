@@ -7,12 +7,12 @@ internal sealed class NodePreview
 {
     private const int MinHeight = 14;
 
-    private readonly NodeBody _body = new();
+    private readonly NodeDetailRenderer _detailRenderer = new();
 
     /// <summary>Gets whether the preview was drawn in the last frame and therefore needs node details.</summary>
     public bool IsVisible { get; private set; }
 
-    public bool IsReady(AppState state) => !IsVisible || NodeBody.IsReady(state);
+    public bool IsReady(AppState state) => !IsVisible || NodeDetailRenderer.IsReady(state);
 
     public void Zoom(AppState state, int steps)
     {
@@ -25,7 +25,7 @@ internal sealed class NodePreview
     /// <summary>Draws the preview below a list of the given height, if it fits, and returns the area left for the list.</summary>
     public Rect Draw(Screen screen, Rect area, int listHeight, AppState state, Theme theme)
     {
-        var (list, below) = area.CutTop(listHeight);
+        var (list, below) = area.SplitTop(listHeight);
         IsVisible = false;
         if (below.Height < MinHeight || state.Nodes.Selected is not { } selected || selected.Id != state.Node.Id)
         {
@@ -33,7 +33,7 @@ internal sealed class NodePreview
         }
 
         IsVisible = true;
-        _body.Draw(screen, below, selected, state, theme);
+        _detailRenderer.Draw(screen, below, selected, state, theme);
         return list;
     }
 }

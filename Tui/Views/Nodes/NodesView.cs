@@ -18,22 +18,26 @@ internal sealed class NodesView : IView
 
     public NodesView() => Keys = new KeyMap
     {
-        { "select a node (also Home, End, mouse wheel)", ViewKey.ForRowSelection(static state => state.Nodes), new("PgUp PgDn", "", 0) },
-        { "open the node (or double-click)", new ViewKey(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
+        {
+            "select a node (also Home, End, mouse wheel)",
+            KeyboardShortcut.ForRowSelection(static state => state.Nodes),
+            new("PgUp PgDn", "", 0)
+        },
+        { "open the node (or double-click)", new KeyboardShortcut(Key.Enter, "open", 1, CommonKeys.OpenSelected) },
         {
             "sort by the next or previous column, or click a heading",
             new('s', "sort", 3, static state => CycleSortColumn(state, 1)),
             new('S', "", 0, static state => CycleSortColumn(state, -1))
         },
         {
-            "reverse the sort order", new ViewKey('r', "reverse", 14, static state =>
+            "reverse the sort order", new KeyboardShortcut('r', "reverse", 14, static state =>
             {
                 state.Nodes.Reverse();
                 state.Nodes.Refresh(state.Fleet);
             })
         },
         { "filter nodes; Esc to clear", CommonKeys.Filter.WithPosition(2) },
-        { "select and reorder columns", new ViewKey('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
+        { "select and reorder columns", new KeyboardShortcut('c', "columns", 11, state => _columnChooser.Open(state.Nodes)) },
         {
             "mark nodes; compare marked nodes",
             new(Key.Space, "mark", 8, static state => state.Nodes.ToggleMark()),
@@ -47,10 +51,10 @@ internal sealed class NodesView : IView
             "",
             CommonKeys.Help.WithPosition(5),
             CommonKeys.Quit.WithPosition(6),
-            CommonKeys.Time.WithPosition(7),
+            CommonKeys.TimeNavigation.WithPosition(7),
             CommonKeys.Command.WithPosition(12)
         },
-        { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), ViewKey.ForZoom(_preview.Zoom) },
+        { "", new(Key.Esc, "", 0, CommonKeys.ClearFilterOrReturnToLive), KeyboardShortcut.ForZoom(_preview.Zoom) },
     };
 
     public string Name => "nodes";
@@ -59,7 +63,7 @@ internal sealed class NodesView : IView
 
     public IEnumerable<SeedRequest> GetRequests(AppState state) => state.Nodes.Columns
         .OfType<MetricColumn>()
-        .Select(column => column.CreateRequest(state.History.AtMs, state.Clock.SeedNowMs))
+        .Select(column => column.CreateRequest(state.TimeTravel.SelectedTimeMs, state.Clock.SeedNowMs))
         .Concat(_preview.IsVisible ? state.Node.GetRequests() : []);
 
     public long? GetArrowStepMs(AppState state) => 1000;
@@ -74,7 +78,7 @@ internal sealed class NodesView : IView
         return null;
     }
 
-    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.History.IsLoading && _preview.IsReady(state);
+    public bool IsReady(AppState state) => state.Fleet.IsLoaded && !state.TimeTravel.IsLoading && _preview.IsReady(state);
 
     public void OnKey(AppState state, Key key)
     {
@@ -136,7 +140,7 @@ internal sealed class NodesView : IView
         _statusLine.Draw(screen, area.Y, area.X + 5 + DisplayWidth.GetTextWidth(title), area.Right - length - 5, state, theme);
         DrawRows(screen, inner, state, theme);
         Panel.DrawFooter(
-            screen, area, list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Error.Length > 0)?.Error ?? "", theme.Warn, theme);
+            screen, area, list.Columns.OfType<MetricColumn>().FirstOrDefault(c => c.Error.Length > 0)?.Error ?? "", theme.Warning, theme);
         if (_columnChooser.IsOpen)
         {
             _columnChooser.Draw(screen, area, theme);
@@ -155,17 +159,17 @@ internal sealed class NodesView : IView
         }
 
         var sortColumn = Array.IndexOf(_columns, list.SortColumn) + 1;
-        var sortIndicator = list.Descending ? theme.Descending : theme.Ascending;
+        var sortIndicator = list.Descending ? theme.SortDescendingGlyph : theme.SortAscendingGlyph;
         var rows = _table.Draw(screen, inner, theme, sortColumn > 0 ? sortColumn : null, sortIndicator);
         for (var i = 0; i < _columns.Length; i++)
         {
             if (_columns[i] == NodeColumn.CpuSparkline && _table[i + 1] is { IsVisible: true } sparkline)
             {
-                screen.DrawText(sparkline.X, inner.Y, _columns[i].GetHeading(sparkline.Width), theme.Heading, sparkline.Width);
+                screen.DrawText(sparkline.X, inner.Y, _columns[i].GetHeading(sparkline.Width), theme.HeadingStyle, sparkline.Width);
             }
         }
 
-        var second = state.History.Fleet is { } pastFleet ? pastFleet.TimeMs / 1000 : (state.Clock.SeedNowMs / 1000) - 1;
+        var second = state.TimeTravel.Fleet is { } pastFleet ? pastFleet.TimeMs / 1000 : (state.Clock.SeedNowMs / 1000) - 1;
         var freshness = new FleetFreshness(second, state.IsStale);
         foreach (var (line, row) in _table.GetVisibleRows(screen, rows, list, theme))
         {
@@ -183,7 +187,7 @@ internal sealed class NodesView : IView
 
         var color = freshness.GetColor(theme.GetStateColor(row.State), theme);
         line.Screen.Put(_table[0].X, line.Y, theme.GetStateGlyph(row.State), line.GetStyle(color));
-        if (!state.History.IsActive && state.Alerts.GetHighestSeverity(row.Id) is var severity and not Severity.Unspecified)
+        if (!state.TimeTravel.IsActive && state.Alerts.GetHighestSeverity(row.Id) is var severity and not Severity.Unspecified)
         {
             // Draw the alert glyph in the gap before the name, so that it does not need its own column.
             line.Screen.Put(
@@ -215,7 +219,7 @@ internal sealed class NodesView : IView
         var screen = line.Screen;
         var y = line.Y;
         var theme = line.Theme;
-        if (row.Vitals.TimeMs == 0)
+        if (row.Metrics.TimeMs == 0)
         {
             var text = row.State == AvailabilityJoining ? "waiting for first sample" : "no data";
             x = screen.DrawText(x, y, text, line.MutedStyle, end - x);
@@ -223,7 +227,7 @@ internal sealed class NodesView : IView
         else
         {
             x = screen.DrawText(x, y, "no data since ", line.MutedStyle, end - x);
-            x = screen.DrawText(x, y, clock.FormatShortTime(row.Vitals.TimeMs, line.Buffer), line.MutedStyle, Math.Max(0, end - x));
+            x = screen.DrawText(x, y, clock.FormatShortTime(row.Metrics.TimeMs, line.Buffer), line.MutedStyle, Math.Max(0, end - x));
         }
 
         if (row.Status.Reason.Length > 0 && end - x > 6)

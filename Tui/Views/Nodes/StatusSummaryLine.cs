@@ -8,7 +8,7 @@ internal sealed class StatusSummaryLine
 
     public string GetText(AppState state)
     {
-        var input = StatusSummaryInput.From(state.Fleet, state.History.IsActive ? null : state.Alerts);
+        var input = StatusSummaryInput.From(state.Fleet, state.TimeTravel.IsActive ? null : state.Alerts);
         if (input != _input || _text.Length == 0)
         {
             _input = input;
@@ -33,7 +33,7 @@ internal sealed class StatusSummaryLine
         if (text.Length > 0)
         {
             screen.Put(left, y, ' ', default);
-            var color = _summary.Level switch { StatusLevel.Ok => theme.Good, StatusLevel.Warning => theme.Warn, _ => theme.Bad };
+            var color = _summary.Level switch { StatusLevel.Ok => theme.Success, StatusLevel.Warning => theme.Warning, _ => theme.Error };
             var end = screen.DrawText(left + 1, y, text, new Style(state.IsStale ? theme.Muted : color));
             screen.Put(end, y, ' ', default);
         }

@@ -20,7 +20,7 @@ internal sealed class ProcessesView : IView
             ProcessOrder.Name,
         ];
 
-    private readonly ProcessRows _rows = new();
+    private readonly ProcessRowList _rows = new();
     private readonly ViewTable<ProcessRow> _table;
     private (string Node, long? AtMs) _loadedKey = ("", null);
     private ProcessList? _list;
@@ -44,10 +44,10 @@ internal sealed class ProcessesView : IView
                 CommonKeys.Help.WithPosition(5),
                 CommonKeys.Quit.WithPosition(6),
                 NodeView.AdjacentNodeKeys.WithPosition(7),
-                CommonKeys.Time.WithPosition(8),
+                CommonKeys.TimeNavigation.WithPosition(8),
                 CommonKeys.NewAlert
             },
-            { "", ViewKey.ForRowSelection(_ => _rows) },
+            { "", KeyboardShortcut.ForRowSelection(_ => _rows) },
         };
         _table = new ViewTable<ProcessRow>
         {
@@ -55,7 +55,7 @@ internal sealed class ProcessesView : IView
             {
                 new("USER", 8, 10, 16, 4),
                 (cell, row, _) =>
-                    cell.DrawText(row.Process.User, row.Process.User == "root" ? cell.GetStyle(cell.Theme.Warn) : cell.DefaultStyle)
+                    cell.DrawText(row.Process.User, row.Process.User == "root" ? cell.GetStyle(cell.Theme.Warning) : cell.DefaultStyle)
             },
             { new("CPU", 5, 5, 6, 0, RightAligned: true), (cell, row, _) => DrawCpu(cell, row.Process.CpuPermyriad / 10_000.0) },
             {
@@ -68,7 +68,7 @@ internal sealed class ProcessesView : IView
             },
             {
                 new("WRITE/s", 7, 8, 9, 5, RightAligned: true),
-                (cell, row, _) => DrawRate(cell, row.Process.WriteBytesPerS, cell.Theme.Serious)
+                (cell, row, _) => DrawRate(cell, row.Process.WriteBytesPerS, cell.Theme.SevereWarning)
             },
             { new("THR", 4, 4, 5, 7, RightAligned: true), (cell, row, _) => cell.DrawNumber(row.Process.Threads, cell.MutedStyle) },
             { new("AGE", 7, 8, 8, 6, RightAligned: true), (cell, row, _) => DrawAge(cell, row.Process.StartedMs) },
@@ -91,7 +91,8 @@ internal sealed class ProcessesView : IView
 
     public string? ApplyArgument(AppState state, string argument) => NodeView.OpenByName(state, argument);
 
-    public bool IsReady(AppState state) => _loadedKey == (state.Node.Id, state.History.AtMs) && (_list is not null || _error.Length > 0);
+    public bool IsReady(AppState state) =>
+        _loadedKey == (state.Node.Id, state.TimeTravel.SelectedTimeMs) && (_list is not null || _error.Length > 0);
 
     public IEnumerable<SeedRequest> GetRequests(AppState state)
     {
@@ -100,7 +101,7 @@ internal sealed class ProcessesView : IView
             yield break;
         }
 
-        var atMs = state.History.AtMs;
+        var atMs = state.TimeTravel.SelectedTimeMs;
         yield return new SeedRequest(
             $"processes {id} {atMs}",
             new ProcessesQuery { Node = id, TimeMs = atMs ?? 0 },
@@ -127,7 +128,7 @@ internal sealed class ProcessesView : IView
     public void Draw(Screen screen, Rect area, AppState state, Theme theme)
     {
         var nodeName = state.Fleet.Find(state.Node.Id)?.Name ?? "";
-        var isLoaded = _loadedKey == (state.Node.Id, state.History.AtMs);
+        var isLoaded = _loadedKey == (state.Node.Id, state.TimeTravel.SelectedTimeMs);
         var note = (isLoaded ? _list : null) switch
         {
             null => "",
@@ -193,7 +194,7 @@ internal sealed class ProcessesView : IView
 
     private ActionTarget? GetSelectedTarget(AppState state)
     {
-        if (state.History.IsActive)
+        if (state.TimeTravel.IsActive)
         {
             state.Notice = ("cannot run actions while viewing history; press n to return to live data", false);
             return null;

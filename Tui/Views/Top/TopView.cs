@@ -26,7 +26,7 @@ internal sealed class TopView : IView
             new('s', "metric", 2, static state => state.Top.CycleMetric(1)),
             new('S', "", 0, static state => state.Top.CycleMetric(-1))
         },
-        { "change the time range (1m to 30d)", ViewKey.ForZoom(static (state, offset) => state.Top.Zoom(offset), 3, "range") },
+        { "change the time range (1m to 30d)", KeyboardShortcut.ForZoom(static (state, offset) => state.Top.Zoom(offset), 3, "range") },
         {
             "rank by mean, max, min or last; reverse the order",
             new('b', "rank", 7, static state => state.Top.CycleAggregation()),
@@ -39,13 +39,14 @@ internal sealed class TopView : IView
             CommonKeys.Help.WithPosition(5),
             CommonKeys.Quit.WithPosition(6)
         },
-        { "", CommonKeys.Time.WithPosition(9), CommonKeys.NextView.WithPosition(10), CommonKeys.Processes },
-        { "", new(Key.Esc, "", 0, CommonKeys.ReturnToLive), ViewKey.ForRowSelection(static state => state.Top.Entries) },
+        { "", CommonKeys.TimeNavigation.WithPosition(9), CommonKeys.NextView.WithPosition(10), CommonKeys.Processes },
+        { "", new(Key.Esc, "", 0, CommonKeys.ReturnToLive), KeyboardShortcut.ForRowSelection(static state => state.Top.Entries) },
     };
 
     public string Name => "top";
 
-    public IEnumerable<SeedRequest> GetRequests(AppState state) => [state.Top.CreateRequest(state.History.AtMs, state.Clock.SeedNowMs)];
+    public IEnumerable<SeedRequest> GetRequests(AppState state) =>
+        [state.Top.CreateRequest(state.TimeTravel.SelectedTimeMs, state.Clock.SeedNowMs)];
 
     public long? GetArrowStepMs(AppState state) => state.Top.Range.PanStepMs;
 
@@ -58,7 +59,7 @@ internal sealed class TopView : IView
 
     public string? ApplyArgument(AppState state, string argument)
     {
-        if (MetricChoice.Parse(argument, out var error) is { } metric)
+        if (MetricSelection.Parse(argument, out var error) is { } metric)
         {
             state.Top.Metric = metric;
         }
@@ -81,7 +82,7 @@ internal sealed class TopView : IView
         var top = state.Top;
         var title =
             $"{(top.LowestFirst ? "lowest" : "highest")} {top.Metric.Title} by {TopAggregations.GetName(top.Aggregation)}, "
-                + $"{(state.History.IsActive ? "" : "last ")}{top.Range.Name}";
+                + $"{(state.TimeTravel.IsActive ? "" : "last ")}{top.Range.Name}";
         var inner = Panel.Draw(screen, area, theme, title, FormatNote(state));
         if (top.Response is not { } response || response.Entries.Count == 0 || top.Error.Length > 0)
         {
@@ -103,7 +104,7 @@ internal sealed class TopView : IView
             return "";
         }
 
-        var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.History.AtMs) ? "" : "loading, ";
+        var loadingPrefix = state.Top.ResponseSelection == state.Top.GetSelection(state.TimeTravel.SelectedTimeMs) ? "" : "loading, ";
         var noDataSuffix = response.NodesWithout > 0 ? $", {response.NodesWithout} without data" : "";
         return $"{loadingPrefix}{Quantity.Say(response.Nodes, "{node}")}{noDataSuffix}";
     }
@@ -126,7 +127,7 @@ internal sealed class TopView : IView
         var isRatio = response.Unit == "1" && response.Entries.All(e => e.Max <= 1.0001);
         var scale = isRatio ? 1 : response.Entries.Max(e => GetRankedValue(e, top.ResponseSelection.Aggregation));
         var fraction = scale > 0 ? GetRankedValue(entry, top.ResponseSelection.Aggregation) / scale : 0;
-        Bar.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, fraction, cell.Theme, cell.DefaultStyle);
+        BarGauge.Draw(cell.Screen, cell.Position.X, cell.Y, cell.Position.Width, fraction, cell.Theme, cell.DefaultStyle);
     }
 
     private static void OpenSelected(AppState state)

@@ -26,7 +26,7 @@ internal static class WorkloadColumns
         { new("READ/s", 7, 8, 9, 6, RightAligned: true), (cell, workload, _) => DrawRate(cell, workload.ReadBytesPerS, cell.Theme.Accent) },
         {
             new("WRITE/s", 7, 8, 9, 6, RightAligned: true),
-            (cell, workload, _) => DrawRate(cell, workload.WriteBytesPerS, cell.Theme.Serious)
+            (cell, workload, _) => DrawRate(cell, workload.WriteBytesPerS, cell.Theme.SevereWarning)
         },
         { new("AGE", 7, 8, 8, 4, RightAligned: true), (cell, workload, state) => DrawAge(cell, workload.StartedMs, state) },
         { new("IMAGE", 10, 24, 80, 3), (cell, workload, _) => cell.DrawText(workload.Image, cell.MutedStyle) },
@@ -36,9 +36,9 @@ internal static class WorkloadColumns
     {
         var (text, color) = workload switch
         {
-            { Health: "unhealthy" } => ("unhealthy", cell.Theme.Bad),
-            { State: "failed" or "restarting" or "dead" } => (workload.State, cell.Theme.Bad),
-            { State: "running" } => (workload.Health.Length > 0 ? workload.Health : workload.State, cell.Theme.Good),
+            { Health: "unhealthy" } => ("unhealthy", cell.Theme.Error),
+            { State: "failed" or "restarting" or "dead" } => (workload.State, cell.Theme.Error),
+            { State: "running" } => (workload.Health.Length > 0 ? workload.Health : workload.State, cell.Theme.Success),
             _ => (workload.State, cell.Theme.Muted),
         };
         cell.DrawText(text, cell.GetStyle(color));

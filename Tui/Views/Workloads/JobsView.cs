@@ -12,7 +12,7 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
         { new("NODE", 8, 14, 24, 1), (cell, job, _) => cell.DrawText(job.Node, cell.DefaultStyle) },
         {
             new("STATE", 9, 11, 14, 0),
-            (cell, job, _) => cell.DrawText(WorkloadRows.FormatState(job), cell.GetStyle(GetStateColor(job.State, cell.Theme)))
+            (cell, job, _) => cell.DrawText(WorkloadRowList.FormatState(job), cell.GetStyle(GetStateColor(job.State, cell.Theme)))
         },
         { new("LAST RUN", 8, 15, 19, 2), (cell, job, state) => DrawTime(cell, job.StartedMs, state) },
         { new("ELAPSED", 7, 8, 8, 3, RightAligned: true), (cell, job, _) => DrawDuration(cell, job.DurationMs) },
@@ -22,9 +22,9 @@ internal sealed class JobsView() : WorkloadsView("jobs", WorkloadKind.WorkloadJo
 
     private static uint GetStateColor(string state, Theme theme) => state switch
     {
-        "good" or "running" => theme.Good,
+        "good" or "running" => theme.Success,
         "waiting" => theme.Muted,
-        _ => theme.Bad,
+        _ => theme.Error,
     };
 
     private static void DrawTime(TableCell cell, long timeMs, AppState state)

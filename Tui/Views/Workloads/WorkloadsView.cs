@@ -14,7 +14,7 @@ internal abstract class WorkloadsView : IView
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
 
     private readonly WorkloadKind _kind;
-    private readonly WorkloadRows _rows = new();
+    private readonly WorkloadRowList _rows = new();
     private readonly ViewTable<WorkloadLine> _table;
     private readonly WorkloadOrder?[] _sortOrders;
     private string _nodeName = "";
@@ -31,14 +31,14 @@ internal abstract class WorkloadsView : IView
         _sortOrders = sortOrders;
         Keys = new KeyMap
         {
-            { "", ViewKey.ForRowSelection(_ => _rows), new(Key.Enter, "node", 1, OpenNode) },
+            { "", KeyboardShortcut.ForRowSelection(_ => _rows), new(Key.Enter, "node", 1, OpenNode) },
             {
                 "",
                 new('s', "sort", 2, _ => _rows.CycleSortOrder(1)),
                 new('S', "", 0, _ => _rows.CycleSortOrder(-1)),
                 new('r', "", 0, _ => _rows.Reverse())
             },
-            { "", new ViewKey('/', "filter", 3, BeginFilter) },
+            { "", new KeyboardShortcut('/', "filter", 3, BeginFilter) },
             { "", ActionKeys.CreateActionKey(GetSelectedTarget, 3), ActionKeys.CreateLogKey(GetSelectedTarget, 3) },
             { "", new(Key.Esc, "back", 4, GoBack), new(Key.Backspace, "", 0, CommonKeys.ShowNodesView) },
             { "", CommonKeys.Help.WithPosition(5), CommonKeys.Quit.WithPosition(6), CommonKeys.NextView.WithPosition(7) },
@@ -51,7 +51,7 @@ internal abstract class WorkloadsView : IView
 
     public string ArgumentName => "NODE";
 
-    public bool CanShowAll => true;
+    public bool ShowsAllByDefault => true;
 
     public KeyMap Keys { get; }
 
@@ -63,7 +63,7 @@ internal abstract class WorkloadsView : IView
     {
         if (argument.Length > 0 && state.Fleet.FindByName(argument) is null)
         {
-            return $"unknown node \"{argument}\"{DidYouMean.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
+            return $"unknown node \"{argument}\"{SpellingSuggester.FormatHint(argument, PaletteCommands.GetNodeNames(state))}";
         }
 
         _nodeName = argument;

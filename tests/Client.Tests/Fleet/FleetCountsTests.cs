@@ -44,5 +44,6 @@ public sealed class FleetCountsTests
     }
 
     private static string Format(FleetCounts t) =>
-        $"{t.GetCount(AvailabilityUp)} {t.Unavailable} {t.VersionMismatches} {t.UnavailableNodeName} {t.CommonLabel} {t.SinceMs}";
+        $"{t.GetCount(AvailabilityUp)} {t.UnavailableCount} {t.VersionMismatchCount} {t.UnavailableNodeName} {t.CommonLabel} "
+            + $"{t.UnavailableSinceMs}";
 }

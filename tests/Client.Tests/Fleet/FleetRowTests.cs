@@ -20,9 +20,9 @@ public sealed class FleetRowTests
         }
 
         var row = FleetRow.From(new FleetNode { Vitals = vitals });
-        Assert.Equal(vitals, row.Vitals);
+        Assert.Equal(vitals, row.Metrics);
         row.Apply(new FleetNode { Vitals = new NodeVitals() });
-        Assert.Equal(new NodeVitals(), row.Vitals);
-        Assert.False(row.Vitals.HasUpdates);
+        Assert.Equal(new NodeVitals(), row.Metrics);
+        Assert.False(row.Metrics.HasUpdates);
     }
 }

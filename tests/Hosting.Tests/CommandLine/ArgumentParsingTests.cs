@@ -112,7 +112,7 @@ public sealed class ArgumentParsingTests
     [InlineData("k=größe", "k", "größe")]
     public void Parses_a_label_as_a_key_and_a_value(string text, string key, string value)
     {
-        Assert.True(Labels.TryParse(text, out var label, out _));
+        Assert.True(LabelParser.TryParse(text, out var label, out _));
         Assert.Equal(new(key, value), label);
     }
 
@@ -121,7 +121,7 @@ public sealed class ArgumentParsingTests
     [InlineData("=a")]
     [InlineData("a b=c")]
     [InlineData("a=\u001b[2J")]
-    public void Rejects_an_invalid_label(string text) => Assert.False(Labels.TryParse(text, out _, out _));
+    public void Rejects_an_invalid_label(string text) => Assert.False(LabelParser.TryParse(text, out _, out _));
 
     [Theory]
     [InlineData("now", "2026-11-21T20:15:03Z")]

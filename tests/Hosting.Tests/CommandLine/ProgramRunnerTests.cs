@@ -9,7 +9,7 @@ public sealed class ProgramRunnerTests
     private readonly StringWriter _error = new();
     private readonly List<MonitorSettings> _capturedSettings = [];
     private Dictionary<string, string> _environment = [];
-    private Func<ProgramRun, Task<int>>? _handler;
+    private Func<CommandInvocation, Task<int>>? _handler;
 
     [Fact]
     public async Task Maps_options_to_settings()
@@ -54,7 +54,7 @@ public sealed class ProgramRunnerTests
     [Fact]
     public async Task Exits_with_0_when_the_output_pipe_is_closed()
     {
-        var pipe = new PipedOutput(_out, () => _out.ToString().Length >= 6);
+        var pipe = new PipedOutputWriter(_out, () => _out.ToString().Length >= 6);
         _handler = async run =>
         {
             while (true)
@@ -200,7 +200,7 @@ public sealed class ProgramRunnerTests
     private Task<int> Run(params string[] args)
     {
         var context = new ProgramContext(
-            "Seed", _out, _error, new ManualTimeProvider(DateTimeOffset.UnixEpoch), new Random(1), _environment, Terminals.None);
+            "Seed", _out, _error, new ManualTimeProvider(DateTimeOffset.UnixEpoch), new Random(1), _environment, TerminalStatus.None);
         var runner = new ProgramRunner(context, "A program.");
         runner.Root.AddOption("--port", "monitor.seed.port", "PORT", "Where to listen", OptionValidators.ValidatePort);
         runner.Root.AddFlag("--no-agent", "monitor.seed.agent", false, "Not here");
@@ -214,7 +214,7 @@ public sealed class ProgramRunnerTests
         runner.AddExample("Seed status --json", "For scripts");
         return runner.RunAsync(args);
 
-        Task<int> HandleRun(ProgramRun run)
+        Task<int> HandleRun(CommandInvocation run)
         {
             _capturedSettings.Add(run.Settings);
             return _handler?.Invoke(run) ?? Task.FromResult(0);

@@ -22,7 +22,7 @@ public sealed class DataFolderTests : IDisposable
             (data.Path, 0x1E8),
         })
         {
-            data.Create(folder);
+            data.CreateSubdirectory(folder);
             Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(folder) == (UnixFileMode)mode, folder);
             Assert.Empty(Directory.GetFiles(folder));
         }
@@ -34,7 +34,7 @@ public sealed class DataFolderTests : IDisposable
         var data = new DataFolder(_folder.Path);
         Directory.CreateDirectory(data.DashboardDirectory);
         File.WriteAllText(Path.Combine(data.DashboardDirectory, "x"), "x");
-        data.Create(data.DashboardDirectory);
+        data.CreateSubdirectory(data.DashboardDirectory);
         Assert.True(File.Exists(Path.Combine(data.DashboardDirectory, "x")));
     }
 
@@ -43,7 +43,7 @@ public sealed class DataFolderTests : IDisposable
     {
         File.WriteAllText(_folder.File("data"), "");
         var data = new DataFolder(_folder.File("data"));
-        var error = Assert.Throws<UserError>(() => data.Create(data.SeedDirectory));
+        var error = Assert.Throws<UserError>(() => data.CreateSubdirectory(data.SeedDirectory));
         Assert.Contains(data.SeedDirectory, error.Message, StringComparison.Ordinal);
         Assert.Contains("specify a different directory with --data", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
@@ -59,8 +59,9 @@ public sealed class DataFolderTests : IDisposable
         }
 
         var data = new DataFolder("/proc/monitor");
-        Assert.Contains("specify a different directory with --data", Assert.Throws<UserError>(() => data.Create(data.SeedDirectory))
-            .Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "specify a different directory with --data", Assert.Throws<UserError>(() => data.CreateSubdirectory(data.SeedDirectory))
+                .Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -114,10 +115,10 @@ public sealed class DataFolderTests : IDisposable
     public void Files_created_by_root_inherit_the_owner_of_the_parent_directory()
     {
         var data = new DataFolder(_folder.Path);
-        data.Create(data.AgentsDirectory);
+        data.CreateSubdirectory(data.AgentsDirectory);
         RunCommand("chown", "4053:4054", data.AgentsDirectory);
         var node = Path.Combine(data.AgentsDirectory, "b");
-        data.Create(node);
+        data.CreateSubdirectory(node);
         FileModes.WriteAtomically(Path.Combine(node, "key"), [1], FileModes.OwnerFile);
         using var fileLock = FileModes.AcquireLock(Path.Combine(node, "lock"));
         foreach (var createdPath in new[] { node, Path.Combine(node, "key"), Path.Combine(node, "lock") })
@@ -130,7 +131,7 @@ public sealed class DataFolderTests : IDisposable
     public void Does_not_change_the_owner_of_a_symbolic_link_target()
     {
         var data = new DataFolder(_folder.Path);
-        data.Create(data.AgentsDirectory);
+        data.CreateSubdirectory(data.AgentsDirectory);
         RunCommand("chown", "4053:4054", data.AgentsDirectory);
         var secret = _folder.File("secret");
         File.WriteAllText(secret, "root's");

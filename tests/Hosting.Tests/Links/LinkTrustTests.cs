@@ -7,14 +7,14 @@ using ClusterMonitor.Hosting.Links.Managed;
 namespace ClusterMonitor.Hosting.Tests.Links;
 
 /// <summary>Runs the trust tests with the managed TLS implementation that agents use on Windows.</summary>
-public sealed class ManagedLinkTrustTests() : LinkTrustTests(new ManagedSecurity());
+public sealed class ManagedLinkTrustTests() : LinkTrustTests(new ManagedCryptoProvider());
 
 /// <summary>Runs the trust tests with the .NET TLS implementation.</summary>
-public sealed class SystemLinkTrustTests() : LinkTrustTests(LinkSecurity.Default);
+public sealed class SystemLinkTrustTests() : LinkTrustTests(LinkCryptoProvider.Default);
 
 /// <summary>Tests mutual certificate validation between a seed and its clients over real sockets.</summary>
 /// <param name="clientSecurity">The client's TLS implementation. The seed always uses the system implementation.</param>
-public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
+public abstract class LinkTrustTests(LinkCryptoProvider clientSecurity) : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
@@ -129,7 +129,8 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     [Fact]
     public void Load_error_includes_the_path_of_a_missing_certificate_file()
     {
-        var error = Assert.Throws<UserError>(() => LinkTls.Load(new CertificateFiles("no-such.pfx", "no-such.crt"), clientSecurity));
+        var error = Assert.Throws<UserError>(
+            () => LinkTlsAuthenticator.Load(new CertificateFiles("no-such.pfx", "no-such.crt"), clientSecurity));
         Assert.StartsWith("cannot read certificate no-such.pfx: ", error.Message, StringComparison.Ordinal);
     }
 
@@ -139,7 +140,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     private async Task<(LinkStream Stream, PeerIdentity Peer, LinkAddress Address, FrameReader Reader)> DialAsync(
         HostPort seed, CertificateFiles files, TimeSpan? timeout = null) =>
         await new LinkDialer(CreateSettings(files, timeout: timeout), () => DateTimeOffset.UtcNow).DialAsync(
-            LinkTls.Load(files, clientSecurity), new LinkAddress("web-1", 2), seed, CancellationToken.None);
+            LinkTlsAuthenticator.Load(files, clientSecurity), new LinkAddress("web-1", 2), seed, CancellationToken.None);
 
     private async Task<string> GetConnectErrorAsync(HostPort seed, CertificateFiles files, TimeSpan? timeout = null) =>
         (await Assert.ThrowsAsync<LinkException>(() => DialAsync(seed, files, timeout))).Message;
@@ -149,7 +150,7 @@ public abstract class LinkTrustTests(LinkSecurity clientSecurity) : IDisposable
     {
         var listener = new LinkListener(CreateSettings(files, host), () => DateTimeOffset.UtcNow, reason => _rejected.TrySetResult(reason));
         _listeners.Add(listener);
-        var tls = LinkTls.Load(files);
+        var tls = LinkTlsAuthenticator.Load(files);
         _ = listener.AcceptAsync(() => tls, AllowAllEnrollmentHandler.Authorizer, async (stream, peer, hello, reader) =>
         {
             _accepted.TrySetResult(peer);

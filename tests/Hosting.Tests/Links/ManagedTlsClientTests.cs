@@ -17,7 +17,7 @@ namespace ClusterMonitor.Hosting.Tests.Links;
 public sealed class ManagedTlsClientTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();
-    private readonly ManagedSecurity _security = new();
+    private readonly ManagedCryptoProvider _security = new();
 
     public void Dispose() => _certificates.Dispose();
 

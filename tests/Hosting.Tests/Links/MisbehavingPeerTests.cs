@@ -28,7 +28,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         _certificates.Install(data.SeedCertificate, "north", PeerRoles.Seed);
         var seed = StartSystem(AkkaConfig.ForSeed(settings, data));
         seed.ActorOf(Props.Create(() => new FakeNodeRegistry()), "nodes");
-        PeerLinks.Get(seed).StartAccepting(AllowAllEnrollmentHandler.Authorizer);
+        PeerLinkManager.Get(seed).StartAccepting(AllowAllEnrollmentHandler.Authorizer);
         _seedAddress = Cluster.Get(seed).SelfAddress;
 
         var healthyPeer = StartSystem(
@@ -60,12 +60,12 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     [Fact]
     public void Only_the_connecting_side_reports_the_round_trip_time()
     {
-        var healthyPeer = PeerLinks.Get(_systems[1]);
-        Assert.True(SpinWait.SpinUntil(() => healthyPeer.RoundTrips.Any(), Timeout));
-        var (peer, microseconds) = healthyPeer.RoundTrips.Single();
+        var healthyPeer = PeerLinkManager.Get(_systems[1]);
+        Assert.True(SpinWait.SpinUntil(() => healthyPeer.RoundTripTimes.Any(), Timeout));
+        var (peer, microseconds) = healthyPeer.RoundTripTimes.Single();
         Assert.Equal("north", peer);
         Assert.InRange(microseconds, 1, Timeout.TotalMicroseconds);
-        Assert.Empty(PeerLinks.Get(_systems[0]).RoundTrips);
+        Assert.Empty(PeerLinkManager.Get(_systems[0]).RoundTripTimes);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
 
     private ActorSystem StartSystem(Config config)
     {
-        var system = MonitorSystem.Start(config, null);
+        var system = ActorSystemFactory.Start(config, null);
         _systems.Add(system);
         return system;
     }

@@ -72,19 +72,19 @@ public sealed class SimultaneousConnectTests : IAsyncLifetime
         }
     }
 
-    private static Task<Link> ConnectAsync(PeerLinks from, PeerLinks to) =>
+    private static Task<Link> ConnectAsync(PeerLinkManager from, PeerLinkManager to) =>
         from.GetRouteAsync(from.ResolveAddress(new HostPort(to.LocalAddress.Host, to.LocalAddress.Port)));
 
-    private PeerLinks StartSeed(string name)
+    private PeerLinkManager StartSeed(string name)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0" }, HoconObject.Empty);
         var data = new DataFolder(Path.Combine(_folder.Path, name));
         _certificates.Install(data.SeedCertificate, name, PeerRoles.Seed);
-        _seeds.Add(MonitorSystem.Start(AkkaConfig.ForSeed(settings, data), null));
-        return PeerLinks.Get(_seeds[^1]);
+        _seeds.Add(ActorSystemFactory.Start(AkkaConfig.ForSeed(settings, data), null));
+        return PeerLinkManager.Get(_seeds[^1]);
     }
 
-    private sealed class NullChannelEnd : IChannelEnd
+    private sealed class NullChannelEnd : IChannelEndpoint
     {
         public void HandleFrame(FrameKind kind, ReadOnlyMemory<byte> content)
         {

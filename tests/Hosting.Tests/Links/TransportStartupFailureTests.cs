@@ -52,7 +52,7 @@ public sealed class TransportStartupFailureTests : IDisposable
 
     private static async Task<string> GetStartupErrorAsync(Config config)
     {
-        var startTask = DedicatedThread.Run(() => MonitorSystem.Start(config, null));
+        var startTask = DedicatedThread.Run(() => ActorSystemFactory.Start(config, null));
         return (await Assert.ThrowsAsync<UserError>(() => startTask.WaitAsync(TimeSpan.FromMinutes(1)))).Message;
     }
 }

@@ -12,14 +12,14 @@ public sealed class LoggingTests : IDisposable
     public void Formats_time_level_source_and_escaped_text_on_one_line() =>
         Assert.Equal(
             "2026-11-21T20:15:03.123Z INFO  nodes  said \\u001b[2J\\nand more",
-            ProgramLogging.FormatLine(
+            LogFormatter.FormatLine(
                 DateTimeOffset.Parse("2026-11-21T21:15:03.1234+01:00"), LogLevel.InfoLevel, "nodes", "said \u001b[2J\nand more"));
 
     [Fact]
     public void Rotates_a_full_log_file_and_deletes_the_oldest()
     {
         var path = _folder.File("seed.log");
-        using (var log = new RotatingFile(path, maxSize: 20, maxBackups: 2))
+        using (var log = new RotatingFileWriter(path, maxSize: 20, maxBackups: 2))
         {
             for (var i = 0; i < 9; i++)
             {
@@ -38,7 +38,7 @@ public sealed class LoggingTests : IDisposable
     {
         var path = _folder.File("seed.log");
         File.WriteAllText(path, "before\n");
-        using (var log = new RotatingFile(path, 1000, 1))
+        using (var log = new RotatingFileWriter(path, 1000, 1))
         {
             log.WriteLine("after");
         }
@@ -48,7 +48,7 @@ public sealed class LoggingTests : IDisposable
 
     [Fact]
     public void Throws_UserError_when_the_log_file_cannot_be_opened() =>
-        Assert.Throws<UserError>(() => new RotatingFile(Path.Combine(_folder.Path, "no", "such", "folder.log"), 1000, 1));
+        Assert.Throws<UserError>(() => new RotatingFileWriter(Path.Combine(_folder.Path, "no", "such", "folder.log"), 1000, 1));
 
     [Fact]
     public void First_signal_stops_gracefully_and_the_second_exits_immediately()

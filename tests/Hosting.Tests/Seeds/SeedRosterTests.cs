@@ -35,9 +35,9 @@ public sealed class SeedRosterTests
     [Fact]
     public void Corrects_addresses_stored_under_the_name_of_the_first_seed()
     {
-        var roster = SeedRoster.Parse([$"seed b {B}", $"seed a {A} {B} {C}"]).WithAddress("a", A).WithFirst("a");
+        var roster = SeedRoster.Parse([$"seed b {B}", $"seed a {A} {B} {C}"]).WithAddress("a", A).WithSeedFirst("a");
         Assert.Equal([$"seed a {A}", $"seed b {B}"], roster.ToLines());
-        Assert.Same(roster, roster.WithAddress("a", A).WithFirst("a"));
+        Assert.Same(roster, roster.WithAddress("a", A).WithSeedFirst("a"));
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public sealed class LegacyNameTests : IDisposable
             new Command("action") { new Option<string>("--reason"), new Option<bool>("--yes", "-y") },
             new Command("status"),
         };
-        Assert.Equal(expected.Split(' '), LegacyCommandLine.Upgrade(root, line.Split(' ')));
+        Assert.Equal(expected.Split(' '), LegacyCommandLine.ReplaceLegacyNames(root, line.Split(' ')));
     }
 
     private MonitorSettings Load(string text, params (string Name, string Value)[] variables)

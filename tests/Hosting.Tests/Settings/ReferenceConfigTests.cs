@@ -71,7 +71,8 @@ public sealed class ReferenceConfigTests
     public void Every_setting_has_the_expected_default()
     {
         var actual = SettingsLoader.GetKeys().ToDictionary(
-            k => k, k => SettingsLoader.Reference.Find(k) is HoconScalar s ? s.Text : SettingsLoader.Reference.Find(k)!.ToHocon());
+            k => k,
+            k => SettingsLoader.ReferenceConfig.Find(k) is HoconScalar s ? s.Text : SettingsLoader.ReferenceConfig.Find(k)!.ToHocon());
         Assert.Equal(ExpectedDefaults.OrderBy(d => d.Key, StringComparer.Ordinal), actual.OrderBy(d => d.Key, StringComparer.Ordinal));
     }
 

@@ -21,8 +21,8 @@ public sealed class AmbientCapabilitiesTests
     {
         var startInfo = ChildStartInfo.Create(["/bin/cat", "/proc/self/status"], []) with
         {
-            Output = ChildStream.Pipe,
-            InheritNetRaw = inherit,
+            Output = ChildStreamMode.Pipe,
+            InheritNetRawCapability = inherit,
         };
 
         // Capabilities are per thread, so a dedicated thread keeps the change from affecting other tests.

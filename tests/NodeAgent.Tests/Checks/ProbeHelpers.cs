@@ -30,7 +30,7 @@ internal static class ProbeHelpers
     public static Task<CheckResult> ProbeWithConnectorAsync(CheckTask task, Func<string, IPAddress[]> resolver, TcpConnector connector) =>
         CreateProber(AllowAll, resolver, connector, []).ProbeAsync(task);
 
-    public static Prober CreateProber(
+    public static ProbeDispatcher CreateProber(
         CheckPermissions? permissions = null, Func<string, IPAddress[]>? resolver = null, params string[] caFiles) =>
         CreateProber(permissions ?? AllowAll, resolver ?? (_ => [IPAddress.Loopback]), ConnectToLoopbackAsync, caFiles);
 
@@ -59,11 +59,11 @@ internal static class ProbeHelpers
         return result;
     }
 
-    private static Prober CreateProber(
+    private static ProbeDispatcher CreateProber(
         CheckPermissions permissions, Func<string, IPAddress[]> resolver, TcpConnector connector, string[] caFiles) => new(
             permissions,
             new SystemHostResolver(resolver),
-            new TrustedRoots(caFiles),
+            new TrustedRootStore(caFiles),
             new LinuxMachine("", TimeProvider.System),
             TimeProvider.System,
             connector);

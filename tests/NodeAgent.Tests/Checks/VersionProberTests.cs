@@ -46,8 +46,8 @@ public sealed class VersionProberTests
     [InlineData("2.0.0+build.5", "2.0.0", 0)]
     public void Compare_orders_versions_numerically(string left, string right, int expectedSign)
     {
-        Assert.Equal(expectedSign, Math.Sign(VersionProber.Compare(left, right)));
-        Assert.Equal(-expectedSign, Math.Sign(VersionProber.Compare(right, left)));
+        Assert.Equal(expectedSign, Math.Sign(VersionProber.CompareVersions(left, right)));
+        Assert.Equal(-expectedSign, Math.Sign(VersionProber.CompareVersions(right, left)));
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class VersionProberTests
             "1.0.0-0.3.7", "1.0.0-alpha", "1.0.0-alpha.1", "1.0.0-alpha.beta", "1.0.0-beta", "1.0.0-beta.2", "1.0.0-beta.11", "1.0.0-rc.1",
             "1.0.0",
         ];
-        Assert.Equal(sortedVersions, sortedVersions.Reverse().Order(Comparer<string>.Create(VersionProber.Compare)));
+        Assert.Equal(sortedVersions, sortedVersions.Reverse().Order(Comparer<string>.Create(VersionProber.CompareVersions)));
     }
 
     [Theory]

@@ -90,7 +90,7 @@ public sealed class AgentCommandTests : IDisposable
         var sampler = new Sampler(state, clock);
         Assert.Equal(TimeSpan.Zero, sampler.TimeUntilNextSample);
         sampler.Tick();
-        Assert.Equal((1_000_001_000, 0L), (state.Latest!.Sample.TimeMs, state.MissedTicks));
+        Assert.Equal((1_000_001_000, 0L), (state.LatestSample!.Sample.TimeMs, state.MissedSampleCount));
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class AgentCommandTests : IDisposable
     private Task<int> RunAsync(params string[] args)
     {
         var context = new ProgramContext(
-            "NodeAgent", _out, _error, TimeProvider.System, new Random(1), new Dictionary<string, string>(), Terminals.None);
+            "NodeAgent", _out, _error, TimeProvider.System, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
         return AgentCommand.Build(context).RunAsync(args);
     }
 }

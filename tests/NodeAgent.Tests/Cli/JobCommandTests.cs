@@ -150,8 +150,8 @@ public sealed class JobCommandTests : IDisposable
         environment["JOB"] = "./agent job test --";
         return ChildProcess.Start(ChildStartInfo.Create(["/bin/sh", "-c", script], environment) with
         {
-            Output = ChildStream.Pipe,
-            Error = ChildStream.Output,
+            Output = ChildStreamMode.Pipe,
+            Error = ChildStreamMode.Output,
             WorkingDirectory = _directory,
         });
     }

@@ -165,7 +165,7 @@ public sealed class CgroupTests : IDisposable
     {
         WriteCgroupV2("system.slice/web.service", 1_000);
         WriteCgroupV2("system.slice/ssh.service", 1_000);
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         using var collector = new CgroupCollector(_tree.Root, _names, watched);
         Assert.Empty(CollectFor(collector, 5));
 
@@ -327,7 +327,7 @@ public sealed class CgroupTests : IDisposable
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
             collector.Read(new CollectorTick(_tick, TimeSpan.FromSeconds(_tick++ == 0 ? 0 : 1)));
-            Assert.True(_names.Engines.PendingPoll.Wait(TimeSpan.FromSeconds(10)));
+            Assert.True(_names.Poller.PendingPoll.Wait(TimeSpan.FromSeconds(10)));
         }
 
         var values = new long[collector.Descriptors.Length];

@@ -59,7 +59,7 @@ internal sealed class ContainerHost : IDisposable
             Clock.Advance(TimeSpan.FromSeconds(1));
             var previousDescriptors = Collector.Descriptors;
             Collector.Read(new CollectorTick(_tick, TimeSpan.FromSeconds(_tick++ == 0 ? 0 : 1)));
-            Assert.True(_names.Engines.PendingPoll.Wait(TimeSpan.FromSeconds(30)));
+            Assert.True(_names.Poller.PendingPoll.Wait(TimeSpan.FromSeconds(30)));
             var values = new long[Collector.Descriptors.Length];
             Collector.Write(values);
             var previous = Values;

@@ -164,5 +164,5 @@ public sealed class CustomBudgetTests : IDisposable
     public void Dispose() => _harness.Dispose();
 
     private void Send(string text) =>
-        Assert.True(SpinWait.SpinUntil(() => MessageSocket.Send(SocketPath, Encoding.UTF8.GetBytes(text)), TimeSpan.FromSeconds(30)));
+        Assert.True(SpinWait.SpinUntil(() => MessageSocket.TrySend(SocketPath, Encoding.UTF8.GetBytes(text)), TimeSpan.FromSeconds(30)));
 }

@@ -54,11 +54,11 @@ internal sealed class CustomMetricsHarness : IDisposable
     }
 
     public CustomMetricsCollector CreateCollector(
-        string? socket = null, string[]? folders = null, string[]? textfiles = null, ILocalPrograms? programs = null)
+        string? socket = null, string[]? folders = null, string[]? textfiles = null, IProgramRunner? programs = null)
     {
         programs ??= new LinuxProgramRunner(Tree.Root);
         return new CustomMetricsCollector(
-            new MetricFolders(folders ?? ["/metrics"], textfiles ?? [], programs, Time), socket, programs, Time);
+            new MetricFolderSet(folders ?? ["/metrics"], textfiles ?? [], programs, Time), socket, programs, Time);
     }
 
     public CollectorSet CreateSet(string? socket = null) => CreateSet(CreateCollector(socket));

@@ -212,7 +212,7 @@ public sealed class CustomSourcesTests : IDisposable
         _harness.WriteProgram("broken.sh", "#!/bin/sh\nsleep 2\necho no database >&2\nexit 1");
         using StringWriter output = new(), errors = new();
         var environment = new Dictionary<string, string> { ["MONITOR_AGENT_METRICS"] = _harness.MetricsDirectory };
-        var context = new ProgramContext("NodeAgent", output, errors, TimeProvider.System, new Random(1), environment, Terminals.None);
+        var context = new ProgramContext("NodeAgent", output, errors, TimeProvider.System, new Random(1), environment, TerminalStatus.None);
         Assert.Equal(ExitCodes.Success, await AgentCommand.Build(context).RunAsync(["sample"]));
         Assert.Matches(@"orders_open +17\n", output.ToString());
         Assert.Contains("broken.sh (exit code 1: no database)", errors.ToString(), StringComparison.Ordinal);
@@ -221,7 +221,7 @@ public sealed class CustomSourcesTests : IDisposable
     public void Dispose() => _harness.Dispose();
 
     /// <summary>Blocks when <c>hangs.prom</c> is opened, which simulates an unresponsive network file system.</summary>
-    private sealed class HangingLocalPrograms(ILocalPrograms inner) : ILocalPrograms
+    private sealed class HangingLocalPrograms(IProgramRunner inner) : IProgramRunner
     {
         public TaskCompletionSource Recovered { get; } = new();
 

@@ -3,7 +3,7 @@ using ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
 /// <summary>An in-memory systemd that follows org.freedesktop.systemd1(5). Unit names are used as object paths.</summary>
-internal sealed class FakeSystemd : ISystemd
+internal sealed class FakeSystemd : ISystemdClient
 {
     private readonly Dictionary<string, SystemdUnit> _units = [];
 

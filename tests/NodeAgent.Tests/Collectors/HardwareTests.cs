@@ -195,7 +195,7 @@ public sealed class HardwareTests
     [InlineData("", 0, 0, 0)]
     public void Maps_UPS_status_flags_to_states(string status, int discharging, int low, int degraded)
     {
-        var readings = new Readings();
+        var readings = new ReadingsBuilder();
         new UpsReading("rack", new Dictionary<string, string> { ["ups.status"] = status, ["battery.charge"] = "(null)" }).AddTo(readings);
         Assert.Equal([MetricValue.Missing, MetricValue.Missing, MetricValue.Missing, discharging, low, degraded, 0], readings.Values);
     }
@@ -213,7 +213,7 @@ public sealed class HardwareTests
     [InlineData("OB DISCHRG CAL", "input.voltage", "0.0", 1)]
     public void UPS_self_test_is_an_outage_only_without_input_voltage(string status, string variable, string value, int discharging)
     {
-        var readings = new Readings();
+        var readings = new ReadingsBuilder();
         new UpsReading("rack", new Dictionary<string, string> { ["ups.status"] = status, [variable] = value }).AddTo(readings);
         Assert.Equal(discharging, readings.Values[3]);
     }
@@ -225,7 +225,7 @@ public sealed class HardwareTests
     [InlineData("ups.type", "online", 1)]
     public void Bypass_is_not_degraded_in_ECO_mode_or_for_a_line_interactive_UPS(string variable, string value, int degraded)
     {
-        var readings = new Readings();
+        var readings = new ReadingsBuilder();
         new UpsReading("rack", new Dictionary<string, string> { ["ups.status"] = "OL BYPASS", [variable] = value }).AddTo(readings);
         Assert.Equal(degraded, readings.Values[5]);
     }
@@ -273,7 +273,7 @@ public sealed class HardwareTests
         Assert.Throws<IOException>(() => backgroundRead.GetLatest(tick)); // the error persists to prevent flapping
     }
 
-    private static PoolCollector CreatePoolCollector(KernelTree tree) =>
+    private static StoragePoolCollector CreatePoolCollector(KernelTree tree) =>
         new(tree.Proc, tree.Sys, new HelperClient(tree.Root, TimeProvider.System), new HardwareInventory());
 
     /// <summary>A fake Network UPS Tools (NUT) server.</summary>

@@ -226,7 +226,7 @@ public sealed class JobTests : IDisposable
     [InlineData("password authentication failed", "password authentication failed")]
     public void Output_is_the_last_visible_line_with_credentials_redacted(string rawOutput, string expected)
     {
-        var output = new JobOutput();
+        var output = new JobOutputBuffer();
         foreach (var value in Encoding.UTF8.GetBytes(rawOutput))
         {
             output.Append([value]);

@@ -16,10 +16,10 @@ public sealed class KernelTextReaderTests
     [Fact]
     public void SafeName_replaces_unsafe_characters_and_truncates_long_names()
     {
-        Assert.Equal("a\uFFFD[2Jb", SafeName.Sanitize("a\u001b[2Jb"u8));
-        Assert.Equal("日本", SafeName.Sanitize("日本"u8));
-        Assert.Equal("x\uFFFDy", SafeName.Sanitize("x\u202ey"u8));
-        Assert.Equal("\uFFFD\uFFFD", SafeName.Sanitize([0xff, 0xfe]));
-        Assert.Equal(200, SafeName.Sanitize(new byte[5000].Select(_ => (byte)'a').ToArray()).Length);
+        Assert.Equal("a\uFFFD[2Jb", NameSanitizer.Sanitize("a\u001b[2Jb"u8));
+        Assert.Equal("日本", NameSanitizer.Sanitize("日本"u8));
+        Assert.Equal("x\uFFFDy", NameSanitizer.Sanitize("x\u202ey"u8));
+        Assert.Equal("\uFFFD\uFFFD", NameSanitizer.Sanitize([0xff, 0xfe]));
+        Assert.Equal(200, NameSanitizer.Sanitize(new byte[5000].Select(_ => (byte)'a').ToArray()).Length);
     }
 }

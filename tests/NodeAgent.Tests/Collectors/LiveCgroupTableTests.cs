@@ -71,7 +71,7 @@ public sealed class LiveCgroupTableTests : IDisposable
     private WorkloadList GetWorkloads(EnginePoller engines, bool units)
     {
         var jobs = new JobRegistry(null, _clock, _ => { });
-        using var systemd = new SystemdWatcher(new SystemdBus(_tree.Root, _clock), jobs, _clock);
+        using var systemd = new SystemdWatcher(new SystemdBusClient(_tree.Root, _clock), jobs, _clock);
         return (WorkloadList)new LiveCgroupTable(_tree.Root, new ContainerNameResolver(_tree.Root, engines), systemd, units)
             .CreateSnapshot(_clock);
     }

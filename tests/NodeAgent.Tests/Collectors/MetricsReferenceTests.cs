@@ -52,7 +52,7 @@ public sealed class MetricsReferenceTests : IDisposable
         ];
         var all = CollectorCatalog.CreateAll(
             new LinuxMachine(_machine.Root, TimeProvider.System), additionalCollectors: additionalCollectors);
-        var windows = new WindowsMachine(new RecordedWindows(), Programs, TimeProvider.System).CreateCollectors(new WatchedCommands());
+        var windows = new WindowsMachine(new RecordedWindows(), Programs, TimeProvider.System).CreateCollectors(new WatchList());
         Assert.All(all.Concat(windows), c => Assert.Contains($"| `{c.Name}` |", text, StringComparison.Ordinal));
     }
 
@@ -72,13 +72,13 @@ public sealed class MetricsReferenceTests : IDisposable
     }
 
     private CustomMetricsCollector CreateCustomMetricsCollector() =>
-        new(new MetricFolders([], [], Programs, TimeProvider.System), null, Programs, TimeProvider.System);
+        new(new MetricFolderSet([], [], Programs, TimeProvider.System), null, Programs, TimeProvider.System);
 
     private IEnumerable<(MetricDescriptor Metric, string Source)> GetLinuxMetrics()
     {
         PopulateFileSystem();
         using var helper = new FakeHelperHost(_machine.Root, "disks", "updates");
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         watched.Update(["nginx"], []);
         var all = CollectorCatalog.CreateAll(new LinuxMachine(_machine.Root, TimeProvider.System), watched);
         foreach (var collector in all)
@@ -117,7 +117,7 @@ public sealed class MetricsReferenceTests : IDisposable
     {
         var windows = new RecordedWindows { Disks = { [0] = RecordedWindows.CreateStruct(88, (40, 1)) } };
         windows.RegistryValues[@"SYSTEM\CurrentControlSet\Services\Spooler\Start"] = "2";
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         watched.Update(["nginx"], ["Spooler"]);
         foreach (var collector in CollectorCatalog.CreateAll(new WindowsMachine(windows, Programs, TimeProvider.System), watched))
         {
@@ -164,13 +164,13 @@ public sealed class MetricsReferenceTests : IDisposable
             }
         }
 
-        foreach (var (source, add) in new (string, Action<Readings>)[]
+        foreach (var (source, add) in new (string, Action<ReadingsBuilder>)[]
         {
             ("ups", new UpsReading("x", new Dictionary<string, string> { ["ups.status"] = "OL" }).AddTo),
-            ("nvidia", new GpuReading("x") { Celsius = 50, Errors = 0, State = PartState.Good }.AddTo),
+            ("nvidia", new GpuReading("x") { TemperatureCelsius = 50, MemoryErrorCount = 0, State = HardwareState.Good }.AddTo),
         })
         {
-            var readings = new Readings();
+            var readings = new ReadingsBuilder();
             add(readings);
             foreach (var descriptor in readings.Metrics)
             {

@@ -164,7 +164,7 @@ public sealed class MissingHardwareTests : IDisposable
     private HardwareInventory LoadInventory() => new($"{_tree.Root}/agents/web/hardware");
 
     private CollectorDriver CreatePoolDriver() =>
-        new(new PoolCollector(_tree.Proc, _tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), LoadInventory()));
+        new(new StoragePoolCollector(_tree.Proc, _tree.Sys, new HelperClient(_tree.Root, TimeProvider.System), LoadInventory()));
 
     private string[] GetFailedArrays() => GetFailedDevices(ProcFixture.Collect(new RaidCollector(_tree.Sys, LoadInventory())));
 
@@ -178,7 +178,13 @@ public sealed class MissingHardwareTests : IDisposable
     {
         using var output = new StringWriter();
         var context = new ProgramContext(
-            "NodeAgent", output, TextWriter.Null, TimeProvider.System, new Random(1), new Dictionary<string, string>(), Terminals.None);
+            "NodeAgent",
+            output,
+            TextWriter.Null,
+            TimeProvider.System,
+            new Random(1),
+            new Dictionary<string, string>(),
+            TerminalStatus.None);
         return (await AgentCommand.Build(context).RunAsync([.. args, "--data", _tree.Root]), output.ToString());
     }
 }

@@ -109,6 +109,6 @@ public sealed class MountTableTests
             """u8);
         Assert.Equal(
             [("/", false), ("/home/ann/cloud/disk", true), ("/mnt/media", true), ("/mnt/usb", false)],
-            mounts.Select(m => (m.Mountpoint, m.CanHang)));
+            mounts.Select(m => (m.Mountpoint, m.CanBlockIndefinitely)));
     }
 }

@@ -36,10 +36,11 @@ public sealed class NvidiaTests : IDisposable
             [
                 new GpuReading("NVIDIA RTX A4000")
                 {
-                    Utilization = 6300, Memory = (5000, 16000), Microwatts = 61_500_000, Celsius = 54, State = PartState.Good,
-                    Address = "0000:65:00.0",
+                    Utilization = 6300, Memory = (5000, 16000), PowerMicrowatts = 61_500_000, TemperatureCelsius = 54,
+                    State = HardwareState.Good,
+                    PciAddress = "0000:65:00.0",
                 },
-                new GpuReading("NVIDIA GPU") { State = PartState.Failed, Address = "0000:66:00.0" },
+                new GpuReading("NVIDIA GPU") { State = HardwareState.Failed, PciAddress = "0000:66:00.0" },
             ],
             gpus.Poll());
         Assert.True(gpus.IsOpen);
@@ -82,11 +83,11 @@ public sealed class NvidiaTests : IDisposable
         Assert.Equal(9700, Assert.Single(gpus.Poll()).Utilization);
         _tree.WithFile("log.error", "999");
         var gpu = Assert.Single(gpus.Poll());
-        Assert.Equal((MetricValue.Missing, MetricValue.Missing, PartState.Good), (gpu.Utilization, gpu.Celsius, gpu.State));
+        Assert.Equal((MetricValue.Missing, MetricValue.Missing, HardwareState.Good), (gpu.Utilization, gpu.TemperatureCelsius, gpu.State));
         gpu = Assert.Single(gpus.Poll());
-        Assert.Equal(("NVIDIA RTX A4000", PartState.Failed), (gpu.Name, gpu.State));
+        Assert.Equal(("NVIDIA RTX A4000", HardwareState.Failed), (gpu.Name, gpu.State));
         _tree.WithFile("log.error", "0");
-        Assert.Equal(PartState.Good, Assert.Single(gpus.Poll()).State);
+        Assert.Equal(HardwareState.Good, Assert.Single(gpus.Poll()).State);
     }
 
     [FactRequires("cc")]
@@ -97,10 +98,10 @@ public sealed class NvidiaTests : IDisposable
         using var hidden = CreateGpus(utilizationPercent: 0);
         hidden.Poll();
         Assert.Null(Assert.Single(hidden.Poll()).State);
-        using var known = CreateGpus(utilizationPercent: 0, new KnownPart("0000:65:00.0", "NVIDIA RTX A4000"));
+        using var known = CreateGpus(utilizationPercent: 0, new ExpectedHardwarePart("0000:65:00.0", "NVIDIA RTX A4000"));
         known.Poll();
         var gpu = Assert.Single(known.Poll());
-        Assert.Equal(("NVIDIA RTX A4000", PartState.Failed), (gpu.Name, gpu.State));
+        Assert.Equal(("NVIDIA RTX A4000", HardwareState.Failed), (gpu.Name, gpu.State));
     }
 
     [FactRequires("cc")]
@@ -122,7 +123,7 @@ public sealed class NvidiaTests : IDisposable
         return this;
     }
 
-    private NvidiaGpuReader CreateGpus(int utilizationPercent, params KnownPart[] expected)
+    private NvidiaGpuReader CreateGpus(int utilizationPercent, params ExpectedHardwarePart[] expected)
     {
         _tree.WithFile("nvml.c", FakeNvmlSource).WithFile("log", "").WithFile("log.busy", $"{utilizationPercent}");
         var library = Path.Combine(_tree.Root, "nvml.so");

@@ -30,7 +30,7 @@ public sealed class PodmanRestartTests : IDisposable
                 {"Type":"container","Action":"{{{action}}}","time":{{{time}}},
                 "Actor":{"Attributes":{"name":"shop","exitCode":"137","oomKilled":"{{{oomKilled}}}"},"ID":"a"}}
                 """.ReplaceLineEndings("");
-            var events = EngineEvents.Parse(line, new EventWindow(time, time + 1), isPodman: true);
+            var events = EngineEventParser.Parse(line, new EventWindow(time, time + 1), isPodman: true);
             actualRestarts += tracker.Update(EngineReport.Empty with { Events = events }, time).Count;
         }
 
@@ -49,7 +49,8 @@ public sealed class PodmanRestartTests : IDisposable
             await Task.WhenAll(ReplaceAfterCrashAsync(), RestartAsPlannedAsync(), RestartByPolicyAsync());
             Assert.True(SpinWait.SpinUntil(() => File.Exists(socket), TimeSpan.FromSeconds(20)));
             var now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-            var report = await ContainerEngines.GetReportAsync(_tree.Root, new EventWindow(now - 600, now + 1), CancellationToken.None);
+            var report = await ContainerEngineScanner.GetReportAsync(
+                _tree.Root, new EventWindow(now - 600, now + 1), CancellationToken.None);
             Assert.Equal(["policy 1", "replaced 1"], new RestartTracker().Update(report, now).Select(r => $"{r.Name} {r.Count}").Order());
         }
         finally

@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 /// A fake Windows API that replays responses recorded under Wine 8, unless a test overrides them. Each file in Fixtures/wine-8 starts with
 /// the original buffer address.
 /// </summary>
-internal sealed class RecordedWindows : IWindows
+internal sealed class RecordedWindows : IWindowsApi
 {
     private readonly Dictionary<WindowsInfoClass, byte[]> _responses = [];
 

@@ -94,7 +94,7 @@ public sealed class SlowCounterTests : IDisposable
         return schema.Descriptors[column].ToDouble(values[column]);
     }
 
-    private sealed class FakeSlowCollector : ICollector, ISlowCounters
+    private sealed class FakeSlowCollector : ICollector, ISlowCounterSource
     {
         public string Name => "slow";
 

@@ -11,7 +11,7 @@ public sealed class SystemdTests : IDisposable
 
     private readonly ManualTimeProvider _clock = new(DateTimeOffset.FromUnixTimeMilliseconds(BootTimeMs));
     private readonly FakeSystemd _systemd = new();
-    private readonly WatchedCommands _watched = new();
+    private readonly WatchList _watched = new();
     private readonly JobRegistry _jobRegistry;
     private readonly SystemdWatcher _watch;
     private readonly UnitCollector _units;
@@ -77,7 +77,7 @@ public sealed class SystemdTests : IDisposable
     public void Trigger_without_a_run_is_a_failure_unless_skipped_or_queued(bool isSkipped, bool isQueued, string state)
     {
         AddBackupTimer();
-        Service = new(default, default, "success", 0) { SkippedMonotonicMs = isSkipped ? 2 * HourMs : 0, HasJob = isQueued };
+        Service = new(default, default, "success", 0) { SkippedAtMonotonicMs = isSkipped ? 2 * HourMs : 0, HasJob = isQueued };
         CollectFor();
         Assert.Equal(state, JobState);
     }
@@ -90,7 +90,7 @@ public sealed class SystemdTests : IDisposable
     {
         AddBackupTimer();
         _systemd.SetUnit("backup.timer", active, subState);
-        Timer = Timer with { NextTrigger = default, ChangedMonotonicMs = 110 * MinuteMs };
+        Timer = Timer with { NextTrigger = default, StateChangedAtMonotonicMs = 110 * MinuteMs };
         Service = Service with { IsRunning = subState == "running" };
         CollectFor();
         Assert.Equal(state, JobState);
@@ -117,7 +117,7 @@ public sealed class SystemdTests : IDisposable
         AddBackupTimer();
         Timer = Timer with { NextTrigger = new SystemdTime(0, HourMs), AccuracyMs = HourMs };
         CollectFor();
-        Assert.Equal(("good", BootTimeMs + HourMs), (JobState, _jobRegistry.All.Single().Timer!.NextMs));
+        Assert.Equal(("good", BootTimeMs + HourMs), (JobState, _jobRegistry.All.Single().Timer!.NextTriggerMs));
         CollectFor(300);
         Assert.Equal("late", JobState);
     }
@@ -183,7 +183,7 @@ public sealed class SystemdTests : IDisposable
     [InlineData("*-01,07-01 00:00:00", 186 * 86_400)]
     [InlineData("2030-01-01 00:00:00", null)]
     public void Calendar_interval_is_the_longest_gap_between_triggers(string expression, int? seconds) =>
-        Assert.Equal(seconds * 1000L, CalendarInterval.EstimateMaxIntervalMs(expression));
+        Assert.Equal(seconds * 1000L, CalendarIntervalEstimator.EstimateMaxIntervalMs(expression));
 
     [Fact]
     public void Reports_failed_units_and_units_referenced_by_rules()

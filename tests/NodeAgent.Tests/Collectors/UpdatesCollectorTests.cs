@@ -23,7 +23,7 @@ public sealed class UpdatesCollectorTests
     [InlineData("5.14.0-427.el9.x86_64", "5.14.0-427.2.1.el9_4.x86_64", true)]
     [InlineData("5.14.0-427.2.1.el9_4.x86_64", "5.14.0-427.el9.x86_64", false)]
     public void Detects_a_newer_installed_kernel_of_the_same_flavor(string running, string installed, bool expected) =>
-        Assert.Equal(expected, UpdatesCollector.IsNewerInstalled(running, [running, installed]));
+        Assert.Equal(expected, UpdatesCollector.IsNewerKernelInstalled(running, [running, installed]));
 
     [Fact]
     public void Reports_package_list_age_and_reboot_status_without_the_helper()

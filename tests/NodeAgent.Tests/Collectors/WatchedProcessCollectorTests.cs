@@ -47,7 +47,7 @@ public sealed class WatchedProcessCollectorTests : IDisposable
     {
         var jars = string.Join(':', Enumerable.Range(0, 10_000).Select(n => $"/opt/libs/{n}.jar"));
         WriteProcess(7, $"/usr/bin/java\0-cp\0{jars}\0org.example.Server\0start\0");
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         watched.Update(["org.example.Server start"], []);
         using var collector = new WatchedProcessCollector(_procRoot, watched);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
@@ -60,7 +60,7 @@ public sealed class WatchedProcessCollectorTests : IDisposable
         WriteProcess(1, "/sbin/init\0");
         WriteProcess(20, "python3\0advertiseserver.py\0");
         WriteProcess(21, "python3\0advertiseserver.py\0");
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         using var collector = new WatchedProcessCollector(_procRoot, watched);
         collector.Read(new CollectorTick(0, TimeSpan.Zero));
         Assert.Empty(collector.Descriptors);

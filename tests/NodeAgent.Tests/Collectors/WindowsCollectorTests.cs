@@ -43,7 +43,7 @@ public sealed class WindowsCollectorTests
         Assert.Equal(SystemMetrics.NetworkSeriesCount, network.Count);
         Assert.Equal(819_996_031, network["system.network.io{device=eth0,direction=receive}"]);
         Assert.Equal(11_240, network["system.network.packets{device=eth0,direction=transmit}"]);
-        Assert.Equal(360_000, ProcFixture.Collect(new TickCountCollector(_windows))["system.uptime"]);
+        Assert.Equal(360_000, ProcFixture.Collect(new WindowsUptimeCollector(_windows))["system.uptime"]);
     }
 
     [Fact]
@@ -157,7 +157,7 @@ public sealed class WindowsCollectorTests
     [Fact]
     public void Counts_watched_processes_by_command_line()
     {
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         watched.Update(["services", "java -jar shop.jar", "nginx"], []);
         _windows.CommandLines[64] = @"""C:\Program Files\Java\bin\java.exe"" -jar shop.jar";
         var all = ProcFixture.Collect(new WindowsProcessCollector(_windows, watched));
@@ -180,7 +180,7 @@ public sealed class WindowsCollectorTests
     [InlineData("shop.jar", 0)]
     public void Count_is_unknown_when_it_depends_on_an_unreadable_command_line(string pattern, int? count)
     {
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         watched.Update([pattern], []);
         using var collector = new CollectorDriver(new WindowsProcessCollector(_windows, watched));
         Assert.Equal(count ?? MetricValue.Missing, collector.Advance(1).Values.Last());
@@ -231,7 +231,7 @@ public sealed class WindowsCollectorTests
     [Fact]
     public void Matches_service_names_case_insensitively()
     {
-        var watched = new WatchedCommands();
+        var watched = new WatchList();
         watched.Update([], ["plugplay.service", "PlugPlay", "Spooler.service"]);
         using var units = new UnitCollector("services", new WindowsServiceWatcher(_windows), watched);
         Assert.Equal([0, 1, 1, 0], CollectValues(units).Select(v => v.Value));

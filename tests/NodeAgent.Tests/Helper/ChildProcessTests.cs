@@ -22,24 +22,25 @@ public sealed class ChildProcessTests : IDisposable
     public async Task Redirects_standard_streams_and_sets_the_working_directory()
     {
         using var child = ChildProcess.Start(
-            CreateStartInfo("sh", "-c", "cat; pwd >&2; exit 3") with { Input = ChildStream.Pipe, WorkingDirectory = _folder });
+            CreateStartInfo("sh", "-c", "cat; pwd >&2; exit 3") with { Input = ChildStreamMode.Pipe, WorkingDirectory = _folder });
         await child.StandardInput.WriteAsync("in\n"u8.ToArray());
         await child.StandardInput.DisposeAsync();
 
         Assert.Equal($"in\n{_folder}\n", await new StreamReader(child.StandardOutput).ReadToEndAsync());
-        Assert.Equal(new ChildExit(3, 0), await child.Exited);
+        Assert.Equal(new ChildExitStatus(3, 0), await child.Exited);
     }
 
     [Fact]
     public async Task Signal_is_sent_to_the_whole_process_group()
     {
-        using var child = ChildProcess.Start(CreateStartInfo("sh", "-c", "sleep 600 & echo started; wait") with { NewProcessGroup = true });
+        using var child = ChildProcess.Start(
+            CreateStartInfo("sh", "-c", "sleep 600 & echo started; wait") with { CreateNewProcessGroup = true });
         var output = new StreamReader(child.StandardOutput);
         await output.ReadLineAsync();
 
         child.SendSignal(ChildProcess.SigKill);
 
-        Assert.Equal(new ChildExit(137, 9), await child.Exited);
+        Assert.Equal(new ChildExitStatus(137, 9), await child.Exited);
         Assert.Equal("", await output.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
@@ -51,7 +52,7 @@ public sealed class ChildProcessTests : IDisposable
         File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserExecute);
 
         Assert.Throws<Win32Exception>(() => ChildProcess.Start(CreateStartInfo(script)));
-        Assert.Equal("a b\n", await ReadOutputAsync(CreateStartInfo(script, "a b") with { ShellFallback = true }));
+        Assert.Equal("a b\n", await ReadOutputAsync(CreateStartInfo(script, "a b") with { UseShellFallback = true }));
     }
 
     [Fact]
@@ -64,7 +65,11 @@ public sealed class ChildProcessTests : IDisposable
     }
 
     private static ChildStartInfo CreateStartInfo(params string[] command) =>
-        ChildStartInfo.Create(command, [new("PATH", "/usr/bin:/bin")]) with { Output = ChildStream.Pipe, Error = ChildStream.Output };
+        ChildStartInfo.Create(command, [new("PATH", "/usr/bin:/bin")]) with
+        {
+            Output = ChildStreamMode.Pipe,
+            Error = ChildStreamMode.Output,
+        };
 
     private static async Task<string> ReadOutputAsync(ChildStartInfo startInfo)
     {

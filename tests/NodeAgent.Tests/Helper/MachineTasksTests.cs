@@ -22,7 +22,7 @@ public sealed class MachineTasksTests : IDisposable
             """);
         Assert.Equal(
             [new("sda", false, 91, 9), new("sdb", null, null, null), new("0 megaraid,8", true, null, 260), new("nvme0", true, 0, 0)],
-            (await RunTaskAsync(DisksTask.RunAsync)).Select(DiskHealth.Parse));
+            (await RunTaskAsync(ReadDiskHealthTask.RunAsync)).Select(DiskHealth.Parse));
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class MachineTasksTests : IDisposable
             """);
         Assert.Equal(
             [new("sda", true, null, null), DiskHealth.CreateUnresponsive("nvme0")],
-            (await RunTaskAsync(DisksTask.RunAsync)).Select(DiskHealth.Parse));
+            (await RunTaskAsync(ReadDiskHealthTask.RunAsync)).Select(DiskHealth.Parse));
     }
 
     /// <summary>The attribute IDs and names come from drivedb.h in smartmontools.</summary>
@@ -56,7 +56,8 @@ public sealed class MachineTasksTests : IDisposable
     public void Matches_SMART_attributes_by_ID_and_name(int id, string name, int value, int raw, long? expectedPercentLeft, long? errors)
     {
         var attribute = $$$"""{"id":{{{id}}},"name":"{{{name}}}","value":{{{value}}},"raw":{"string":"{{{raw}}}"}}""";
-        var health = DisksTask.Parse("sda", $$$"""{"smart_status":{"passed":true},"ata_smart_attributes":{"table":[{{{attribute}}}]}}""")!;
+        var health = ReadDiskHealthTask.Parse(
+            "sda", $$$"""{"smart_status":{"passed":true},"ata_smart_attributes":{"table":[{{{attribute}}}]}}""")!;
         Assert.Equal((expectedPercentLeft, errors), (health.RemainingLifePercent, health.ErrorCount));
     }
 
@@ -68,7 +69,7 @@ public sealed class MachineTasksTests : IDisposable
     {
         const string Attributes = """{"table":[{"id":233,"name":"Media_Wearout_Indicator","value":1}]}""";
         var json = $$"""{"smart_status":{"passed":true},"ata_smart_attributes":{{Attributes}},{{extraJson}}}""";
-        Assert.Equal(expectedPercentLeft, DisksTask.Parse("sda", json)!.RemainingLifePercent);
+        Assert.Equal(expectedPercentLeft, ReadDiskHealthTask.Parse("sda", json)!.RemainingLifePercent);
     }
 
     [Theory]
@@ -89,7 +90,7 @@ public sealed class MachineTasksTests : IDisposable
              "endurance_used":{"current_percent":{{{100 - value}}} },
              "ata_smart_attributes":{"table":[{"name":"{{{name}}}","value":{{{value}}},"raw":{"string":"{{{raw}}}"}}]}}
             """;
-        Assert.Equal(expectedPercentLeft, DisksTask.Parse("sda", json)!.RemainingLifePercent);
+        Assert.Equal(expectedPercentLeft, ReadDiskHealthTask.Parse("sda", json)!.RemainingLifePercent);
     }
 
     /// <summary>
@@ -105,19 +106,19 @@ public sealed class MachineTasksTests : IDisposable
     {
         var log = $$"""{"critical_warning":{{warning}},"percentage_used":{{used}},"media_errors":{{errors}}}""";
         var json = $$"""{"smart_status":{"passed":false},"nvme_smart_health_information_log":{{log}}}""";
-        Assert.Equal(isHealthy, DisksTask.Parse("nvme0", json)!.IsHealthy);
+        Assert.Equal(isHealthy, ReadDiskHealthTask.Parse("nvme0", json)!.IsHealthy);
     }
 
     [Theory]
     [InlineData("""{"smartctl":{"exit_status":4},"device":{"type":"scsi"}}""")] // Virtual disk
     [InlineData("""{"smartctl":{"exit_status":2,"messages":[{"string":"/dev/sdx: Unable to detect device type"}]}}""")]
-    public void Skips_a_disk_without_health_data(string json) => Assert.Null(DisksTask.Parse("sda", json));
+    public void Skips_a_disk_without_health_data(string json) => Assert.Null(ReadDiskHealthTask.Parse("sda", json));
 
     [Fact]
     public async Task Returns_no_output_when_the_tools_are_not_installed()
     {
-        Assert.Empty(await RunTaskAsync(DisksTask.RunAsync));
-        Assert.Empty(await RunTaskAsync(UpdatesTask.RunAsync));
+        Assert.Empty(await RunTaskAsync(ReadDiskHealthTask.RunAsync));
+        Assert.Empty(await RunTaskAsync(CountPendingUpdatesTask.RunAsync));
     }
 
     [Fact]
@@ -133,7 +134,7 @@ public sealed class MachineTasksTests : IDisposable
             Conf openssl (3.0.16-1 Debian-Security:12/stable-security [amd64])
             END
             """);
-        Assert.Equal([new UpdateStatus(2, 1)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(2, 1)], (await RunTaskAsync(CountPendingUpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
@@ -146,7 +147,7 @@ public sealed class MachineTasksTests : IDisposable
               *) exit 1 ;;
             esac
             """);
-        Assert.Equal([new UpdateStatus(1, 1)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(1, 1)], (await RunTaskAsync(CountPendingUpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Theory]
@@ -158,7 +159,7 @@ public sealed class MachineTasksTests : IDisposable
         InstallTool("dnf", $"""
             case "$*" in *{option}*) printf '\nopenssl.x86_64   1:3.2.2-6.el9_5   baseos\n'; exit 100 ;; esac
             """);
-        Assert.Equal([new UpdateStatus(1, 0)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(1, 0)], (await RunTaskAsync(CountPendingUpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
@@ -171,21 +172,21 @@ public sealed class MachineTasksTests : IDisposable
             echo 'vim-minimal.x86_64 2:9.1-1.fc41 updates'
             exit 100
             """);
-        Assert.Equal([new UpdateStatus(0, 2)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(0, 2)], (await RunTaskAsync(CountPendingUpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
     public async Task Counts_apk_updates()
     {
         InstallTool("apk", "printf 'Installed:            Available:\\nopenssl-3.3.2-r1      < 3.3.3-r0\\n'");
-        Assert.Equal([new UpdateStatus(null, 1)], (await RunTaskAsync(UpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
+        Assert.Equal([new UpdateStatus(null, 1)], (await RunTaskAsync(CountPendingUpdatesTask.RunAsync)).Select(UpdateStatus.Parse));
     }
 
     [Fact]
     public async Task Error_names_the_package_manager_command_that_failed()
     {
         InstallTool("dnf", "exit 1");
-        var error = await Assert.ThrowsAsync<IOException>(() => RunTaskAsync(UpdatesTask.RunAsync));
+        var error = await Assert.ThrowsAsync<IOException>(() => RunTaskAsync(CountPendingUpdatesTask.RunAsync));
         Assert.Equal("dnf -C -q check-update exited with code 1", error.Message);
     }
 

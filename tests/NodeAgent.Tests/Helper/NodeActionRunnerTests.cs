@@ -31,7 +31,7 @@ public sealed class NodeActionRunnerTests : IDisposable
         var time = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
         _runs = new NodeActionRunner(new HelperClient(_root, time), time);
         var expiredTicket = (await ListActionsAsync()).Ticket;
-        time.Advance(ActionTickets.Lifetime + TimeSpan.FromSeconds(1));
+        time.Advance(ActionTicketStore.Lifetime + TimeSpan.FromSeconds(1));
         Assert.Contains("request expired", (await BeginActionAsync(expiredTicket, "restart", "web")).Refused);
         var validTicket = (await ListActionsAsync()).Ticket;
         Assert.NotNull((await BeginActionAsync(validTicket, "restart", "web")).Output);

@@ -85,7 +85,7 @@ public sealed class AgentHostTests : IAsyncLifetime
         _seed.Start();
         StartAgent();
         await WaitUntilAsync(() => _addresses.Count == 1 && _seed.IsAgentUp, "the agent is up");
-        _ = CoordinatedShutdown.Get(_state.Running.System!).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        _ = CoordinatedShutdown.Get(_state.ActorSystems.Current!).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
         await WaitUntilAsync(() => _addresses.Count == 2, "the second actor system has started");
 
         // A real seed also downs the old member, because the leader promotes no new member while the old one remains.
@@ -101,7 +101,7 @@ public sealed class AgentHostTests : IAsyncLifetime
         await _seed.WaitForHelloAsync(0);
         await WaitUntilAsync(() => _state.SampleCount >= 1, "a sample is collected");
         await _seed.KillAsync();
-        await WaitUntilAsync(() => _reports.Contains(UplinkReport.Lost), "the link is lost");
+        await WaitUntilAsync(() => _reports.Contains(UplinkReport.ConnectionLost), "the link is lost");
         _seed.Start();
         await WaitUntilAsync(() => _seed.IsAgentUp, "the agent is up on the new seed");
         await WaitUntilAsync(() => _reports.Count(r => r == UplinkReport.Accepted) >= 2, "the agent is accepted again");
@@ -122,7 +122,7 @@ public sealed class AgentHostTests : IAsyncLifetime
     {
         _seed.Start();
         StartAgent();
-        using var collector = new RoundTripCollector(_state.Running);
+        using var collector = new RoundTripCollector(_state.ActorSystems);
         await WaitUntilAsync(
             () =>
             {
@@ -141,7 +141,7 @@ public sealed class AgentHostTests : IAsyncLifetime
     public async Task All_agent_dispatchers_share_one_thread()
     {
         var config = AkkaConfig.ForAgent(_seed.Settings, _seed.Data.LocalAgentCertificate, "127.0.0.1");
-        using var system = MonitorSystem.Start(config, null);
+        using var system = ActorSystemFactory.Start(config, null);
         var threads = new List<int>();
         foreach (var dispatcher in new[] { "actor.default-dispatcher", "actor.internal-dispatcher", "remote.default-remote-dispatcher" })
         {

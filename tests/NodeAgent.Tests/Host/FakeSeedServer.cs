@@ -57,7 +57,7 @@ internal sealed class FakeSeedServer : IAsyncDisposable
     public void Start()
     {
         _incarnation++;
-        _system = MonitorSystem.Start(AkkaConfig.ForSeed(Settings, _data), null);
+        _system = ActorSystemFactory.Start(AkkaConfig.ForSeed(Settings, _data), null);
         var cluster = Cluster.Get(_system);
         Port = cluster.SelfAddress.Port!.Value;
         cluster.JoinSeedNodes([cluster.SelfAddress]);
@@ -65,7 +65,7 @@ internal sealed class FakeSeedServer : IAsyncDisposable
         var incarnation = _incarnation;
         _system.ActorOf(Props.Create(() => new RegistryActor(seed, incarnation)), "nodes");
         _system.ActorOf(Props.Create(() => new LinkEndListener(seed)));
-        PeerLinks.Get(_system).StartAccepting(AllowAllEnrollmentHandler.Authorizer);
+        PeerLinkManager.Get(_system).StartAccepting(AllowAllEnrollmentHandler.Authorizer);
     }
 
     public bool HasAgentLeft { get; private set; }
@@ -140,8 +140,8 @@ internal sealed class FakeSeedServer : IAsyncDisposable
 
     private sealed class LinkEndListener : ReceiveActor
     {
-        public LinkEndListener(FakeSeedServer seed) => Receive<LinkEnded>(e => seed.HasAgentLeft |= e.End.HasLeft);
+        public LinkEndListener(FakeSeedServer seed) => Receive<LinkTerminated>(e => seed.HasAgentLeft |= e.End.HasLeft);
 
-        protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(LinkEnded));
+        protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(LinkTerminated));
     }
 }

@@ -26,16 +26,16 @@ public sealed class ReconnectPolicyTests
     {
         var policy = CreatePolicy();
         policy.OnUplinkReport(UplinkReport.Accepted);
-        policy.OnUplinkReport(UplinkReport.Lost);
+        policy.OnUplinkReport(UplinkReport.ConnectionLost);
         _clock.Advance(TimeSpan.FromSeconds(59));
-        policy.OnUplinkReport(UplinkReport.Unanswered);
+        policy.OnUplinkReport(UplinkReport.HandshakeUnanswered);
         policy.OnUplinkReport(UplinkReport.Accepted);
         _clock.Advance(TimeSpan.FromSeconds(59));
-        policy.OnUplinkReport(UplinkReport.Lost);
-        policy.OnUplinkReport(UplinkReport.Unanswered);
+        policy.OnUplinkReport(UplinkReport.ConnectionLost);
+        policy.OnUplinkReport(UplinkReport.HandshakeUnanswered);
         Assert.Empty(_restartReasons);
         _clock.Advance(TimeSpan.FromSeconds(61));
-        policy.OnUplinkReport(UplinkReport.Unanswered);
+        policy.OnUplinkReport(UplinkReport.HandshakeUnanswered);
         Assert.Single(_restartReasons);
     }
 
@@ -45,9 +45,9 @@ public sealed class ReconnectPolicyTests
         var (unanswered, refused) = (CreatePolicy(), CreatePolicy());
         _clock.Advance(TimeSpan.FromSeconds(61));
         refused.OnUplinkReport(UplinkReport.Refused);
-        refused.OnUplinkReport(UplinkReport.Unanswered);
+        refused.OnUplinkReport(UplinkReport.HandshakeUnanswered);
         Assert.Empty(_restartReasons);
-        unanswered.OnUplinkReport(UplinkReport.Unanswered);
+        unanswered.OnUplinkReport(UplinkReport.HandshakeUnanswered);
         Assert.Single(_restartReasons);
     }
 
@@ -55,12 +55,12 @@ public sealed class ReconnectPolicyTests
     public void Backoff_grows_from_zero_to_about_ten_seconds()
     {
         var backoff = new ReconnectBackoff(new Random(1));
-        var delays = Enumerable.Range(0, 12).Select(_ => backoff.NextDelay().TotalSeconds).ToList();
+        var delays = Enumerable.Range(0, 12).Select(_ => backoff.GetNextDelay().TotalSeconds).ToList();
         Assert.Equal(0, delays[0]);
         Assert.InRange(delays[1], 0.4, 0.6);
         Assert.InRange(delays[^1], 8, 12);
         backoff.Reset();
-        Assert.Equal(TimeSpan.Zero, backoff.NextDelay());
+        Assert.Equal(TimeSpan.Zero, backoff.GetNextDelay());
     }
 
     private ReconnectPolicy CreatePolicy() => new(_clock, _restartReasons.Add);

@@ -82,7 +82,7 @@ public sealed class AgentIdentityTests : IDisposable
             MachineInfoReader.ParseOsRelease(["NAME=x", "PRETTY_NAME=\"Debian GNU/Linux 12 (bookworm)\""]));
         Assert.Null(MachineInfoReader.ParseOsRelease(["NAME=x"]));
         var machine = MachineInfoReader.Read(TimeProvider.System);
-        Assert.True(machine.Cores > 0 && machine.MemoryBytes > 0 && machine.BootedMs > 0 && machine.Os.Length > 0);
+        Assert.True(machine.Cores > 0 && machine.MemoryBytes > 0 && machine.BootTimeMs > 0 && machine.Os.Length > 0);
         Assert.Equal(0, MachineInfoReader.Read(TimeProvider.System, _directory.FullName).MemoryBytes);
 
         // The kernel's btime is wrong if the host booted before its clock was set, but the uptime is still correct. Offline cores are not
@@ -92,6 +92,6 @@ public sealed class AgentIdentityTests : IDisposable
             .WithFile("proc/uptime", "3600.25 1.00\n");
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeSeconds(1_000_000));
         machine = MachineInfoReader.Read(clock, tree.Root);
-        Assert.Equal((3, 996_399_750), (machine.Cores, machine.BootedMs));
+        Assert.Equal((3, 996_399_750), (machine.Cores, machine.BootTimeMs));
     }
 }

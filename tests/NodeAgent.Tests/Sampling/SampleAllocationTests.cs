@@ -26,7 +26,7 @@ public sealed class SampleAllocationTests
         var before = GC.GetAllocatedBytesForCurrentThread();
         CollectSamples(Seconds);
         var bytesPerSample = (GC.GetAllocatedBytesForCurrentThread() - before) / Seconds;
-        Assert.Equal((2 * Seconds, 79), (state.SampleCount, state.Latest!.Schema.Count));
+        Assert.Equal((2 * Seconds, 79), (state.SampleCount, state.LatestSample!.Schema.Count));
         Assert.InRange(bytesPerSample, 1, 6_000);
 
         void CollectSamples(int samples)
@@ -35,7 +35,7 @@ public sealed class SampleAllocationTests
             {
                 _clock.Advance(TimeSpan.FromSeconds(1));
                 sampler.Tick();
-                sentBytes += state.CreateLiveSample(state.Latest!, 0).CalculateSize();
+                sentBytes += state.CreateLiveSample(state.LatestSample!, 0).CalculateSize();
             }
         }
     }

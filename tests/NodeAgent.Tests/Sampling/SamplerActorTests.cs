@@ -26,7 +26,7 @@ public sealed class SamplerActorTests : AkkaTestKit
         var second = ExpectMsg<CollectedSample>().Sample;
         Assert.Equal((1_000_002_000, SampleFlags.None), (second.TimeMs, second.Flags));
         Assert.Equal([2L], second.Values);
-        Assert.Equal(0, state.MissedTicks);
+        Assert.Equal(0, state.MissedSampleCount);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class SamplerActorTests : AkkaTestKit
         Scheduler.Advance(TimeSpan.FromSeconds(1));
         var late = ExpectMsg<CollectedSample>().Sample;
         Assert.Equal((1_000_005_000, SampleFlags.Late), (late.TimeMs, late.Flags));
-        Assert.Equal(3, state.MissedTicks);
+        Assert.Equal(3, state.MissedSampleCount);
         Assert.Equal(1, state.GetCounters().LateTicks);
     }
 
@@ -75,7 +75,7 @@ public sealed class SamplerActorTests : AkkaTestKit
         AdvanceTime(1000);
         Assert.Equal(1_000_002_000 - 3_600_000, ExpectMsg<CollectedSample>().Sample.TimeMs);
         ExpectMsg<BlockSealed>();
-        Assert.Equal(0, state.MissedTicks);
+        Assert.Equal(0, state.MissedSampleCount);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class SamplerActorTests : AkkaTestKit
         Scheduler.Advance(TimeSpan.FromMilliseconds(1));
         var caughtUp = ExpectMsg<CollectedSample>().Sample;
         Assert.Equal((1_000_002_000, SampleFlags.Late), (caughtUp.TimeMs, caughtUp.Flags));
-        Assert.Equal(0, state.MissedTicks);
+        Assert.Equal(0, state.MissedSampleCount);
     }
 
     private IActorRef StartSampler(AgentState state)

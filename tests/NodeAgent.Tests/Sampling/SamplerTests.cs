@@ -23,7 +23,7 @@ public sealed class SamplerTests
         state.Outbox.Flush();
         var block = Assert.Single(state.Outbox.CreateSnapshot().Blocks);
         Assert.Equal([1_000_001_000, 1_000_002_000], SampleBlock.Open(block.Bytes).Times.ToArray());
-        Assert.Equal((2L, 0L), (state.SampleCount, state.MissedTicks));
+        Assert.Equal((2L, 0L), (state.SampleCount, state.MissedSampleCount));
     }
 
     [Fact]

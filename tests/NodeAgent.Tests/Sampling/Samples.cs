@@ -30,18 +30,18 @@ internal static class Samples
         new Outbox(limits ?? new OutboxLimits()))
         {
             Machine = getMachineInfo is null ? null : new FakeMachine(getMachineInfo),
-            Checks = checks,
+            CheckRunner = checks,
         };
 }
 
 /// <summary>A host with no collectors or processes.</summary>
 internal sealed class FakeMachine(Func<MachineInfo> getInfo) : IMachine
 {
-    public ILocalPrograms Programs => throw new NotSupportedException();
+    public IProgramRunner Programs => throw new NotSupportedException();
 
     public MachineInfo GetMachineInfo() => getInfo();
 
-    public IEnumerable<ICollector> CreateCollectors(WatchedCommands watched) => [];
+    public IEnumerable<ICollector> CreateCollectors(WatchList watched) => [];
 
     public int? CountProcesses(string program) => 0;
 

@@ -35,7 +35,7 @@ public sealed class UplinkActorTests : AkkaTestKit
     public void Retries_hello_until_accepted_and_then_sends_the_latest_sample()
     {
         var state = Samples.CreateAgentState();
-        state.Latest = new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(5, 42));
+        state.LatestSample = new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(5, 42));
         var uplink = StartUplink(state);
         var hello = _registry.ExpectMsg<NodeHello>();
         Assert.Equal(("n1", 7UL, "a7", "akka://x"), (hello.Name, hello.Incarnation, hello.Labels["rack"], hello.Address));
@@ -56,7 +56,7 @@ public sealed class UplinkActorTests : AkkaTestKit
     public void Joins_the_cluster_once_after_acceptance_and_the_assigned_delay()
     {
         var joinCount = 0;
-        var uplink = StartUplink(Samples.CreateAgentState(), s => s with { Join = () => joinCount++ });
+        var uplink = StartUplink(Samples.CreateAgentState(), s => s with { JoinCluster = () => joinCount++ });
         _registry.ExpectMsg<NodeHello>();
         AdvanceTime(TimeSpan.FromSeconds(5));
         uplink.Tell(new HelloAccepted { SeedIncarnation = 1, JoinAfterMs = 700 }, _aggregate.Ref);
@@ -82,13 +82,13 @@ public sealed class UplinkActorTests : AkkaTestKit
         ExpectFirstLiveSample();
 
         // A one-second change in boot time is clock drift and is ignored; a one-hour change means that the clock was set.
-        machine = machine with { BootedMs = 1500 };
+        machine = machine with { BootTimeMs = 1500 };
         state.RefreshMachineInfo();
         uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(2, 1)));
         _aggregate.ExpectMsg<LiveSample>();
         _registry.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
 
-        machine = machine with { BootedMs = 3_600_000, Cores = 4 };
+        machine = machine with { BootTimeMs = 3_600_000, Cores = 4 };
         state.RefreshMachineInfo();
         uplink.Tell(new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(3, 1)));
         var hello = _registry.ExpectMsg<NodeHello>();
@@ -124,7 +124,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         ExpectFirstLiveSample();
         ExpectBlocks(3);
         uplink.Tell(new HelloWanted(), _aggregate.Ref);
-        AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
+        AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         AdvanceTime(TimeSpan.FromMilliseconds(500));
         Assert.Equal(1, _registry.ExpectMsg<NodeHello>().OldestUnackedSequence);
         Accept(uplink, acked: 1);
@@ -141,7 +141,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         ExpectFirstLiveSample();
         Assert.Equal([1L, 2, 3], ExpectBlocks(3));
         Accept(uplink, window: 0);
-        uplink.Tell(state.Latest!, _aggregate.Ref);
+        uplink.Tell(state.LatestSample!, _aggregate.Ref);
         _aggregate.ExpectMsg<LiveSample>();
         AdvanceTime(TimeSpan.FromSeconds(20));
         _aggregate.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
@@ -157,7 +157,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         var uplink = StartAcceptedUplink(Samples.CreateAgentState());
         AwaitAssert(() => Assert.Contains(UplinkReport.Accepted, _reports));
         Sys.Stop(_aggregate.Ref);
-        AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
+        AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         AdvanceTime(TimeSpan.FromMilliseconds(500));
         _registry.ExpectMsg<NodeHello>();
     }
@@ -188,7 +188,7 @@ public sealed class UplinkActorTests : AkkaTestKit
 
         other.ExpectMsg<NodeHello>();
         Accept(uplink);
-        AwaitAssert(() => Assert.Equal([UplinkReport.Unanswered, UplinkReport.Accepted], _reports));
+        AwaitAssert(() => Assert.Equal([UplinkReport.HandshakeUnanswered, UplinkReport.Accepted], _reports));
     }
 
     [Fact]
@@ -198,9 +198,9 @@ public sealed class UplinkActorTests : AkkaTestKit
         _registry.ExpectMsg<NodeHello>();
         Accept(uplink, seedIncarnation: 1);
         uplink.Tell(new HelloWanted { SeedIncarnation = 2 }, _aggregate.Ref);
-        AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
+        AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         Accept(uplink, seedIncarnation: 2);
-        AwaitAssert(() => Assert.Equal([UplinkReport.Accepted, UplinkReport.Lost, UplinkReport.SeedReplaced], _reports));
+        AwaitAssert(() => Assert.Equal([UplinkReport.Accepted, UplinkReport.ConnectionLost, UplinkReport.SeedReplaced], _reports));
     }
 
     [Theory]
@@ -212,7 +212,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         var address = _registry.Ref.Path.Address;
         uplink.Tell(new AssociationErrorEvent(
             new IOException("no link", new SocketException((int)error)), address, address, inbound: false, LogLevel.ErrorLevel));
-        AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
+        AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         Accept(uplink);
         AwaitAssert(() => Assert.Equal(expected, _reports.ElementAtOrDefault(2)));
     }
@@ -242,9 +242,9 @@ public sealed class UplinkActorTests : AkkaTestKit
     }
 
     [Theory]
-    [InlineData(true, 100L, UplinkReport.Unanswered)]
+    [InlineData(true, 100L, UplinkReport.HandshakeUnanswered)]
     [InlineData(true, null, UplinkReport.SeedUnresponsive)]
-    [InlineData(false, null, UplinkReport.Unanswered)]
+    [InlineData(false, null, UplinkReport.HandshakeUnanswered)]
     internal void Unanswered_hello_triggers_failover_only_without_a_link_and_with_other_seeds(
         bool hasOtherSeeds, long? silentMs, UplinkReport report)
     {
@@ -290,7 +290,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         uplink.Tell(assigned, _aggregate.Ref);
         Assert.True(probed.Wait(TimeSpan.FromSeconds(20)));
         AwaitCondition(() => checks.Checks.Single().LatestResult is not null, TimeSpan.FromSeconds(20));
-        var sample = state.Latest = new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(1, 1));
+        var sample = state.LatestSample = new CollectedSample(Samples.CreateSchema(1), Samples.CreateSample(1, 1));
         uplink.Tell(sample);
         ExpectFirstLiveSample();
         var results = _aggregate.ExpectMsg<ChecksSeen>();
@@ -299,7 +299,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         _aggregate.ExpectMsg<LiveSample>();
 
         uplink.Tell(new HelloWanted { SeedIncarnation = 1 }, _aggregate.Ref);
-        AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
+        AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
         Accept(uplink);
         ExpectFirstLiveSample();
         Assert.Equal(results, _aggregate.ExpectMsg<ChecksSeen>());
@@ -313,8 +313,8 @@ public sealed class UplinkActorTests : AkkaTestKit
         ExpectFirstLiveSample();
         ExpectBlocks(1);
         _clock.Advance(TimeSpan.FromSeconds(11));
-        uplink.Tell(state.Latest!);
-        AwaitAssert(() => Assert.Contains(UplinkReport.Lost, _reports));
+        uplink.Tell(state.LatestSample!);
+        AwaitAssert(() => Assert.Contains(UplinkReport.ConnectionLost, _reports));
     }
 
     [Theory]
@@ -329,11 +329,11 @@ public sealed class UplinkActorTests : AkkaTestKit
             Accept(uplink);
             AdvanceTime(TimeSpan.Zero);
             _clock.Advance(TimeSpan.FromSeconds(wait));
-            uplink.Tell(state.Latest!);
+            uplink.Tell(state.LatestSample!);
             AdvanceTime(TimeSpan.Zero);
         }
 
-        Assert.Equal(expectedLostCount, _reports.Count(r => r == UplinkReport.Lost));
+        Assert.Equal(expectedLostCount, _reports.Count(r => r == UplinkReport.ConnectionLost));
     }
 
     [Fact]
@@ -365,7 +365,7 @@ public sealed class UplinkActorTests : AkkaTestKit
         {
             var sample = Samples.CreateSample(s);
             state.Outbox.Add(schema, sample);
-            state.Latest = new CollectedSample(schema, sample);
+            state.LatestSample = new CollectedSample(schema, sample);
         }
 
         return state;

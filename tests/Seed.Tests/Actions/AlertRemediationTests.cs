@@ -105,7 +105,7 @@ public sealed class AlertRemediationTests
     {
         var scenario = AlertScenario.WithOpsRoute(DiskRule).AddNodes("a").SetMaintenance("a", TimeSpan.FromHours(1)).SetDiskUsage("a", 0.95)
             .Advance(5);
-        Assert.NotEmpty(scenario.EngineState.Open);
+        Assert.NotEmpty(scenario.EngineState.OpenAlerts);
         Assert.Empty(GetRemediations(scenario));
     }
 
@@ -173,7 +173,7 @@ public sealed class AlertRemediationTests
             .Advance(2);
         scenario.SetCheckState("shop", AvailabilityDown, node: "a").SetCheckState("blog", AvailabilityDown, node: "a").Advance(3)
             .CompleteRemediation().Advance(30);
-        Assert.Equal(4, scenario.EngineState.Open.Count);
+        Assert.Equal(4, scenario.EngineState.OpenAlerts.Count);
         Assert.Single(GetRemediations(scenario));
         Assert.Empty(scenario.Notifications);
     }

@@ -32,7 +32,7 @@ public sealed class AlertLifecycleTests
         Assert.Single(scenario.Notifications);
         scenario.Advance(30);
         Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], GetNotificationKinds(scenario));
-        Assert.Empty(scenario.EngineState.Open);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
         Assert.Empty(scenario.EngineState.Groups);
     }
 
@@ -47,11 +47,11 @@ public sealed class AlertLifecycleTests
         scenario.SetNodeState("web-1", intermediateState).Advance(60);
         Assert.Equal(intermediateState == AvailabilityExpectedOff, scenario.GetSuppressions().Get("a1").IsInMaintenance);
         scenario.Restart(TimeSpan.FromMinutes(1)).Advance(60).SetNodeState("web-1", AvailabilityDown).Advance(60);
-        Assert.NotNull(Assert.Single(scenario.EngineState.Open.Values).Acknowledged);
+        Assert.NotNull(Assert.Single(scenario.EngineState.OpenAlerts.Values).Acknowledged);
         Assert.Equal([NotificationKind.Firing], GetNotificationKinds(scenario));
 
         scenario.SetNodeState("web-1", AvailabilityUp).Advance(10);
-        Assert.Equal("web-1 is up", Assert.Single(scenario.EngineState.Resolved).Text);
+        Assert.Equal("web-1 is up", Assert.Single(scenario.EngineState.ResolvedAlerts).Text);
         Assert.Equal([NotificationKind.Firing, NotificationKind.Resolved], GetNotificationKinds(scenario));
     }
 
@@ -224,10 +224,10 @@ public sealed class AlertLifecycleTests
         var scenario = new AlertScenario(AlertScenario.Receivers + "rules.away { state = down }").AddNodes("a", "b", "c");
         scenario.SetNodeState("a", AvailabilityDown).SetNodeState("b", AvailabilityDown).SetNodeState("c", AvailabilityDown).Advance(2);
         var groupId = scenario.Notifications[0].Incident;
-        Assert.Equal(groupId, scenario.GetSuppressions().ToView(scenario.EngineState.Open.Values.First()).Incident);
+        Assert.Equal(groupId, scenario.GetSuppressions().ToView(scenario.EngineState.OpenAlerts.Values.First()).Incident);
         Assert.StartsWith(
             "Acknowledged 3 alerts", Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId)).Text, StringComparison.Ordinal);
-        Assert.All(scenario.EngineState.Open.Values, a => Assert.Equal("ann", a.Acknowledged.Who));
+        Assert.All(scenario.EngineState.OpenAlerts.Values, a => Assert.Equal("ann", a.Acknowledged.Who));
         var undoResponse = Assert.IsType<OperatorDone>(scenario.Acknowledge(groupId, undo: true));
         Assert.StartsWith("Unacknowledged 3 alerts", undoResponse.Text, StringComparison.Ordinal);
     }

@@ -29,7 +29,7 @@ public sealed class AlertPropertyTests
         ["return"] = (scenario, node) => scenario.SetNodeState(node, AvailabilityUp),
         ["switch off"] = (scenario, node) => scenario.SetNodeState(node, AvailabilityExpectedOff),
         ["maintain"] = (scenario, node) => scenario.SetMaintenance(node, TimeSpan.FromSeconds(15)),
-        ["acknowledge"] = (scenario, _) => scenario.Acknowledge(scenario.EngineState.Open.Keys.FirstOrDefault("none")),
+        ["acknowledge"] = (scenario, _) => scenario.Acknowledge(scenario.EngineState.OpenAlerts.Keys.FirstOrDefault("none")),
         ["silence"] = (scenario, node) => scenario.AddSilence(TimeSpan.FromSeconds(25), node: node),
         ["set the clock back"] = (scenario, _) => scenario.StepClock(TimeSpan.FromHours(-3)),
         ["set the clock forward"] = (scenario, _) => scenario.StepClock(TimeSpan.FromHours(3)),

@@ -27,7 +27,7 @@ public sealed class AlertResolutionTextTests
         Assert.Equal(
             ["resolved: web-1 is up", "resolved: web-2: system.filesystem.utilization mountpoint=/ recovered to 40%"],
             GetResolvedTitles(scenario).Order());
-        Assert.All(scenario.EngineState.Resolved, a => Assert.Equal("cleared", a.Ended));
+        Assert.All(scenario.EngineState.ResolvedAlerts, a => Assert.Equal("cleared", a.Ended));
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class AlertResolutionTextTests
             .SetNodeState("web-1", AvailabilityUp).Advance(5);
 
         Assert.Equal(["resolved: web-1 is back"], GetResolvedTitles(scenario));
-        Assert.Equal("RESOLVED: web-1 is back", NotificationText.FormatSubject(
+        Assert.Equal("RESOLVED: web-1 is back", NotificationTextFormatter.FormatSubject(
             NotificationBuilder.Build(scenario.Notifications[^1], scenario.EngineState)));
     }
 
@@ -73,7 +73,7 @@ public sealed class AlertResolutionTextTests
         var notification = NotificationBuilder.Build(Assert.Single(scenario.Notifications), scenario.EngineState, webUrl);
 
         Assert.Equal(expectedLink, notification.Link);
-        var mail = ParsedMail.Parse(MailMessage.Create(notification, "m@x.y", ["o@x.y"]));
+        var mail = ParsedMail.Parse(EmailMessageBuilder.Create(notification, "m@x.y", ["o@x.y"]));
         Assert.Equal(expectedLink.Length > 0, mail.TextBody.Contains(
             "\nDetails: https://monitor.example/alerts?id=a1\n", StringComparison.Ordinal));
         Assert.Equal(expectedLink.Length > 0, mail.HtmlBody.Contains($"<a href=\"{expectedLink}\">", StringComparison.Ordinal));

@@ -168,9 +168,9 @@ public sealed class AlertsActorTests : AlertsActorTestBase
     {
         var kit = Start();
         kit.RegisterNode();
-        kit.Alerts.Tell(new NotificationEnded("k", "gone", false, "receiver gone not found"), kit.NotificationProbe.Ref);
+        kit.Alerts.Tell(new NotificationCompleted("k", "gone", false, "receiver gone not found"), kit.NotificationProbe.Ref);
         Assert.Empty(kit.GetFrame().Alerts);
-        kit.Alerts.Tell(new NotificationEnded("k", "ops", false, "refused"), kit.NotificationProbe.Ref);
+        kit.Alerts.Tell(new NotificationCompleted("k", "ops", false, "refused"), kit.NotificationProbe.Ref);
         WaitUntil(() => kit.GetFrame() is { Alerts.Count: 1 });
     }
 
@@ -180,7 +180,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         var peerMessages = new ConcurrentQueue<AlertsSaid>();
         var seed = Start(peers: new FakePeers(peerMessages.Enqueue));
         seed.RegisterNode();
-        seed.Alerts.Tell(new PeerAppeared("b"), ActorRefs.NoSender);
+        seed.Alerts.Tell(new PeerConnected("b"), ActorRefs.NoSender);
         seed.SendSample(0.95);
         var sent = seed.ExpectNotification();
         WaitUntil(() => seed.GetFrame() is { Alerts: [{ Told: ["ops"] }] });
@@ -200,7 +200,8 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         var b = Start(subdirectory: "b", mayBeFollower: true);
         b.File.Text += "\nreceivers.ops.report { every = month }";
         b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
-        var thisMonth = ReportPeriod.FromTimestamp(ReportLength.Month, TimeZoneInfo.Utc, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        var thisMonth = ReportPeriod.FromTimestamp(
+            ReportPeriodKind.Month, TimeZoneInfo.Utc, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         var sent = new ReportsTold { Receiver = "ops", UntilMs = thisMonth.Previous.FromMs };
         b.AwaitRecovery();
         b.Alerts.Tell(
@@ -228,13 +229,13 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         var a = Start(subdirectory: "a", peers: new FakePeers(update => b.Alerts.Tell(new PeerMessage("a", update), ActorRefs.NoSender)));
         b.Alerts.Tell(new LeaderElected("a", RemoteAddress), ActorRefs.NoSender);
         b.RegisterNode();
-        a.Alerts.Tell(new PeerAppeared("b"), ActorRefs.NoSender);
+        a.Alerts.Tell(new PeerConnected("b"), ActorRefs.NoSender);
         return (a, b);
     }
 
     /// <summary>Intercepts the replication messages that the alerts actor sends to peer seeds.</summary>
     private sealed class FakePeers(Action<AlertsSaid> onMessage) : ICanTell
     {
-        public void Tell(object message, IActorRef? sender) => onMessage((AlertsSaid)((ToPeers)message).Message);
+        public void Tell(object message, IActorRef? sender) => onMessage((AlertsSaid)((SendToPeers)message).Message);
     }
 }

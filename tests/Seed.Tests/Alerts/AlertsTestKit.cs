@@ -18,7 +18,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
     private static readonly MetricSchema Schema = new(
         [MetricDescriptor.Of("system.filesystem.utilization", "1", MetricKind.Gauge, -4, ("mountpoint", "/"))]);
 
-    private readonly PendingEvents _pendingEvents = new(1_000);
+    private readonly PendingEventBuffer _pendingEvents = new(1_000);
     private readonly Lazy<IActorRef> _alerts;
     private long _sampleTimeMs = 1_700_000_000_000;
     private bool _disposed;
@@ -71,7 +71,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
     /// <summary>Reports the notification as delivered and waits until the delivery is persisted.</summary>
     public void ConfirmDelivery(Notification notification)
     {
-        Alerts.Tell(new NotificationEnded(notification.Key, notification.Receiver, true, ""), NotificationProbe.Ref);
+        Alerts.Tell(new NotificationCompleted(notification.Key, notification.Receiver, true, ""), NotificationProbe.Ref);
 
         // The response to this request is sent only after all earlier events are persisted.
         Ask<OperatorDone>(new SetSilence { Rule = "none", ForMs = 1 });

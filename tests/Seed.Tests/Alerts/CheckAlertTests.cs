@@ -28,7 +28,7 @@ public sealed class CheckAlertTests
     {
         var scenario = new AlertScenario(Rules).SetCheckState("shop", AvailabilityDown).Advance(10);
         scenario.SetCheckState("shop", AvailabilityExpectedOff).Advance(60).SetCheckState("shop", AvailabilityDown).Advance(60);
-        Assert.Equal("a1", Assert.Single(scenario.EngineState.Open.Keys));
+        Assert.Equal("a1", Assert.Single(scenario.EngineState.OpenAlerts.Keys));
         Assert.Single(scenario.Notifications);
     }
 
@@ -40,7 +40,7 @@ public sealed class CheckAlertTests
         scenario.SetNodeState("web-1", AvailabilityUnreachable);
         Array.ForEach(checks, n => scenario.SetCheckState(n, AvailabilityDown, node: "web-1"));
         scenario.Advance(60);
-        Assert.Equal(13, scenario.EngineState.Open.Count);
+        Assert.Equal(13, scenario.EngineState.OpenAlerts.Count);
         Assert.Equal("critical: web-1 is unreachable: simulated failure", Assert.Single(scenario.Notifications).Title);
 
         // Checks that are still down after the node recovers trigger a notification.
@@ -60,11 +60,11 @@ public sealed class CheckAlertTests
         scenario.AddSilence(TimeSpan.FromHours(1), node: "mail*");
         scenario.SetCheckState("mail-1", AvailabilityDown).Advance(30);
         Assert.Empty(scenario.Notifications);
-        Assert.Equal(2, scenario.EngineState.Open.Count);
+        Assert.Equal(2, scenario.EngineState.OpenAlerts.Count);
 
         scenario.SetKnownChecks("shop").Advance(1);
         Assert.Equal("check removed", scenario.GetAlert("a2").Ended);
-        Assert.Equal("a1", Assert.Single(scenario.EngineState.Open.Values).Id);
+        Assert.Equal("a1", Assert.Single(scenario.EngineState.OpenAlerts.Values).Id);
     }
 
     [Fact]
@@ -72,6 +72,7 @@ public sealed class CheckAlertTests
     {
         var scenario = new AlertScenario(Rules).AddNodes("web-1").SetCheckState("shop", AvailabilityDown)
             .SetNodeState("web-1", AvailabilityDown).Advance(30);
-        Assert.Equal([("away", "web-1"), ("service-down", "shop")], scenario.EngineState.Open.Values.Select(a => (a.Rule, a.Node)).Order());
+        Assert.Equal(
+            [("away", "web-1"), ("service-down", "shop")], scenario.EngineState.OpenAlerts.Values.Select(a => (a.Rule, a.Node)).Order());
     }
 }

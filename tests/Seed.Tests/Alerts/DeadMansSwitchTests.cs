@@ -18,11 +18,11 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
     {
         await using var server = FakeHttpServer.WithResponse("200 OK", "OK");
         Start(server.Url + "/ping/secret");
-        _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
-        _alerts.Reply(new CanNotify(null));
-        _membership.ExpectMsg<ReadyQuery>(Timeout);
+        _alerts.ExpectMsg<NotificationHealthQuery>(Timeout);
+        _alerts.Reply(new NotificationHealthResponse(null));
+        _membership.ExpectMsg<ReadinessQuery>(Timeout);
         Assert.Empty(server.Requests);
-        _membership.Reply(new JournalWritable(false));
+        _membership.Reply(new JournalWritabilityChanged(false));
         AwaitCondition(() => server.Requests.Count == 1, Timeout);
         Assert.Equal(("GET", "/ping/secret"), (server.Requests[0].Method, server.Requests[0].Target));
     }
@@ -34,18 +34,18 @@ public sealed class DeadMansSwitchTests : AkkaTestKit
         Start(server.Url + "/ping/secret");
         for (var i = 0; i < 2; i++)
         {
-            _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
-            _alerts.Reply(new CanNotify("all receivers are unreachable"));
+            _alerts.ExpectMsg<NotificationHealthQuery>(Timeout);
+            _alerts.Reply(new NotificationHealthResponse("all receivers are unreachable"));
         }
 
         var warning = _fleet.FishForMessage<WarningRaised>(w => w.Text.Length > 0, Timeout);
         Assert.Equal($"failed to send heartbeat to {server.Url}: skipped because all receivers are unreachable", warning.Text);
         Assert.Empty(server.Requests);
 
-        _alerts.ExpectMsg<CanNotifyQuery>(Timeout);
-        _alerts.Reply(new CanNotify(null));
-        _membership.ExpectMsg<ReadyQuery>(Timeout);
-        _membership.Reply(new JournalWritable(true));
+        _alerts.ExpectMsg<NotificationHealthQuery>(Timeout);
+        _alerts.Reply(new NotificationHealthResponse(null));
+        _membership.ExpectMsg<ReadinessQuery>(Timeout);
+        _membership.Reply(new JournalWritabilityChanged(true));
         _fleet.FishForMessage<WarningRaised>(w => w.Text.Length == 0, Timeout);
         Assert.Single(server.Requests);
     }

@@ -7,7 +7,7 @@ public sealed class EvaluationTests
     public void New_rule_fires_for_a_node_that_is_already_in_the_matching_state()
     {
         var scenario = AlertScenario.WithOpsRoute("").AddNodes("a").SetNodeState("a", AvailabilityLeft).Advance(60);
-        Assert.Empty(scenario.EngineState.Open);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
         scenario.ReloadRules("rules.gone { state = left, for = 30s }").Advance(1);
         Assert.Equal("gone", scenario.GetAlert("a1").Rule);
     }
@@ -26,11 +26,11 @@ public sealed class EvaluationTests
         var scenario = AlertScenario.WithOpsRoute("rules.errors { metric = system.network.errors, above = 5, clear = 1 }").AddNodes("x")
             .Advance(3);
         scenario.AddNetworkErrors("x", 3).Advance(1).AddNetworkErrors("x", 3).Advance(3);
-        Assert.Empty(scenario.EngineState.Open);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
         scenario.AddNetworkErrors("x", 20).Advance(1);
-        Assert.Equal("eth0", Assert.Single(scenario.EngineState.Open.Values).Attributes["device"]);
+        Assert.Equal("eth0", Assert.Single(scenario.EngineState.OpenAlerts.Values).Attributes["device"]);
         scenario.Advance(2);
-        Assert.Empty(scenario.EngineState.Open);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
     }
 
     [Fact]
@@ -41,9 +41,9 @@ public sealed class EvaluationTests
             rules.never { metric = no.such.metric, absent = on, for = 3s }
             rules.errors { metric = system.network.errors, absent = on }
             """).AddNodes("x").Advance(10);
-        Assert.Equal(["never"], scenario.EngineState.Open.Values.Select(a => a.Rule));
+        Assert.Equal(["never"], scenario.EngineState.OpenAlerts.Values.Select(a => a.Rule));
         scenario.SetDiskUsage("x", double.NaN).Advance(6);
-        Assert.Equal(["gone", "never"], scenario.EngineState.Open.Values.Select(a => a.Rule).Order());
+        Assert.Equal(["gone", "never"], scenario.EngineState.OpenAlerts.Values.Select(a => a.Rule).Order());
     }
 
     [Fact]
@@ -52,11 +52,11 @@ public sealed class EvaluationTests
         var scenario = AlertScenario.WithOpsRoute("""
             rules.blind { metric = monitor.collectors.failed, above = 0, for = 2s, text = "{node}: {collectors}" }
             """).AddNodes("x").Advance(5);
-        Assert.Empty(scenario.EngineState.Open);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
         scenario.SetFailingCollectors("disk", "psi").Advance(4);
-        Assert.Equal("x: disk, psi", Assert.Single(scenario.EngineState.Open.Values).Text);
+        Assert.Equal("x: disk, psi", Assert.Single(scenario.EngineState.OpenAlerts.Values).Text);
         scenario.SetFailingCollectors().Advance(4);
-        Assert.Empty(scenario.EngineState.Open);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class EvaluationTests
         var scenario = AlertScenario.WithOpsRoute("rules.both { metric = system.filesystem.utilization, sum = on, above = 90% }")
             .AddNodes("x");
         scenario.SetDiskUsage("x", 0.5).SetDiskUsage("x", 0.6, seriesIndex: 1).Advance(5);
-        Assert.Equal("", Assert.Single(scenario.EngineState.Open.Values).Instance);
+        Assert.Equal("", Assert.Single(scenario.EngineState.OpenAlerts.Values).Instance);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class EvaluationTests
             scenario.SetDiskUsage("x", 0.5 + (i * 0.001)).Advance(30, stepMs: 1000);
         }
 
-        var alert = Assert.Single(scenario.EngineState.Open.Values);
+        var alert = Assert.Single(scenario.EngineState.OpenAlerts.Values);
         Assert.StartsWith("/ full in ", alert.Text, StringComparison.Ordinal);
     }
 
@@ -93,7 +93,7 @@ public sealed class EvaluationTests
         var scenario = AlertScenario.WithOpsRoute(FormatRule("90%")).AddNodes("x1", "y1").SetDiskUsage("x1", 0.95).SetDiskUsage("y1", 0.95)
             .Advance(8);
         scenario.ReloadRules(AlertScenario.Receivers + FormatRule("80%") + AlertScenario.Routes).Advance(4);
-        Assert.Equal(["x1"], scenario.EngineState.Open.Values.Select(a => a.Node));
+        Assert.Equal(["x1"], scenario.EngineState.OpenAlerts.Values.Select(a => a.Node));
     }
 
     [Fact]

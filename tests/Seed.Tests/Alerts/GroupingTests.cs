@@ -37,7 +37,7 @@ public sealed class GroupingTests
         scenario.AddNodes([.. Enumerable.Range(0, 5_000).Select(i => $"n{i}")]).Advance(4);
         var notification = Assert.Single(scenario.Notifications);
         Assert.Equal(10_000, notification.Alerts.Count);
-        Assert.Equal(10_000, scenario.EngineState.Open.Count);
+        Assert.Equal(10_000, scenario.EngineState.OpenAlerts.Count);
     }
 
     [Fact]

@@ -22,9 +22,9 @@ public sealed class NodeLeftTests
         Assert.Equal(("node-left", Severity.Critical), (scenario.GetAlert("a1").Rule, scenario.GetAlert("a1").Severity));
 
         scenario.Restart(TimeSpan.FromDays(3)).Advance(400);
-        Assert.Equal("a1", Assert.Single(scenario.EngineState.Open.Keys));
+        Assert.Equal("a1", Assert.Single(scenario.EngineState.OpenAlerts.Keys));
         scenario.SetNodeState("db-1", AvailabilityUp).Advance(10);
-        Assert.Equal("db-1 is up", Assert.Single(scenario.EngineState.Resolved).Text);
+        Assert.Equal("db-1 is up", Assert.Single(scenario.EngineState.ResolvedAlerts).Text);
     }
 
     [Fact]
@@ -44,8 +44,8 @@ public sealed class NodeLeftTests
         var scenario = new AlertScenario(DefaultRules).AddNodes("a", "b").Advance(3).SetNodeState("a", AvailabilityLeft)
             .SetNodeState("b", AvailabilityLeft);
         scenario.Restart(TimeSpan.FromDays(2)).Advance(30).SetNodeState("a", AvailabilityUp).Advance(40);
-        Assert.Equal("b", Assert.Single(scenario.EngineState.Open.Values).Node);
-        Assert.Empty(scenario.EngineState.Resolved);
+        Assert.Equal("b", Assert.Single(scenario.EngineState.OpenAlerts.Values).Node);
+        Assert.Empty(scenario.EngineState.ResolvedAlerts);
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class NodeLeftTests
         var status = new NodeStanding { State = AvailabilityLeft, SinceMs = 70 * DayMs };
         engine.Apply(new NodeStatusChanged("a", new NodeIdentity { Name = "a" }, status) { LeftBeforeUpgrade = leftBeforeUpgrade }, now);
         engine.Tick(new ClockReading(101 * DayMs, DayMs));
-        Assert.Equal(expectedAlerts, engine.State.Open.Count);
+        Assert.Equal(expectedAlerts, engine.State.OpenAlerts.Count);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class NodeLeftTests
 
         Assert.Equal(DayMs, node.History.GetLeftAtMs());
         node.RestoreObservations();
-        var stateMachine = new NodeStateMachine("seed-1", AvailabilityTiming.CreateDefault(20_000));
+        var stateMachine = new NodeStateMachine("seed-1", FailureDetectionTimeouts.CreateDefault(20_000));
         var nodeState = stateMachine.Apply(
             node.Observations, new NodeInput.SeedOffline(4 * DayMs, 5 * DayMs), new ClockReading(5 * DayMs, 0)).Observations;
         Assert.Equal(AvailabilityLeft, stateMachine.Apply(nodeState, NodeInput.Tick.Instance, new ClockReading(6 * DayMs, DayMs))

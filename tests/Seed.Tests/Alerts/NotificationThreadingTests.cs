@@ -45,9 +45,9 @@ public sealed class NotificationThreadingTests : AlertsActorTestBase
     {
         var accepted = new PageTaken { Key = "i1-5/ops/1", MessageId = "m1" };
 
-        var update = AlertsSaid.Parser.ParseFrom(AlertReplication.ToMessage([accepted]).ToByteArray());
+        var update = AlertsSaid.Parser.ParseFrom(AlertReplicationMapper.ToMessage([accepted]).ToByteArray());
 
-        Assert.Equal([accepted], AlertReplication.GetEvents(update));
+        Assert.Equal([accepted], AlertReplicationMapper.GetEvents(update));
     }
 
     [Fact]

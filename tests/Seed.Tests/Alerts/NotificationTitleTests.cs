@@ -29,6 +29,7 @@ public sealed class NotificationTitleTests
     {
         var title = NotificationBuilder.FormatTitle((NotificationKind)kind, Severity.Critical, [new() { Text = "web-1 is down" }]);
 
-        Assert.Equal(expected, NotificationText.FormatSubject(NotificationTestData.Create(kind: (NotificationKind)kind, title: title)));
+        Assert.Equal(
+            expected, NotificationTextFormatter.FormatSubject(NotificationTestData.Create(kind: (NotificationKind)kind, title: title)));
     }
 }

@@ -22,7 +22,7 @@ public sealed class RuleOverrideTests : IDisposable
     [InlineData("plocate-updatedb", false)]
     public void Default_job_short_rule_excludes_system_maintenance_jobs(string job, bool isCovered)
     {
-        var condition = Assert.IsType<ThresholdCondition>(DefaultRules.Set.Find("job-short")!.Condition);
+        var condition = Assert.IsType<ThresholdCondition>(DefaultRules.RuleSet.Find("job-short")!.Condition);
         Assert.Equal(isCovered, condition.Attributes.Matches(_ => job));
     }
 
@@ -31,7 +31,7 @@ public sealed class RuleOverrideTests : IDisposable
     {
         var scenario = AlertScenario.WithOpsRoute(DiskRule + "rules.disk.overrides.db-1.above = 95%").AddNodes("DB-1", "web-1");
         scenario.SetDiskUsage("DB-1", 0.93).SetDiskUsage("web-1", 0.93).Advance(3);
-        Assert.Equal("web-1", Assert.Single(scenario.EngineState.Open.Values).Node);
+        Assert.Equal("web-1", Assert.Single(scenario.EngineState.OpenAlerts.Values).Node);
         Assert.Contains("(threshold 95%)", scenario.SetDiskUsage("DB-1", 0.96).Advance(3).GetAlert("a2").Text, StringComparison.Ordinal);
         Assert.Equal(AlertState.Firing, scenario.SetDiskUsage("DB-1", 0.91).Advance(3).GetAlert("a2").State);
         Assert.Equal(AlertState.Resolved, scenario.SetDiskUsage("DB-1", 0.89).Advance(3).GetAlert("a2").State);
@@ -45,9 +45,10 @@ public sealed class RuleOverrideTests : IDisposable
                 + """rules.disk.overrides { db-1.above = 50%, "role=db" { above = 70%, severity = critical }, "ci-*".enabled = off }""");
         scenario.AddNode("db-1", ("role", "db")).AddNode("db-2", ("role", "db")).AddNodes("ci-1");
         var alert = Assert.Single(
-            scenario.SetDiskUsage("db-1", 0.6).SetDiskUsage("db-2", 0.6).SetDiskUsage("ci-1", 0.99).Advance(3).EngineState.Open.Values);
+            scenario.SetDiskUsage("db-1", 0.6).SetDiskUsage("db-2", 0.6).SetDiskUsage("ci-1", 0.99).Advance(3)
+                .EngineState.OpenAlerts.Values);
         Assert.Equal(("db-1", Severity.Critical), (alert.Node, alert.Severity));
-        Assert.Equal(2, scenario.SetDiskUsage("db-2", 0.75).Advance(3).EngineState.Open.Count);
+        Assert.Equal(2, scenario.SetDiskUsage("db-2", 0.75).Advance(3).EngineState.OpenAlerts.Count);
     }
 
     [Fact]
@@ -74,12 +75,12 @@ public sealed class RuleOverrideTests : IDisposable
         string[] names = ["fast", "slow", "off"];
         var scenario = AlertScenario.WithOpsRoute($"rules.away {{ {Rule} }}").AddNodes(names);
         Array.ForEach(names, name => scenario.SetNodeState(name, AvailabilityDown));
-        Assert.Equal("fast", Assert.Single(scenario.Advance(30).EngineState.Open.Values).Node);
+        Assert.Equal("fast", Assert.Single(scenario.Advance(30).EngineState.OpenAlerts.Values).Node);
 
         var query = new ReplayQuery { Name = "away", Rule = scenario.Rules.Find("away")!.Definition, ToMs = 100_000 };
         var down = new NodeStanding { State = AvailabilityDown };
         FleetNode[] nodes = [.. names.Select(n => new FleetNode { NodeId = n, Identity = new NodeIdentity { Name = n }, Standing = down })];
-        var response = RuleReplayReader.ReplayStates(RuleReplayReader.ParseRule(query), query, nodes, nodes, new EventsAnswer());
+        var response = RuleBacktester.ReplayStates(RuleBacktester.ParseRule(query), query, nodes, nodes, new EventsAnswer());
         Assert.Equal([("fast", 10_000L), ("slow", 60_000L)], response.Firings.Select(f => (f.Node, f.FromMs)));
     }
 
@@ -98,7 +99,7 @@ public sealed class RuleOverrideTests : IDisposable
     {
         var rules = LoadRules(text);
         Assert.Empty(rules.Warnings);
-        var replayed = RuleReplayReader.ParseRule(new ReplayQuery { Name = name, Rule = rules.Find(name)!.Definition });
+        var replayed = RuleBacktester.ParseRule(new ReplayQuery { Name = name, Rule = rules.Find(name)!.Definition });
         Assert.All([rules.Find(name)!, replayed], rule =>
         {
             var condition = (ThresholdCondition)rule.ResolveFor("db-1", ImmutableDictionary<string, string>.Empty)!.Condition;

@@ -164,8 +164,8 @@ public sealed class RuleSetReaderTests
     public void Quiet_hours_with_equal_start_and_end_cover_the_whole_day()
     {
         var quietHours = AlertScenario.ParseRules("receivers.a { quiet { from = \"00:00\", to = \"00:00\" } }").QuietHoursByReceiver["a"];
-        Assert.All([0L, 43_200_000, 86_399_999], ms => Assert.True(quietHours.ShouldHold(Severity.Warning, ms)));
-        Assert.False(quietHours.ShouldHold(Severity.Critical, 0));
+        Assert.All([0L, 43_200_000, 86_399_999], ms => Assert.True(quietHours.ShouldDefer(Severity.Warning, ms)));
+        Assert.False(quietHours.ShouldDefer(Severity.Critical, 0));
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace ClusterMonitor.Seed.Tests.Alerts;
 public sealed class UnmatchedNameTests
 {
     private readonly List<string> _warnings = [];
-    private readonly Evaluator _evaluator = new(_ => null);
+    private readonly RuleEvaluator _evaluator = new(_ => null);
     private readonly UnmatchedNameMonitor _monitor;
     private long _nowMs;
 
@@ -70,7 +70,7 @@ public sealed class UnmatchedNameTests
                 (2, "node \"old\" not found"),
                 (3, "no node matches \"role=db\""),
             ],
-            ComponentUptime.Calculate(new ServicesQuery { Services = { components } }, nodes, checks, 100)
+            ComponentUptimeCalculator.Calculate(new ServicesQuery { Services = { components } }, nodes, checks, 100)
                 .Unmatched.Select(u => (u.Key, u.Value)));
     }
 
@@ -79,7 +79,7 @@ public sealed class UnmatchedNameTests
     {
         StateTimeline[] nodes = [new(
             "1", "web", [new StateInterval(AvailabilityUp, 0, 100, "")]) { Identity = new NodeIdentity { Name = "web" } }];
-        var uptime = ComponentUptime.Calculate(
+        var uptime = ComponentUptimeCalculator.Calculate(
             new ServicesQuery { Services = { new ServiceParts { Node = "WEB", Needs = 1 } } }, nodes, [], 100);
         Assert.Empty(uptime.Unmatched);
         Assert.Equal(ServiceState.Works, uptime.Services[0].GetCurrentState());

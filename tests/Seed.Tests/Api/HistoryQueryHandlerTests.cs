@@ -288,12 +288,13 @@ public sealed class HistoryQueryHandlerTests : AkkaTestKit
             }
         }
 
-        public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+        public Task<IReadOnlyDictionary<string, HistoricalNodeSummary>> ReadAtAsync(
             IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default)
         {
             RequestedNodeIds = nodeIds;
-            return Task.FromResult<IReadOnlyDictionary<string, NodeAtInstant>>(Vitals.Where(v => nodeIds.Contains(v.Key)).ToDictionary(
-                v => v.Key, v => new NodeAtInstant(v.Value, [7])));
+            return Task.FromResult<IReadOnlyDictionary<string, HistoricalNodeSummary>>(
+                Vitals.Where(v => nodeIds.Contains(v.Key)).ToDictionary(
+                    v => v.Key, v => new HistoricalNodeSummary(v.Value, [7])));
         }
     }
 }

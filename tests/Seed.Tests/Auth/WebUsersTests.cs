@@ -43,7 +43,7 @@ public sealed class WebUsersTests : DataFolderTestBase
     [Fact]
     public void A_running_seed_detects_a_user_removed_through_another_store_instance()
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         var clock = new ManualTimeProvider(Now);
         var (cliStore, seedStore) = (new WebUserStore(Folder, clock), new WebUserStore(Folder, clock));
         cliStore.Add(CreateInvitedUser("ann", "link"));
@@ -56,7 +56,7 @@ public sealed class WebUsersTests : DataFolderTestBase
     [Fact]
     public async Task Concurrent_updates_are_persisted_and_a_no_op_update_does_not_write()
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         var clock = new ManualTimeProvider(Now);
         await Task.WhenAll(Enumerable.Range(0, 20).Select(n => Task.Run(() =>
             new WebUserStore(Folder, clock).Add(new WebUser($"guest-{n}", false, "", "", clock.GetUtcNow().AddDays(1))))));
@@ -71,7 +71,7 @@ public sealed class WebUsersTests : DataFolderTestBase
     [Fact]
     public void A_corrupt_file_fails_with_its_path_and_a_remedy()
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         var path = Path.Combine(Folder.SeedDirectory, "web.json");
         File.WriteAllText(path, "{ \"version\": 1, \"gue");
         var error = Assert.Throws<UserError>(() => new WebUserStore(Folder, new ManualTimeProvider(Now)).Read());

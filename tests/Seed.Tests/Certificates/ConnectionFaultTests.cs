@@ -61,7 +61,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         await Seed.WaitForLogAsync(" rejected: ");
 
         // A client that skips server validation receives the rejection reason from the seed.
-        using var certificate = KeyFiles.ReadPfx(other.Folder.DashboardCertificate.Certificate, "");
+        using var certificate = KeyFileHelper.ReadPfx(other.Folder.DashboardCertificate.Certificate, "");
         await using var tls = await Seed.ConnectTlsAsync(certificate);
         var response = new byte[4096];
         var count = await tls.ReadAtLeastAsync(response, 4096, throwOnEndOfStream: false).AsTask().WaitAsync(Timeout);
@@ -77,7 +77,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
     public async Task Drops_300_unauthenticated_clients_without_affecting_existing_or_new_agents()
     {
         var agent = await Seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);
-        var disconnects = TlsTestSeed.CollectLinkErrors<LinkEnded>(agent);
+        var disconnects = TlsTestSeed.CollectLinkErrors<LinkTerminated>(agent);
         await Seed.SendHelloAsync(agent, "web-1", "id-1");
 
         var clients = Enumerable.Range(0, 300).Select(RunUnauthenticatedClientAsync).ToList();

@@ -77,10 +77,10 @@ public sealed class EnrollmentTests : DataFolderTestBase
         Assert.True(NamePattern.MatchesHost("web-*", "WEB-1"));
         Assert.False(NamePattern.Matches("web-*", "WEB-1"));
         var registry = EnrollmentRegistry.Empty.AddToken(_token, PeerRoles.Agent, "Web-*", 9, TimeSpan.FromHours(1), Now);
-        Assert.Null(registry.Redeem(_token.SecretHash, "WEB-1", Now, "1").Result.Refusal);
+        Assert.Null(registry.Redeem(_token.SecretHash, "WEB-1", Now, "1").Result.TokenRejectionReason);
 
         registry = registry.AddCertificate(new("01", "web-1", PeerRoles.Agent, "t", Now, Now.AddDays(1), null, "1"));
-        Assert.Equal(Refusal.NameInUse, registry.Redeem(_token.SecretHash, "WEB-1", Now, "2").Result.Refusal);
+        Assert.Equal(TokenRejectionReason.NameInUse, registry.Redeem(_token.SecretHash, "WEB-1", Now, "2").Result.TokenRejectionReason);
         Assert.Single(registry.RevokeCertificates("Web-1", Now).Revoked);
     }
 
@@ -91,20 +91,21 @@ public sealed class EnrollmentTests : DataFolderTestBase
         (registry, var first) = registry.Redeem(_token.SecretHash, "web-1", Now);
         (registry, var second) = registry.Redeem(_token.SecretHash, "web-2", Now);
         (_, var third) = registry.Redeem(_token.SecretHash, "web-3", Now);
-        Assert.Null(first.Refusal);
+        Assert.Null(first.TokenRejectionReason);
         Assert.Equal(PeerRoles.Agent, second.Token!.Role);
-        Assert.Equal(Refusal.ExhaustedToken, third.Refusal);
+        Assert.Equal(TokenRejectionReason.ExhaustedToken, third.TokenRejectionReason);
     }
 
     [Fact]
     public void A_token_is_rejected_after_expiry_or_revocation()
     {
         var registry = CreateRegistry();
-        Assert.Null(registry.Redeem(_token.SecretHash, "a", Now.AddHours(1).AddTicks(-1)).Result.Refusal);
-        Assert.Equal(Refusal.ExpiredToken, registry.Redeem(_token.SecretHash, "a", Now.AddHours(1)).Result.Refusal);
+        Assert.Null(registry.Redeem(_token.SecretHash, "a", Now.AddHours(1).AddTicks(-1)).Result.TokenRejectionReason);
+        Assert.Equal(
+            TokenRejectionReason.ExpiredToken, registry.Redeem(_token.SecretHash, "a", Now.AddHours(1)).Result.TokenRejectionReason);
         var (revoked, found) = registry.RevokeToken(_token.Id, Now);
         Assert.True(found);
-        Assert.Equal(Refusal.RevokedToken, revoked.Redeem(_token.SecretHash, "a", Now).Result.Refusal);
+        Assert.Equal(TokenRejectionReason.RevokedToken, revoked.Redeem(_token.SecretHash, "a", Now).Result.TokenRejectionReason);
         Assert.False(registry.RevokeToken("nothing", Now).Found);
     }
 
@@ -113,8 +114,9 @@ public sealed class EnrollmentTests : DataFolderTestBase
     {
         var similarHash = _token.SecretHash;
         similarHash[^1] ^= 1;
-        Assert.Equal(Refusal.UnknownToken, CreateRegistry().Redeem(similarHash, "a", Now).Result.Refusal);
-        Assert.Equal(Refusal.UnknownToken, EnrollmentRegistry.Empty.Redeem(_token.SecretHash, "a", Now).Result.Refusal);
+        Assert.Equal(TokenRejectionReason.UnknownToken, CreateRegistry().Redeem(similarHash, "a", Now).Result.TokenRejectionReason);
+        Assert.Equal(
+            TokenRejectionReason.UnknownToken, EnrollmentRegistry.Empty.Redeem(_token.SecretHash, "a", Now).Result.TokenRejectionReason);
     }
 
     [Fact]
@@ -122,10 +124,11 @@ public sealed class EnrollmentTests : DataFolderTestBase
     {
         var registry = CreateRegistry(pattern: "web-*");
         var (after, refused) = registry.Redeem(_token.SecretHash, "db-1", Now);
-        Assert.Equal(Refusal.InvalidName, refused.Refusal);
+        Assert.Equal(TokenRejectionReason.InvalidName, refused.TokenRejectionReason);
         Assert.Same(registry, after);
-        Assert.Equal(Refusal.InvalidName, registry.Redeem(_token.SecretHash, "web-\u001b[2J", Now).Result.Refusal);
-        Assert.Null(after.Redeem(_token.SecretHash, "web-1", Now).Result.Refusal);
+        Assert.Equal(
+            TokenRejectionReason.InvalidName, registry.Redeem(_token.SecretHash, "web-\u001b[2J", Now).Result.TokenRejectionReason);
+        Assert.Null(after.Redeem(_token.SecretHash, "web-1", Now).Result.TokenRejectionReason);
     }
 
     [Theory]

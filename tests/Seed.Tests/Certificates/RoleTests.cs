@@ -26,12 +26,12 @@ public sealed class RoleTests : TrustTestBase
 
         await Seed.WaitForMessageAsync<LiveSample>(s => s.TimeMs == 3);
         Assert.DoesNotContain(Seed.ReceivedMessages, m => m is LiveSample { TimeMs: not 3 } or SchemaAnnounced);
-        var rejection = await Seed.WaitForMessageAsync<PeerRefused>(
+        var rejection = await Seed.WaitForMessageAsync<PeerRejected>(
             r => r.Reason == "agent is not authorized to send LiveSample for another node");
         Assert.Equal(("web-1", "agent at 127.0.0.1"), (rejection.Name, rejection.Peer));
         await Seed.WaitForLogAsync(rejection.Reason);
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason == "agent is not authorized to send SchemaAnnounced for another node");
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason == "an agent is not authorized to send LiveSample to this recipient");
+        await Seed.WaitForMessageAsync<PeerRejected>(r => r.Reason == "agent is not authorized to send SchemaAnnounced for another node");
+        await Seed.WaitForMessageAsync<PeerRejected>(r => r.Reason == "an agent is not authorized to send LiveSample to this recipient");
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class RoleTests : TrustTestBase
             Assert.Equal(QueryRefusal.NotAuthorized, response.Reason);
         }
 
-        Assert.All(Seed.ReceivedMessages, m => Assert.IsType<PeerRefused>(m));
+        Assert.All(Seed.ReceivedMessages, m => Assert.IsType<PeerRejected>(m));
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class RoleTests : TrustTestBase
             .ActorSelection(Seed.GetActorPath(SeedPaths.Membership))
             .Ask<QueryRefused>(new SetMaintenance { Node = "web-1" }, Timeout);
         Assert.DoesNotContain(Seed.ReceivedMessages, m => m is SetMaintenance);
-        await Seed.WaitForMessageAsync<PeerRefused>(
+        await Seed.WaitForMessageAsync<PeerRejected>(
             r => r is { Name: "ada", Reason: "a dashboard is not authorized to send SetMaintenance" });
     }
 
@@ -106,7 +106,7 @@ public sealed class RoleTests : TrustTestBase
     {
         var agent = await Seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);
         await Seed.SendHelloAsync(agent, "web-1", "id-1");
-        var (closed, refused) = (TlsTestSeed.CollectLinkErrors<LinkEnded>(agent),
+        var (closed, refused) = (TlsTestSeed.CollectLinkErrors<LinkTerminated>(agent),
             TlsTestSeed.CollectLinkErrors<AssociationErrorEvent>(agent));
         await Seed.SendHelloAsync(agent, "web-1", "id-1");
 
@@ -119,7 +119,7 @@ public sealed class RoleTests : TrustTestBase
             return refused;
         });
         Assert.Contains("rejoin with a new token from this seed", reason, StringComparison.Ordinal);
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Name == "web-1" && r.Reason.Contains("revoked", StringComparison.Ordinal));
+        await Seed.WaitForMessageAsync<PeerRejected>(r => r.Name == "web-1" && r.Reason.Contains("revoked", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -146,12 +146,12 @@ public sealed class RoleTests : TrustTestBase
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var authority = CertificateAuthorityStore.LoadOrCreate(Seed.Folder, TimeProvider.System, _ => { });
         using var old = authority.Issue(new PublicKey(key), "web-1", PeerRoles.Agent, TimeSpan.FromHours(2), "id-1");
-        LocalCertificateFile.Write(files, old, new SystemKey(key), authority.Certificate, FileModes.OwnerFile);
+        LocalCertificateFile.Write(files, old, new SystemPrivateKey(key), authority.Certificate, FileModes.OwnerFile);
         var agent = Seed.StartPeer(files, PeerRoles.Agent);
         var renewed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var options = new RenewalOptions(files, FileModes.OwnerFile, [Seed.Address], TimeProvider.System);
         Action onRenewed = () => renewed.TrySetResult();
-        agent.ActorOf(Props.Create(() => new CertificateRenewal(options, onRenewed)));
+        agent.ActorOf(Props.Create(() => new CertificateRenewalActor(options, onRenewed)));
         await renewed.Task.WaitAsync(Timeout);
         using var current = LocalCertificateFile.TryRead(files);
         Assert.NotNull(current);

@@ -47,13 +47,13 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     public static async Task<TlsTestSeed> StartAsync(TimeProvider? time = null, TimeSpan? renewalInterval = null)
     {
         var seed = new TlsTestSeed(time ?? TimeProvider.System);
-        var logger = new TestLogger<SeedTrust>(seed._logs.Enqueue);
-        await SeedTrust.PrepareAsync(seed.Folder, "north", seed.Time, logger);
+        var logger = new TestLogger<SeedTrustManager>(seed._logs.Enqueue);
+        await SeedTrustManager.PrepareAsync(seed.Folder, "north", seed.Time, logger);
         var system = seed.System = seed.Start(FastFailureDetectorConfig.WithFallback(AkkaConfig.ForSeed(LoadSettings(), seed.Folder)));
         Action<object> onLogEvent = e => seed._logs.Enqueue($"{((LogEvent)e).Message}");
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new CallbackActor(onLogEvent))), typeof(LogEvent));
         var recorder = system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Membership);
-        var trust = new SeedTrust(system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval);
+        var trust = new SeedTrustManager(system, seed.Folder, "north", seed.Time, recorder, logger, renewalInterval);
         system.RegisterOnTermination(trust.Dispose);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Nodes);
         system.ActorOf(Props.Create(() => new RecordingActor(seed._receivedMessages)), SeedPaths.Dashboards);
@@ -79,9 +79,10 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         string role = PeerRoles.Agent,
         TimeProvider? clock = null,
         HostPort? address = null,
-        LinkSecurity? security = null) =>
+        LinkCryptoProvider? security = null) =>
         EnrollmentClient.RunAsync(
-            new EnrollmentOptions(address ?? Address, token, name, nodeId, role) { Security = security ?? LinkSecurity.Default },
+            new EnrollmentOptions(
+                address ?? Address, token, name, nodeId, role) { CryptoProvider = security ?? LinkCryptoProvider.Default },
             clock ?? TimeProvider.System,
             CancellationToken.None);
 
@@ -126,13 +127,13 @@ internal sealed class TlsTestSeed : IAsyncDisposable
     }
 
     /// <summary>
-    /// Collects the reasons for closed links (<see cref="LinkEnded"/>) or failed connections (<see cref="AssociationErrorEvent"/>).
+    /// Collects the reasons for closed links (<see cref="LinkTerminated"/>) or failed connections (<see cref="AssociationErrorEvent"/>).
     /// </summary>
     public static ConcurrentQueue<string> CollectLinkErrors<T>(ActorSystem system)
     {
         var errors = new ConcurrentQueue<string>();
         Action<object> onEvent = e => errors.Enqueue(
-            e is LinkEnded link ? link.End.Reason : ((AssociationErrorEvent)e).Cause.GetBaseException().Message);
+            e is LinkTerminated link ? link.End.Reason : ((AssociationErrorEvent)e).Cause.GetBaseException().Message);
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new CallbackActor(onEvent))), typeof(T));
         return errors;
     }
@@ -168,7 +169,7 @@ internal sealed class TlsTestSeed : IAsyncDisposable
 
     private ActorSystem Start(Config config)
     {
-        var system = MonitorSystem.Start(config, null);
+        var system = ActorSystemFactory.Start(config, null);
         _systems.Add(system);
         return system;
     }

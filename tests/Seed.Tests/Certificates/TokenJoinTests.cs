@@ -13,7 +13,7 @@ public sealed class TokenJoinTests : TrustTestBase
     public async Task Join_issues_and_records_a_certificate_with_the_name_role_and_node_id(bool useManagedTls)
     {
         var token = await Seed.CreateTokenAsync();
-        using var enrolled = await Seed.JoinAsync(token, security: useManagedTls ? new ManagedSecurity() : null);
+        using var enrolled = await Seed.JoinAsync(token, security: useManagedTls ? new ManagedCryptoProvider() : null);
         Assert.Equal("agent", enrolled.Role);
         Assert.Equal("web-1", CertificateNames.GetName(enrolled.Certificate));
         Assert.Equal("agent", CertificateNames.GetRole(enrolled.Certificate));
@@ -159,9 +159,9 @@ public sealed class TokenJoinTests : TrustTestBase
         }
 
         Assert.Contains("too many failed attempts from this address", text, StringComparison.Ordinal);
-        await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason.Contains("unknown token", StringComparison.Ordinal));
+        await Seed.WaitForMessageAsync<PeerRejected>(r => r.Reason.Contains("unknown token", StringComparison.Ordinal));
         Assert.Single(
-            Seed.ReceivedMessages.OfType<PeerRefused>(), r => r.Reason.Contains("unknown token", StringComparison.Ordinal));
+            Seed.ReceivedMessages.OfType<PeerRejected>(), r => r.Reason.Contains("unknown token", StringComparison.Ordinal));
     }
 
     /// <summary>Asserts that the join fails with a single-line error on both sides, raises an event and issues no certificate.</summary>
@@ -173,7 +173,7 @@ public sealed class TokenJoinTests : TrustTestBase
         Assert.Contains(reason, e.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', e.Message);
         await Seed.WaitForLogAsync(reason);
-        var rejection = await Seed.WaitForMessageAsync<PeerRefused>(r => r.Reason.Contains(reason, StringComparison.Ordinal));
+        var rejection = await Seed.WaitForMessageAsync<PeerRejected>(r => r.Reason.Contains(reason, StringComparison.Ordinal));
         Assert.Equal("joining peer at 127.0.0.1", rejection.Peer);
         Assert.Equal(certificateCount, Seed.Store.Read().Certificates.Count);
     }

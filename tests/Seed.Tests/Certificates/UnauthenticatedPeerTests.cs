@@ -152,7 +152,7 @@ public sealed class UnauthenticatedPeerTests : TrustTestBase
         {
             _listener.Start();
             Address = new HostPort("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port);
-            _ = RelayAsync(seed, KeyFiles.ReadPfx(certificate.Certificate, ""), forgedCaFolder);
+            _ = RelayAsync(seed, KeyFileHelper.ReadPfx(certificate.Certificate, ""), forgedCaFolder);
         }
 
         public HostPort Address { get; }

@@ -19,7 +19,7 @@ public sealed class AgentMeshTests
     [InlineData(300, 3)]
     public void Each_agent_pings_up_to_three_peers_and_is_pinged_by_the_same_number(int agents, int peers)
     {
-        var plan = MeshPlan.Create(CreateAgents(agents), (_, _) => false);
+        var plan = MeshPlanner.Create(CreateAgents(agents), (_, _) => false);
         Assert.All(plan, p => Assert.Equal(peers, p.Value.Distinct().Count()));
         Assert.DoesNotContain(plan, p => p.Value.Any(to => to.NodeId == p.Key));
         Assert.All(plan.SelectMany(p => p.Value).GroupBy(to => to.NodeId), pinged => Assert.Equal(peers, pinged.Count()));
@@ -29,9 +29,9 @@ public sealed class AgentMeshTests
     public void Removing_an_agent_changes_only_the_peers_of_its_neighbors()
     {
         var all = CreateAgents(100);
-        var before = MeshPlan.Create(all, (_, _) => false);
-        var after = MeshPlan.Create(all.Skip(1), (_, _) => false);
-        Assert.Equal(MeshPlan.PeersPerAgent, after.Count(p => !p.Value.SequenceEqual(before[p.Key])));
+        var before = MeshPlanner.Create(all, (_, _) => false);
+        var after = MeshPlanner.Create(all.Skip(1), (_, _) => false);
+        Assert.Equal(MeshPlanner.PeersPerAgent, after.Count(p => !p.Value.SequenceEqual(before[p.Key])));
     }
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class AgentMeshTests
             Assert.Equal(second == 0 || second == seconds, engine.Tick(_now with { MonotonicMs = _now.MonotonicMs + (second * 1000) }));
         }
 
-        Assert.Equal(MeshPlan.PeersPerAgent, engine.GetAssignments([])[$"id-{agents}"].Peers.Count);
+        Assert.Equal(MeshPlanner.PeersPerAgent, engine.GetAssignments([])[$"id-{agents}"].Peers.Count);
 
         void Join(int i) => engine.Apply(new NodeStatusChanged(
             $"id-{i}",
@@ -61,7 +61,7 @@ public sealed class AgentMeshTests
     [Fact]
     public void Loopback_addresses_are_pinged_only_by_agents_on_the_same_host()
     {
-        var plan = MeshPlan.Create(
+        var plan = MeshPlanner.Create(
             [CreateAgent("beside", "127.0.0.1"), CreateAgent("too", "127.0.0.1"), CreateAgent("far", "10.0.0.7")], (_, _) => false);
         Assert.Equal(["far", "too"], plan["id-beside"].Select(p => p.Name).Order());
         Assert.Empty(plan["id-far"]);
@@ -100,7 +100,7 @@ public sealed class AgentMeshTests
             stats.Record(roundTripUs, timeMs);
         }
 
-        Assert.Equal((12_500, 1), (stats.RoundTripUs, stats.SinceMs));
+        Assert.Equal((12_500, 1), (stats.RoundTripUs, stats.LastChangedAtMs));
     }
 
     [Fact]

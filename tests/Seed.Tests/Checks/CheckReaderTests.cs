@@ -60,8 +60,8 @@ public sealed class CheckReaderTests
     {
         var check = Assert.Single(Parse($"shop {{ tcp = \"a:1\", {text} }}"));
         Assert.Equal(locations, check.LocationCount);
-        Assert.Equal(matchesWeb, check.From.Matches("WEB-1", new Dictionary<string, string> { ["where"] = "europe" }));
-        Assert.Equal(matchesDb, check.From.Matches("db-1", new Dictionary<string, string> { ["where"] = "asia" }));
+        Assert.Equal(matchesWeb, check.LocationSelector.Matches("WEB-1", new Dictionary<string, string> { ["where"] = "europe" }));
+        Assert.Equal(matchesDb, check.LocationSelector.Matches("db-1", new Dictionary<string, string> { ["where"] = "asia" }));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class CheckReaderTests
             (http.Method, http.Text, http.JsonPath, http.JsonValue, http.MinBytes, http.MaxBytes));
         Assert.Equal([200, 204], http.Statuses);
         Assert.Equal("k", http.Headers["X-Key"]);
-        Assert.Equal((800, 3, "web-1", "anna"), (check.SlowerThanMs, check.Quorum, check.RunsOn, check.Labels["owner"]));
+        Assert.Equal((800, 3, "web-1", "anna"), (check.MaxResponseTimeMs, check.Quorum, check.HostNodeName, check.Labels["owner"]));
 
         ulong GetRevision(string text) => Parse(text)[0].Task.Revision;
         Assert.Equal(GetRevision("a { tcp = \"a:1\" }"), GetRevision("a { tcp = \"a:1\", agree = 1, labels { b = c } }"));

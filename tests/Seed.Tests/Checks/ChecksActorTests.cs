@@ -77,7 +77,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
         harness.WaitForState(AvailabilityUp);
 
         harness.Checks.Tell(new TryCheck { Check = "shop" }, harness.TestActor);
-        var testPlan = harness.Nodes.FishForMessage<ChecksPlanned>(
+        var testPlan = harness.Nodes.FishForMessage<CheckAssignmentsChanged>(
             p => p.Assignments.Count == 3 && p.Assignments.Values.All(a => a.Tasks.Any(t => t.Once)), ActorHarness.WaitTimeout);
         foreach (var (id, assigned) in testPlan.Assignments)
         {
@@ -139,7 +139,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
         /// <summary>Reports the same outcome and consecutive count from every location.</summary>
         public void ReportFromAllLocations(CheckOutcome outcome, string reason, int consecutiveCount)
         {
-            _plan ??= Nodes.FishForMessage<ChecksPlanned>(p => p.Assignments.Count == 3, WaitTimeout);
+            _plan ??= Nodes.FishForMessage<CheckAssignmentsChanged>(p => p.Assignments.Count == 3, WaitTimeout);
             _probeTimeMs++;
             foreach (var (id, assigned) in _plan.Assignments)
             {
@@ -160,6 +160,6 @@ public sealed class ChecksActorTests : DataFolderTestBase
             return FishForMessage<T>(_ => true, WaitTimeout);
         }
 
-        private ChecksPlanned? _plan;
+        private CheckAssignmentsChanged? _plan;
     }
 }

@@ -96,7 +96,7 @@ public sealed class LegacyNameTests : IDisposable
         Assert.Equal(TimeSpan.FromMinutes(2), rules.Heartbeat!.Interval);
         Assert.Equal(180_000, rules.Flapping.StableForMs);
         Assert.Equal(new RemediationConfig("restart", "nginx", 5_000, 7), rules.Find("copy")!.Remediation);
-        Assert.Equal("updates", Assert.Single(rules.Maintenance).Reason);
+        Assert.Equal("updates", Assert.Single(rules.MaintenanceSchedules).Reason);
         Assert.Contains("idle-timeout", rules.Channels.ByName["chat"].Definition, StringComparison.Ordinal);
     }
 
@@ -159,7 +159,7 @@ public sealed class LegacyNameTests : IDisposable
     {
         using var output = new StringWriter();
         var context = new ProgramContext(
-            program, output, output, TimeProvider.System, new Random(1), new Dictionary<string, string>(), Terminals.None);
+            program, output, output, TimeProvider.System, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
         Assert.Equal(0, await Build(context).RunAsync(args));
         return output.ToString();
     }

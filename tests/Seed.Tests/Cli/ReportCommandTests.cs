@@ -9,7 +9,7 @@ public sealed class ReportCommandTests : DataFolderTestBase
     public async Task Uses_receiver_settings_unless_options_override_them()
     {
         await using var smtp = new ScriptedServer(AcceptMailAsync);
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         await File.WriteAllTextAsync(
             Folder.RulesFile,
             $$"""
@@ -22,7 +22,7 @@ public sealed class ReportCommandTests : DataFolderTestBase
             new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0", ["MONITOR_SEED_AGENT"] = "off" }, HoconObject.Empty);
         var seed = await TestSeed.StartAsync(
             TestSeed.CreateOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(1)),
-            ProgramLog.ToStandardError(TestCli.CreateContext(), settings));
+            ProgramLog.CreateForStandardError(TestCli.CreateContext(), settings));
         using var seedLock = SeedLock.TryAcquire(Folder, out _)!;
         seedLock.WriteAddress(seed.Address);
 

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Cli;
 /// <summary>Tests the <c>Seed web</c> commands against a data directory.</summary>
 public sealed class WebCommandTests : DataFolderTestBase
 {
-    public WebCommandTests() => Folder.Create(Folder.SeedDirectory);
+    public WebCommandTests() => Folder.CreateSubdirectory(Folder.SeedDirectory);
 
     [Fact]
     public async Task Prints_the_token_to_stdout_and_its_expiry_to_stderr()
@@ -26,7 +26,7 @@ public sealed class WebCommandTests : DataFolderTestBase
         Assert.NotEqual(ExitCodes.Success, exitCode);
         Assert.Contains("--config", error, StringComparison.Ordinal);
 
-        StatusIncidents.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
+        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
         Assert.Equal((ExitCodes.Success, "1\n", ""), await RunAsync(open));
         Assert.Contains(
             "unknown status page component \"Mail\"", (await RunAsync([.. open[..^1], "Mail"])).Error, StringComparison.Ordinal);
@@ -37,10 +37,10 @@ public sealed class WebCommandTests : DataFolderTestBase
     [InlineData("America/Los_Angeles", 14)]
     public async Task Maintenance_start_time_uses_the_time_zone_of_the_status_page(string zone, int hour)
     {
-        StatusIncidents.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], zone)), true));
+        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], zone)), true));
         var (code, _, _) = await RunAsync("incident", "open", "Disks", "--text", "New ones.", "--from", "2030-12-20T06:00", "--for", "1h");
         Assert.Equal(ExitCodes.Success, code);
-        Assert.Equal(hour, Assert.Single(StatusIncidents.OpenStore(Folder).Read().Incidents).From.UtcDateTime.Hour);
+        Assert.Equal(hour, Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents).From.UtcDateTime.Hour);
     }
 
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>

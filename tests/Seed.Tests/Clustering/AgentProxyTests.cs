@@ -9,14 +9,14 @@ public sealed class AgentProxyTests : AkkaTestKit
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch, uptime: TimeSpan.FromHours(1));
-    private readonly AgentMoveRateLimiter _moves;
+    private readonly AgentRedirectRateLimiter _moves;
     private readonly TestProbe _agent;
     private readonly TestProbe _region;
     private readonly IActorRef _proxy;
 
     public AgentProxyTests()
     {
-        (_agent, _region, _moves) = (CreateTestProbe(), CreateTestProbe(), new AgentMoveRateLimiter(_clock));
+        (_agent, _region, _moves) = (CreateTestProbe(), CreateTestProbe(), new AgentRedirectRateLimiter(_clock));
         var (singleton, region, moves) = (CreateTestProbe().Ref, _region.Ref, _moves);
         _proxy = Sys.ActorOf(Props.Create(() => new AgentProxy("web", new SeedIdentity("a", "", "", 0, 1), singleton, region, moves)));
         _proxy.Tell(new NodeHello(), _agent);

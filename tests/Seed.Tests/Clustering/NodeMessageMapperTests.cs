@@ -23,11 +23,11 @@ public sealed class NodeMessageMapperTests
             "web",
             new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema },
             Schema,
-            [new HotRun(new SequenceRange(3, 9), 100, 200)],
-            [new LiveEntry(5, Schema, TestSample)])
+            [new JournalRun(new SequenceRange(3, 9), 100, 200)],
+            [new LiveSampleEntry(5, Schema, TestSample)])
         {
-            OldestMs = long.MaxValue,
-            NewestMs = long.MinValue,
+            OldestTimestampMs = long.MaxValue,
+            NewestTimestampMs = long.MinValue,
             NowMs = 300,
         };
         var knownSchemas = new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema };
@@ -39,8 +39,8 @@ public sealed class NodeMessageMapperTests
 
         var actual = NodeMessageMapper.FromProto("n1", HistoryPlaces.Parser.ParseFrom(second.ToByteArray()), knownSchemas);
         Assert.Equal(
-            (context.NodeId, context.Name, context.LatestSchema, context.OldestMs, context.NewestMs, context.NowMs),
-            (actual.NodeId, actual.Name, actual.LatestSchema, actual.OldestMs, actual.NewestMs, actual.NowMs));
+            (context.NodeId, context.Name, context.LatestSchema, context.OldestTimestampMs, context.NewestTimestampMs, context.NowMs),
+            (actual.NodeId, actual.Name, actual.LatestSchema, actual.OldestTimestampMs, actual.NewestTimestampMs, actual.NowMs));
         Assert.Equal(context.Schemas, actual.Schemas);
         Assert.Equal(context.JournalRuns, actual.JournalRuns);
         AssertSamplesEqual(TestSample, Assert.Single(actual.Tail).Sample);

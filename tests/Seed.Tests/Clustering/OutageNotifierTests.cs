@@ -63,7 +63,7 @@ public sealed class OutageNotifierTests : DataFolderTestBase
     private WebhookRecorder CreateReceiver(string rules = "")
     {
         var webhook = new WebhookRecorder();
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         File.WriteAllText(Folder.RulesFile, webhook.ReceiverConfig + rules);
         return webhook;
     }

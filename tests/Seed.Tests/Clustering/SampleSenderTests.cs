@@ -14,6 +14,6 @@ public sealed class SampleSenderTests() : AkkaTestKit("akka.test.single-expect-d
         sender.Tell(new ChecksSeen { NodeId = "a", RoundTripUs = 250 });
         Assert.Equal(250, checks.ExpectMsg<ChecksSeen>().RoundTripUs);
         sender.Tell(NodeSampledFactory.FromVitals("b", new NodeVitals { TimeMs = 1_000 }));
-        Assert.Equal("b", fleet.ExpectMsg<NodeSampled>().NodeId);
+        Assert.Equal("b", fleet.ExpectMsg<NodeSampleReceived>().NodeId);
     }
 }

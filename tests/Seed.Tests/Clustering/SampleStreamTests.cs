@@ -18,10 +18,10 @@ public sealed class SampleStreamTests
     {
         var random = new Random(1);
         var writer = new SampleStreamWriter(7);
-        var latestByNode = new Dictionary<string, NodeSampled>();
+        var latestByNode = new Dictionary<string, NodeSampleReceived>();
         for (var second = 0; second < 500; second++)
         {
-            var sent = new List<NodeSampled>();
+            var sent = new List<NodeSampleReceived>();
             foreach (var id in Enumerable.Range(0, 5).Where(_ => random.Next(4) > 0).Select(n => $"n{n}"))
             {
                 var previous = random.Next(10) > 0 ? latestByNode.GetValueOrDefault(id) : null;
@@ -29,12 +29,12 @@ public sealed class SampleStreamTests
                 long[] values = [.. schema.Descriptors.Select(
                     _ => random.GetItems([0, long.MinValue, long.MaxValue, random.Next()], 1)[0])];
                 var sample = new Sample(1_800_000_000_000 + (second * 1000), values, [], (SampleFlags)random.Next(2));
-                var vitals = VitalsReader.ForSchema(schema).Read(sample, previous?.Sample);
+                var vitals = NodeSummaryReader.ForSchema(schema).Read(sample, previous?.Sample);
                 vitals.TakenToSeedMs = random.Next(-50, 50);
-                sent.Add(latestByNode[id] = new NodeSampled(id, previous?.Incarnation ?? (ulong)second, schema, sample, vitals)
+                sent.Add(latestByNode[id] = new NodeSampleReceived(id, previous?.Incarnation ?? (ulong)second, schema, sample, vitals)
                 {
                     ReceivedAtMs = sample.TimeMs + vitals.TakenToSeedMs,
-                    SkewMs = random.Next(-9, 9),
+                    ClockSkewMs = random.Next(-9, 9),
                     DroppedSamples = random.Next(3),
                     FailedCollectors = random.Next(5) == 0 ? ["disk"] : [],
                 });
@@ -58,7 +58,7 @@ public sealed class SampleStreamTests
         Assert.Null(_reader.Read(new SampleBatch { Stream = 7, Number = 2 }));
     }
 
-    private static string Format(NodeSampled s) => string.Join(
+    private static string Format(NodeSampleReceived s) => string.Join(
         ' ',
         s.NodeId,
         s.Incarnation,
@@ -66,7 +66,7 @@ public sealed class SampleStreamTests
         s.Sample.TimeMs,
         s.Sample.Flags,
         string.Join(',', s.Sample.Values),
-        s.Vitals,
+        s.SummaryMetrics,
         s.ReceivedAtMs,
-        s.SkewMs, s.DroppedSamples, string.Join(',', s.FailedCollectors));
+        s.ClockSkewMs, s.DroppedSamples, string.Join(',', s.FailedCollectors));
 }

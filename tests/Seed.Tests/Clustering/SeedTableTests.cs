@@ -22,10 +22,10 @@ public sealed class SeedTableTests
         using var readOnly = BeginSession(schema, "SELECT * FROM seed_member");
 
         var acquireTask = Task.Run(() => table.TryAcquireLease("lease", A, [B]));
-        await NodeRegistryHarness.WaitUntilAsync(() => table.Heartbeat(A) is not null && acquireTask.IsCompleted);
+        await NodeRegistryHarness.WaitUntilAsync(() => table.RecordHeartbeat(A) is not null && acquireTask.IsCompleted);
 
         Assert.True(await acquireTask);
-        Assert.Null(table.Heartbeat(B));
+        Assert.Null(table.RecordHeartbeat(B));
         Assert.ThrowsAny<DbException>(() => HistoryDatabase.Execute(abandoned, "COMMIT"));
         HistoryDatabase.Execute(readOnly, "COMMIT");
     }
@@ -45,7 +45,7 @@ public sealed class SeedTableTests
         var restarted = B with { Uid = 3 };
         table.Register(restarted);
 
-        Assert.Contains(restarted, table.Heartbeat(restarted)!.Seeds);
+        Assert.Contains(restarted, table.RecordHeartbeat(restarted)!.Seeds);
         HistoryDatabase.Execute(backup, "COMMIT");
     }
 
@@ -60,7 +60,7 @@ public sealed class SeedTableTests
 
         table.Register(B, "02");
         table.Revoke("b", "01");
-        Assert.Equal([A, B], table.Heartbeat(A)!.Seeds);
+        Assert.Equal([A, B], table.RecordHeartbeat(A)!.Seeds);
     }
 
     private static SeedTable CreateTable(PostgresSchema schema)

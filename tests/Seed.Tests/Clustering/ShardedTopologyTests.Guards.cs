@@ -21,7 +21,7 @@ public sealed partial class ShardedTopologyTests
         await AssertStartFailsAsync("Seed join", "b", (StoreVariable, server.Address));
         Assert.False(Directory.Exists(GetDataFolder("b").CaDirectory));
 
-        await SeedTrust.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, NullLogger.Instance);
+        await SeedTrustManager.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, NullLogger.Instance);
         await AssertStartFailsAsync("another cluster", "c", (StoreVariable, server.Address));
         await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
@@ -41,7 +41,7 @@ public sealed partial class ShardedTopologyTests
     [Fact]
     public async Task A_data_directory_migrated_by_an_older_release_requires_a_configured_store()
     {
-        GetDataFolder("a").Create(GetDataFolder("a").SeedDirectory);
+        GetDataFolder("a").CreateSubdirectory(GetDataFolder("a").SeedDirectory);
         await File.WriteAllTextAsync(GetDataFolder("a").SeedDatabaseFile + ".moved", "");
         await AssertStartFailsAsync("journal.db.moved", "a");
         Assert.False(File.Exists(GetDataFolder("a").SeedDatabaseFile));
@@ -54,7 +54,7 @@ public sealed partial class ShardedTopologyTests
         var a = await StartAsync("a");
         await JoinAsync("b", a);
         var b = await StartAsync("b");
-        await WaitUntilAsync("a knows b", () => Task.FromResult(SeedList.Read(GetDataFolder("a").SeedListFile).Seeds.Length == 2));
+        await WaitUntilAsync("a knows b", () => Task.FromResult(SeedRosterStore.Read(GetDataFolder("a").SeedListFile).Seeds.Length == 2));
         await a.StopAsync();
 
         var config = Path.Combine(Folder.Path, "a.conf");
@@ -64,7 +64,7 @@ public sealed partial class ShardedTopologyTests
         await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
         a = await StartAsync("a", (StoreVariable, server.Address));
-        await WaitUntilAsync("b stops", () => Task.FromResult(ProgramShutdown.Get(b.System).Reason is SeedRejected));
+        await WaitUntilAsync("b stops", () => Task.FromResult(ProgramShutdown.Get(b.System).Reason is SeedRejectedShutdownReason));
         Assert.Null(ProgramShutdown.Get(a.System).Reason);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
     }
@@ -104,7 +104,8 @@ public sealed partial class ShardedTopologyTests
         await WaitUntilAsync("a reads the revocation", () => Task.FromResult(a.Trust.GetRevokedSeedCertificates().Count > 0));
         var b = await StartAsync("b");
 
-        var error = await Assert.ThrowsAsync<LinkException>(() => PeerLinks.Get(a.System).ConnectAsync(b.Address, CancellationToken.None));
+        var error = await Assert.ThrowsAsync<LinkException>(
+            () => PeerLinkManager.Get(a.System).ConnectAsync(b.Address, CancellationToken.None));
 
         Assert.Contains("revoked", error.Message, StringComparison.Ordinal);
         await Task.WhenAll(a.StopAsync(), b.StopAsync());
@@ -142,7 +143,7 @@ public sealed partial class ShardedTopologyTests
         var a = await StartAsync("a", (StoreVariable, server.Address));
         var rejection = await a.RequestRouter.Ask<QueryRefused>(new FleetPull(), Timeout);
         Assert.Equal(QueryRefusal.Unavailable, rejection.Reason);
-        Assert.False((await a.RequestRouter.Ask<JournalWritable>(new ReadyQuery(), Timeout)).IsWritable);
+        Assert.False((await a.RequestRouter.Ask<JournalWritabilityChanged>(new ReadinessQuery(), Timeout)).IsWritable);
         await WaitUntilAsync("the receiver is notified", () => Task.FromResult(webhook.Kinds.Contains("firing")));
         await a.StopAsync();
     }
@@ -152,7 +153,7 @@ public sealed partial class ShardedTopologyTests
     {
         using var server = new PostgresSchema();
         await using var webhook = new WebhookRecorder();
-        GetDataFolder("a").Create(GetDataFolder("a").SeedDirectory);
+        GetDataFolder("a").CreateSubdirectory(GetDataFolder("a").SeedDirectory);
         await File.WriteAllTextAsync(GetDataFolder("a").RulesFile, webhook.ReceiverConfig + "rules.seed-database.for = 0s");
         var a = await StartAsync("a", (StoreVariable, server.Address));
         await WaitUntilAsync("the seed is ready", IsReadyAsync);
@@ -164,14 +165,14 @@ public sealed partial class ShardedTopologyTests
         server.Execute("ALTER TABLE journal DROP CONSTRAINT refuse");
         await a.StopAsync();
 
-        async Task<bool> IsReadyAsync() => (await a.RequestRouter.Ask<JournalWritable>(new ReadyQuery(), Timeout)).IsWritable;
+        async Task<bool> IsReadyAsync() => (await a.RequestRouter.Ask<JournalWritabilityChanged>(new ReadinessQuery(), Timeout)).IsWritable;
     }
 
     [Fact]
     public async Task An_unusable_database_error_includes_the_file_that_configures_it()
     {
         var folder = GetDataFolder("b");
-        folder.Create(folder.SeedDirectory);
+        folder.CreateSubdirectory(folder.SeedDirectory);
         await File.WriteAllTextAsync(folder.JoinedSeedFile, $"monitor.seed.store postgres:///monitor?host={Folder.Path}&user=monitor\n");
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync("b"));
         Assert.Contains(folder.JoinedSeedFile, error.Message, StringComparison.Ordinal);

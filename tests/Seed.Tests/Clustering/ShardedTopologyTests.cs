@@ -119,13 +119,13 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
     {
         var settings = LoadSettings([("MONITOR_SEED_PORT", "0"), ("MONITOR_SEED_AGENT", "off"), .. environment]);
         var folder = GetDataFolder(name);
-        folder.Create(folder.SeedDirectory);
+        folder.CreateSubdirectory(folder.SeedDirectory);
         var options = TestSeed.CreateOptions(
             JoinSeedCommand.ApplySavedSettings(folder, settings), folder, name, TimeProvider.System, new Random(name[0])) with
         {
-            Seeds = new SeedList(SeedList.Read(folder.SeedListFile)),
+            Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
         };
-        return TestSeed.StartAsync(options, ProgramLog.ToStandardError(CreateContext(TextWriter.Null), settings));
+        return TestSeed.StartAsync(options, ProgramLog.CreateForStandardError(CreateContext(TextWriter.Null), settings));
     }
 
     private async Task RunAgentAsync(HostPort seed, CancellationToken stop)
@@ -166,7 +166,7 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
     }
 
     private ProgramContext CreateContext(TextWriter output) => new(
-        "test", output, _writer, TimeProvider.System, new Random(4), new Dictionary<string, string>(), Terminals.None);
+        "test", output, _writer, TimeProvider.System, new Random(4), new Dictionary<string, string>(), TerminalStatus.None);
 
     private static MonitorSettings LoadSettings(params (string Key, string Value)[] environment) =>
         SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty);

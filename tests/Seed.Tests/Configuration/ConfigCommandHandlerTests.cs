@@ -53,12 +53,12 @@ public sealed class ConfigCommandHandlerTests : AkkaTestKit
     {
         var request = new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1", Who = "ann@desk" };
         _handler.Tell(new SeedsKnown { Others = { new SeedPlace { Name = "b" }, new SeedPlace { Name = "c" } } });
-        _handler.Tell(new PeerAppeared("b"));
-        _handler.Tell(new PeerAppeared("c"));
-        _handler.Tell(new PeerLost("c"));
+        _handler.Tell(new PeerConnected("b"));
+        _handler.Tell(new PeerConnected("c"));
+        _handler.Tell(new PeerDisconnected("c"));
         var text = Ask<OperatorDone>(request).Text;
         Assert.Contains("Replicated to b. Cannot reach c; copy the change manually", text, StringComparison.Ordinal);
-        Assert.Equal(request, _peers.ExpectMsg<ToPeers>(Timeout).Message);
+        Assert.Equal(request, _peers.ExpectMsg<SendToPeers>(Timeout).Message);
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class ConfigCommandHandlerTests : AkkaTestKit
         var rules = HoconFile.Read(_folder.RulesFile, _ => null);
         var receivers = ReceiverSet.Read(rules.Find(["receivers"]), NotificationTestData.CreateDependencies());
         var delivery = await receivers.ByName["chat"].TrySendAsync(
-            TestNotification.Create("chat", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
+            TestNotificationFactory.Create("chat", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
         Assert.Equal("server returned HTTP 403", delivery.Reason);
     }
 

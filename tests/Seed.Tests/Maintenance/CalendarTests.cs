@@ -50,7 +50,7 @@ public sealed class CalendarTests
     public void Windows_follow_local_time_across_DST_changes_and_leap_days(
         string days, string from, string to, string after, string expectedStart, string expectedEnd)
     {
-        var hours = new CalendarHours(
+        var hours = new RecurringTimeWindow(
             CalendarDays.TryParse([days], out _)!, ParseTime(from), ParseTime(to), TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));
         var next = hours.GetNextWindow(ParseUnixMs(after))!.Value;
         Assert.Equal((ParseUnixMs(expectedStart), ParseUnixMs(expectedEnd)), next);
@@ -64,7 +64,7 @@ public sealed class CalendarTests
     public void Daily_window_starts_at_the_same_local_time_all_year()
     {
         var zone = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
-        var hours = new CalendarHours(CalendarDays.EveryDay, ParseTime("03:55"), ParseTime("04:35"), zone);
+        var hours = new RecurringTimeWindow(CalendarDays.EveryDay, ParseTime("03:55"), ParseTime("04:35"), zone);
         var cursorMs = ParseUnixMs("2026-01-01T00:00Z");
         for (var day = 0; day < 365; day++)
         {
@@ -80,7 +80,7 @@ public sealed class CalendarTests
     [Fact]
     public void Past_date_has_no_next_occurrence()
     {
-        var hours = new CalendarHours(CalendarDays.TryParse(["2026-12-24"], out _)!, default, default, TimeZoneInfo.Utc);
+        var hours = new RecurringTimeWindow(CalendarDays.TryParse(["2026-12-24"], out _)!, default, default, TimeZoneInfo.Utc);
         Assert.Null(hours.GetNextWindow(ParseUnixMs("2026-12-24T00:00Z")));
     }
 
@@ -93,8 +93,8 @@ public sealed class CalendarTests
     {
         Assert.True(ReportPeriod.TryParse(id, TimeZoneInfo.FindSystemTimeZoneById(zone), out var period));
         Assert.Equal((ParseUnixMs(from), ParseUnixMs(to), id, name), (period.FromMs, period.ToMs, period.Id, period.Name));
-        Assert.Equal(period, ReportPeriod.FromTimestamp(period.Length, period.Zone, period.ToMs - 1));
-        Assert.Equal(period, ReportPeriod.FromTimestamp(period.Length, period.Zone, period.ToMs).Previous);
+        Assert.Equal(period, ReportPeriod.FromTimestamp(period.Kind, period.Zone, period.ToMs - 1));
+        Assert.Equal(period, ReportPeriod.FromTimestamp(period.Kind, period.Zone, period.ToMs).Previous);
     }
 
     [Theory]

@@ -10,7 +10,7 @@ public sealed class AvailabilityTrackerTests
     private readonly AvailabilityTracker _tracker;
     private readonly List<StateChanged> _changes = [];
     private readonly List<Address> _downedAddresses = [];
-    private IPeerEvidence _evidence = new NullPeerEvidence();
+    private IPeerActivityProvider _evidence = new NullPeerEvidence();
     private ClockReading _now = new(1_700_000_000_000, 5_000);
 
     public AvailabilityTrackerTests()
@@ -20,7 +20,7 @@ public sealed class AvailabilityTrackerTests
 
     private AvailabilityTrackerTests(MembershipState state)
     {
-        _tracker = new AvailabilityTracker(state, new NodeStateMachine("seed-1", AvailabilityTiming.Create(2_700, 20_000)));
+        _tracker = new AvailabilityTracker(state, new NodeStateMachine("seed-1", FailureDetectionTimeouts.Create(2_700, 20_000)));
         RecordEffects(_tracker.Start(_now));
     }
 
@@ -120,9 +120,9 @@ public sealed class AvailabilityTrackerTests
         Assert.Equal(AvailabilityUnreachable, GetState("id-b"));
     }
 
-    private sealed class DelayedPeerEvidence : IPeerEvidence
+    private sealed class DelayedPeerEvidence : IPeerActivityProvider
     {
-        public bool AreAgentsDelayed => true;
+        public bool AreAgentReconnectsDelayed => true;
 
         public long? GetIdleMs(Address address) => null;
     }
@@ -204,7 +204,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b"), AddressB);
         Assert.NotNull(Admit(CreateHello("id-c", "b"), AddressC));
         Assert.NotNull(Admit(CreateHello("id-c", "b"), AddressC));
-        var refused = Assert.Single(_tracker.State.Rejections);
+        var refused = Assert.Single(_tracker.State.RejectedAdmissions);
         Assert.Contains("id-c", refused.ClaimedBy, StringComparison.Ordinal);
     }
 
@@ -275,10 +275,10 @@ public sealed class AvailabilityTrackerTests
     [Fact]
     public void Records_a_repeated_peer_refusal_once()
     {
-        var refused = new PeerRefused("web-1", "agent at 10.0.0.3", "the certificate of web-1 was revoked");
-        Assert.Single(_tracker.HandlePeerRefused(refused, _now).Events);
-        Assert.Empty(_tracker.HandlePeerRefused(refused, _now).Events);
-        Assert.Single(_tracker.HandlePeerRefused(refused with { Name = "web-2" }, _now).Events);
+        var refused = new PeerRejected("web-1", "agent at 10.0.0.3", "the certificate of web-1 was revoked");
+        Assert.Single(_tracker.HandlePeerRejected(refused, _now).Events);
+        Assert.Empty(_tracker.HandlePeerRejected(refused, _now).Events);
+        Assert.Single(_tracker.HandlePeerRejected(refused with { Name = "web-2" }, _now).Events);
     }
 
     [Fact]
@@ -307,7 +307,7 @@ public sealed class AvailabilityTrackerTests
     {
         Admit(CreateHello("id-b", "b"), AddressB);
         _tracker.Members.SetStatus(AddressB, MemberStatus.Up, isSeed: false);
-        RecordEffects(_tracker.HandleGoodbye(AddressB, _now));
+        RecordEffects(_tracker.HandleGracefulShutdown(AddressB, _now));
         Advance(5_000);
         Assert.Empty(_downedAddresses);
         RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
@@ -374,7 +374,7 @@ public sealed class AvailabilityTrackerTests
         Admit(CreateHello("id-b", "b"), AddressB);
         Admit(CreateHello("id-c", "c"), AddressC);
         SendSample("id-b");
-        RecordEffects(_tracker.HandleGoodbye(AddressC, _now));
+        RecordEffects(_tracker.HandleGracefulShutdown(AddressC, _now));
 
         var state = new MembershipState();
         state.Load(_tracker.State.ToSnapshot(_now.WallMs));

@@ -27,10 +27,10 @@ public sealed class MembershipActorTests : IDisposable
     public void Admits_a_new_agent_and_publishes_it_to_the_registry_and_the_fleet()
     {
         var harness = Start();
-        Assert.Empty(harness.Nodes.ExpectMsg<NodesKnown>().Nodes);
+        Assert.Empty(harness.Nodes.ExpectMsg<EnsureNodesStarted>().Nodes);
         var admitted = Assert.IsType<AgentAdmitted>(harness.Admit(MembershipHarness.CreateHello()));
         Assert.Equal("id-b", admitted.Hello.NodeId);
-        Assert.Equal("id-b", Assert.Single(harness.Nodes.ExpectMsg<NodesKnown>().Nodes).NodeId);
+        Assert.Equal("id-b", Assert.Single(harness.Nodes.ExpectMsg<EnsureNodesStarted>().Nodes).NodeId);
         Assert.Equal("b", harness.WaitForState(AvailabilityJoining).Identity?.Name);
         harness.SendSample();
         harness.WaitForState(AvailabilityUp);
@@ -53,7 +53,7 @@ public sealed class MembershipActorTests : IDisposable
         harness.SendSample();
         var other = MembershipHarness.CreateHello("id-c");
         other.Address = "akka.ssl.tcp://clustermonitor@10.0.0.9:4100";
-        var refused = Assert.IsType<AgentRefused>(harness.Admit(other));
+        var refused = Assert.IsType<AgentRejected>(harness.Admit(other));
         Assert.Equal(HelloRefusal.NameTaken, refused.Refusal.Reason);
         harness.Membership.Tell(new EventsQuery { ToMs = long.MaxValue }, harness.TestActor);
         Assert.Single(harness.ExpectMsg<EventsAnswer>().Refusals);
@@ -91,7 +91,7 @@ public sealed class MembershipActorTests : IDisposable
         first.Stop();
 
         var second = Start(snapshotEvery, LongTimeoutMs);
-        Assert.Equal("id-b", Assert.Single(second.Nodes.ExpectMsg<NodesKnown>().Nodes).NodeId);
+        Assert.Equal("id-b", Assert.Single(second.Nodes.ExpectMsg<EnsureNodesStarted>().Nodes).NodeId);
         Assert.Equal("b", second.WaitForState(AvailabilityUnknown).Identity?.Name);
         second.ConnectNode();
         Assert.Equal(
@@ -131,7 +131,7 @@ public sealed class MembershipActorTests : IDisposable
         harness.Fleet.FishForMessage<NodeRemoved>(_ => true);
         harness.Nodes.FishForMessage<NodeRemoved>(_ => true);
         harness.Stop();
-        Assert.Empty(Start().Nodes.ExpectMsg<NodesKnown>().Nodes);
+        Assert.Empty(Start().Nodes.ExpectMsg<EnsureNodesStarted>().Nodes);
     }
 
     [Fact]

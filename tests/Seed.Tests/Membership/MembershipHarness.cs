@@ -21,7 +21,7 @@ internal sealed class MembershipHarness : AkkaTestKit
         {
             Peers = null,
         };
-        var settings = new MembershipSettings("seed-1", 9, AvailabilityTiming.Create(overdueMs, 1_000))
+        var settings = new MembershipSettings("seed-1", 9, FailureDetectionTimeouts.Create(overdueMs, 1_000))
         {
             TickInterval = TimeSpan.FromMilliseconds(50),
             HeartbeatInterval = TimeSpan.FromMilliseconds(100),
@@ -59,7 +59,7 @@ internal sealed class MembershipHarness : AkkaTestKit
     public object Admit(NodeHello hello)
     {
         Membership.Tell(new AdmitAgent(hello, TestActor), TestActor);
-        return FishForMessage(m => m is AgentAdmitted or AgentRefused);
+        return FishForMessage(m => m is AgentAdmitted or AgentRejected);
     }
 
     public void SendSample(string id = "id-b", ulong incarnation = 1, long skewMs = 0) =>

@@ -79,7 +79,7 @@ public sealed class MembershipJournalTests : IDisposable
         harness.Sys.EventStream.Subscribe(log.Ref, typeof(LogEvent));
         harness.Admit(MembershipHarness.CreateHello());
         FillDisk();
-        Assert.False(harness.Nodes.FishForMessage<JournalWritable>(_ => true, WaitTimeout).IsWritable);
+        Assert.False(harness.Nodes.FishForMessage<JournalWritabilityChanged>(_ => true, WaitTimeout).IsWritable);
 
         // The journal writer keeps retrying while the disk is full.
         var identityProbe = harness.CreateTestProbe();
@@ -89,7 +89,7 @@ public sealed class MembershipJournalTests : IDisposable
         }
 
         FreeDisk();
-        Assert.True(harness.Nodes.FishForMessage<JournalWritable>(_ => true, WaitTimeout).IsWritable);
+        Assert.True(harness.Nodes.FishForMessage<JournalWritabilityChanged>(_ => true, WaitTimeout).IsWritable);
         var messages = new List<string>();
         log.FishForMessage<LogEvent>(
             e =>
@@ -103,8 +103,8 @@ public sealed class MembershipJournalTests : IDisposable
 
     private static bool IsReady(MembershipHarness harness)
     {
-        harness.Membership.Tell(new ReadyQuery(), harness.TestActor);
-        return harness.ExpectMsg<JournalWritable>().IsWritable;
+        harness.Membership.Tell(new ReadinessQuery(), harness.TestActor);
+        return harness.ExpectMsg<JournalWritabilityChanged>().IsWritable;
     }
 
     private static object IdentifyWriter(MembershipHarness harness, TestProbe probe)

@@ -19,7 +19,7 @@ public sealed class MultiSeedAvailabilityTests
     }
 
     private static AvailabilityTracker CreateTracker(string name) =>
-        new(new MembershipState(), new NodeStateMachine(name, AvailabilityTiming.Create(2_700, 20_000)));
+        new(new MembershipState(), new NodeStateMachine(name, FailureDetectionTimeouts.Create(2_700, 20_000)));
 
     private static NodeHello CreateHello(string id = "id-n", string name = "n") =>
         new() { NodeId = id, Name = name, Incarnation = 1, StartedMs = 1_000, Address = AgentAddress.ToString() };
@@ -68,9 +68,9 @@ public sealed class MultiSeedAvailabilityTests
         _seedB.HandleLinkClosed(AgentAddress, "connection lost: connection reset", _now);
         Advance(60_000, _seedA);
         Assert.Equal((AvailabilityUp, AvailabilityUp), (GetState(_seedA), GetState(_seedB)));
-        var evidence = _seedB.GetEvidence(_seedB.State.Find("id-n")!, _now);
+        var evidence = _seedB.GetLivenessEvidence(_seedB.State.Find("id-n")!, _now);
         Assert.Equal(("a", LinkState.LinkBroken), (evidence.Observer, evidence.Link));
-        Assert.Equal("a", _seedA.GetEvidence(_seedA.State.Find("id-n")!, _now).Observer);
+        Assert.Equal("a", _seedA.GetLivenessEvidence(_seedA.State.Find("id-n")!, _now).Observer);
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class MultiSeedAvailabilityTests
     {
         Connect(_seedA);
         Advance(400, _seedA);
-        _seedB.HandlePeerLost("a", _now);
+        _seedB.HandlePeerDisconnected("a", _now);
         for (var i = 0; i < 200; i++)
         {
             _now = new ClockReading(_now.WallMs + 200, _now.MonotonicMs + 200);
@@ -133,7 +133,7 @@ public sealed class MultiSeedAvailabilityTests
     public void Goodbye_to_another_seed_marks_the_node_as_left_only_while_it_sends_no_samples()
     {
         ConnectBoth();
-        _seedA.HandleGoodbye(AgentAddress, _now);
+        _seedA.HandleGracefulShutdown(AgentAddress, _now);
         Advance(400, _seedB);
         Assert.Equal(AvailabilityUp, GetState(_seedB));
         _seedB.HandleLinkClosed(AgentAddress, "connection closed", _now);
@@ -156,7 +156,7 @@ public sealed class MultiSeedAvailabilityTests
         _seedB.HandleLinkClosed(AgentAddress, "connection closed", _now);
         Advance(500);
         Connect(_seedA);
-        _seedA.HandleGoodbye(AgentAddress, _now);
+        _seedA.HandleGracefulShutdown(AgentAddress, _now);
 
         _seedB.ApplyPeerObservations("a", _seedA.GetLocalObservations(includeAll: true, _now), _now);
         Assert.Equal(AvailabilityLeft, GetState(_seedA));

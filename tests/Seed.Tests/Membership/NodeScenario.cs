@@ -8,7 +8,7 @@ internal sealed class NodeScenario
     public const long StartMs = 1_700_000_000_000;
     public const ulong FirstIncarnation = 11;
 
-    private readonly NodeStateMachine _stateMachine = new("seed-1", AvailabilityTiming.Create(2_700, 20_000));
+    private readonly NodeStateMachine _stateMachine = new("seed-1", FailureDetectionTimeouts.Create(2_700, 20_000));
 
     public NodeObservations Observations { get; set; } = new() { NodeId = "id-b", Name = "b" };
     public ClockReading Now { get; private set; } = new(StartMs, 5_000);
@@ -67,11 +67,11 @@ internal sealed class NodeScenario
         var node = new NodeScenario();
         node.Apply(
             new NodeInput.LinkOpened(),
-            new NodeInput.Hello(FirstIncarnation),
-            new NodeInput.Sample(FirstIncarnation));
+            new NodeInput.HandshakeAccepted(FirstIncarnation),
+            new NodeInput.SampleReceived(FirstIncarnation));
         Assert.Equal(AvailabilityUp, node.State);
         return node;
     }
 
-    public NodeInput.Sample CreateSample() => new(Observations.Incarnation);
+    public NodeInput.SampleReceived CreateSample() => new(Observations.Incarnation);
 }

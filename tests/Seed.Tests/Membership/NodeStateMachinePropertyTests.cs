@@ -11,12 +11,12 @@ public sealed class NodeStateMachinePropertyTests
         from input in Gen.OneOf(
             Gen.Constant<NodeInput>(new NodeInput.LinkOpened()),
             Gen.Constant<NodeInput>(new NodeInput.LinkClosed("connection closed")),
-            Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.Hello(i)),
-            Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.Sample(i)),
-            Gen.Constant<NodeInput>(new NodeInput.Goodbye()),
+            Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.HandshakeAccepted(i)),
+            Gen.Elements<ulong>(1, 2, 3).Select(i => (NodeInput)new NodeInput.SampleReceived(i)),
+            Gen.Constant<NodeInput>(new NodeInput.ShutdownAnnounced()),
             Gen.Constant<NodeInput>(new NodeInput.MonitoringResumed(2_000)),
             Gen.Choose(-20_000, 40_000)
-                .Select(ms => (NodeInput)new NodeInput.Maintenance(NodeScenario.StartMs, NodeScenario.StartMs + ms, "why")),
+                .Select(ms => (NodeInput)new NodeInput.MaintenanceScheduled(NodeScenario.StartMs, NodeScenario.StartMs + ms, "why")),
             Gen.Constant<NodeInput>(new NodeInput.SeedOffline(0, 0)))
         from wait in Gen.OneOf(Gen.Choose(0, 700), Gen.Choose(0, 30_000))
         select (input, wait);
@@ -76,7 +76,7 @@ public sealed class NodeStateMachinePropertyTests
     [Fact]
     public void Node_is_up_after_a_hello_and_a_sample_from_a_new_incarnation() => AssertProperty(events =>
     {
-        var node = Replay(events).Apply(new NodeInput.Hello(9), new NodeInput.Sample(9));
+        var node = Replay(events).Apply(new NodeInput.HandshakeAccepted(9), new NodeInput.SampleReceived(9));
         return node.State == AvailabilityUp;
     });
 
@@ -104,10 +104,12 @@ public sealed class NodeStateMachinePropertyTests
         {
             var totals = history.GetTotals(window, now);
             var outages = history.GetOutages(window, now).Sum(o => o.ToMs - o.FromMs);
-            var counted = totals.Available + totals.Unavailable + totals.Excluded;
-            return outages == totals.Unavailable
-                && counted <= window && totals.Available >= 0 && totals.Unavailable >= 0 && totals.Excluded >= 0
-                && (double.IsNaN(totals.Availability) ? totals.Available + totals.Unavailable == 0 : totals.Availability is >= 0 and <= 1);
+            var counted = totals.AvailableMs + totals.UnavailableMs + totals.ExcludedMs;
+            return outages == totals.UnavailableMs
+                && counted <= window && totals.AvailableMs >= 0 && totals.UnavailableMs >= 0 && totals.ExcludedMs >= 0
+                && (double.IsNaN(totals.Availability)
+                    ? totals.AvailableMs + totals.UnavailableMs == 0
+                    : totals.Availability is >= 0 and <= 1);
         });
     });
 }

@@ -9,10 +9,10 @@ public sealed class NodeStateMachineTests
     [Fact]
     public void New_node_is_joining_until_its_first_sample()
     {
-        var node = new NodeScenario().Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(7));
+        var node = new NodeScenario().Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(7));
         Assert.Equal(AvailabilityJoining, node.State);
 
-        node.AdvanceWithoutTicks(400).Apply(new NodeInput.Sample(7));
+        node.AdvanceWithoutTicks(400).Apply(new NodeInput.SampleReceived(7));
         Assert.Equal([AvailabilityJoining, AvailabilityUp], node.States);
         Assert.Equal(AvailabilityJoining, node.LastChange.From);
     }
@@ -81,7 +81,7 @@ public sealed class NodeStateMachineTests
     public void Recovery_reason_includes_the_duration_of_the_silence()
     {
         var node = NodeScenario.CreateUp().Apply(new NodeInput.LinkClosed(LinkClosedReason)).Advance(4_000);
-        node.Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(NodeScenario.FirstIncarnation));
+        node.Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(NodeScenario.FirstIncarnation));
         Assert.Equal(AvailabilityUp, node.State);
         Assert.Equal("recovered after 4.0s", node.LastChange.Reason);
         Assert.Equal(AvailabilityUnreachable, node.LastChange.From);
@@ -90,7 +90,7 @@ public sealed class NodeStateMachineTests
     [Fact]
     public void Node_stays_left_after_a_goodbye_regardless_of_link_events()
     {
-        var node = NodeScenario.CreateUp().Apply(new NodeInput.Goodbye());
+        var node = NodeScenario.CreateUp().Apply(new NodeInput.ShutdownAnnounced());
         Assert.Equal(AvailabilityLeft, node.State);
         Assert.Equal("agent shut down", node.LastChange.Reason);
 
@@ -102,8 +102,8 @@ public sealed class NodeStateMachineTests
     [Fact]
     public void Node_that_left_is_up_again_after_a_hello_and_a_sample()
     {
-        var node = NodeScenario.CreateUp().Apply(new NodeInput.Goodbye()).Advance(10_000);
-        node.Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(12), new NodeInput.Sample(12));
+        var node = NodeScenario.CreateUp().Apply(new NodeInput.ShutdownAnnounced()).Advance(10_000);
+        node.Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(12), new NodeInput.SampleReceived(12));
         Assert.Equal([AvailabilityUp, AvailabilityLeft, AvailabilityUp], node.States.TakeLast(3));
     }
 
@@ -111,7 +111,7 @@ public sealed class NodeStateMachineTests
     public void Quick_restart_goes_from_suspect_to_up_without_becoming_unreachable()
     {
         var node = NodeScenario.CreateUp().Apply(new NodeInput.LinkClosed(LinkClosedReason)).Advance(600);
-        node.Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(12), new NodeInput.Sample(12));
+        node.Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(12), new NodeInput.SampleReceived(12));
         Assert.Equal([AvailabilityUp, AvailabilitySuspect, AvailabilityUp], node.States.TakeLast(3));
         Assert.Equal("agent restarted", node.LastChange.Reason);
     }
@@ -119,7 +119,8 @@ public sealed class NodeStateMachineTests
     [Fact]
     public void Ignores_samples_from_a_replaced_incarnation()
     {
-        var node = NodeScenario.CreateUp().Apply(new NodeInput.Hello(12), new NodeInput.Sample(NodeScenario.FirstIncarnation));
+        var node = NodeScenario.CreateUp()
+            .Apply(new NodeInput.HandshakeAccepted(12), new NodeInput.SampleReceived(NodeScenario.FirstIncarnation));
         Assert.Equal(AvailabilityJoining, node.State);
     }
 
@@ -148,7 +149,7 @@ public sealed class NodeStateMachineTests
     [Fact]
     public void Silent_node_becomes_suspect_then_unreachable_then_down()
     {
-        var node = new NodeScenario().Apply(new NodeInput.Hello(7), new NodeInput.Sample(7)).Advance(40_000);
+        var node = new NodeScenario().Apply(new NodeInput.HandshakeAccepted(7), new NodeInput.SampleReceived(7)).Advance(40_000);
         Assert.Equal([AvailabilityUp, AvailabilitySuspect, AvailabilityUnreachable, AvailabilityDown], node.States.Skip(1));
         Assert.Equal("no heartbeat for 23s", node.LastChange.Reason);
     }
@@ -157,10 +158,10 @@ public sealed class NodeStateMachineTests
     public void Node_is_expected_off_during_maintenance_and_left_after_it_ends()
     {
         var node = NodeScenario.CreateUp();
-        node.Apply(new NodeInput.Maintenance(node.Now.WallMs, node.Now.WallMs + 60_000, "new disk"));
+        node.Apply(new NodeInput.MaintenanceScheduled(node.Now.WallMs, node.Now.WallMs + 60_000, "new disk"));
         Assert.Equal(AvailabilityUp, node.State);
 
-        node.Apply(new NodeInput.Goodbye());
+        node.Apply(new NodeInput.ShutdownAnnounced());
         Assert.Equal(AvailabilityExpectedOff, node.State);
         Assert.Contains("new disk", node.LastChange.Reason, StringComparison.Ordinal);
 
@@ -173,7 +174,7 @@ public sealed class NodeStateMachineTests
     public void Reason_after_maintenance_includes_the_full_duration_of_the_silence()
     {
         var node = NodeScenario.CreateUp();
-        node.Apply(new NodeInput.Maintenance(node.Now.WallMs, node.Now.WallMs + 50_000, "")).Advance(51_000);
+        node.Apply(new NodeInput.MaintenanceScheduled(node.Now.WallMs, node.Now.WallMs + 50_000, "")).Advance(51_000);
         Assert.Equal("maintenance ended: no heartbeat for 50s", node.LastChange.Reason);
     }
 
@@ -187,7 +188,8 @@ public sealed class NodeStateMachineTests
         Assert.Equal(lastSeenMs, node.LastChange.TimeMs);
         Assert.StartsWith("no data: seed offline from", node.LastChange.Reason, StringComparison.Ordinal);
 
-        node.Advance(2_000).Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(NodeScenario.FirstIncarnation), node.CreateSample());
+        node.Advance(2_000)
+            .Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(NodeScenario.FirstIncarnation), node.CreateSample());
         Assert.Equal([AvailabilityUp, AvailabilityUnknown, AvailabilityUp], node.States.TakeLast(3));
     }
 
@@ -197,12 +199,13 @@ public sealed class NodeStateMachineTests
         var node = NodeScenario.CreateUp();
         node.AdvanceWithoutTicks(600_000).Apply(new NodeInput.SeedOffline(NodeScenario.StartMs, node.Now.WallMs)).Advance(1_000);
         node
-            .Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(NodeScenario.FirstIncarnation))
+            .Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(NodeScenario.FirstIncarnation))
             .Advance(400)
             .Apply(new NodeInput.LinkClosed(LinkClosedReason))
             .Advance(1_000);
         Assert.Equal(AvailabilityUnknown, node.State);
-        node.Apply(new NodeInput.LinkOpened(), new NodeInput.Hello(NodeScenario.FirstIncarnation)).Advance(400).Apply(node.CreateSample());
+        node.Apply(new NodeInput.LinkOpened(), new NodeInput.HandshakeAccepted(NodeScenario.FirstIncarnation)).Advance(400)
+            .Apply(node.CreateSample());
         Assert.Equal([AvailabilityUp, AvailabilityUnknown, AvailabilityUp], node.States.TakeLast(3));
     }
 
@@ -213,11 +216,12 @@ public sealed class NodeStateMachineTests
         node
             .AdvanceWithoutTicks(600_000)
             .Apply(new NodeInput.SeedOffline(NodeScenario.StartMs, node.Now.WallMs))
-            .Apply(new NodeInput.Hello(NodeScenario.FirstIncarnation));
+            .Apply(new NodeInput.HandshakeAccepted(NodeScenario.FirstIncarnation));
         node.Advance(24_000, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs)));
         Assert.Equal(AvailabilityJoining, node.State);
 
-        var departed = NodeScenario.CreateUp().Apply(new NodeInput.Goodbye()).Advance(10_000).Apply(new NodeInput.Hello(12));
+        var departed = NodeScenario.CreateUp().Apply(new NodeInput.ShutdownAnnounced()).Advance(10_000)
+            .Apply(new NodeInput.HandshakeAccepted(12));
         departed.Advance(2_600, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs)));
         Assert.Equal(AvailabilityLeft, departed.State);
         departed.Advance(400, n => n.Apply(new NodeInput.FrameReceived(n.Now.MonotonicMs)));
@@ -243,7 +247,7 @@ public sealed class NodeStateMachineTests
         var node = NodeScenario.CreateUp();
         var initialChangeCount = node.Changes.Count;
         node.AdvanceWithoutTicks(7_000).Apply(new NodeInput.OwnershipTransferred()).Advance(9_000);
-        node.Apply(new NodeInput.Hello(NodeScenario.FirstIncarnation)).Advance(2_600).Apply(node.CreateSample()).Advance(2_000);
+        node.Apply(new NodeInput.HandshakeAccepted(NodeScenario.FirstIncarnation)).Advance(2_600).Apply(node.CreateSample()).Advance(2_000);
         Assert.Equal(initialChangeCount, node.Changes.Count);
 
         node.AdvanceWithoutTicks(7_000).Apply(new NodeInput.OwnershipTransferred()).Advance(10_400);
@@ -252,7 +256,7 @@ public sealed class NodeStateMachineTests
         Assert.Equal(AvailabilityDown, node.State);
         node.Apply(new NodeInput.OwnershipTransferred()).Advance(60_000);
         Assert.Equal(AvailabilityDown, node.State);
-        node.Apply(new NodeInput.Hello(12)).Apply(node.CreateSample());
+        node.Apply(new NodeInput.HandshakeAccepted(12)).Apply(node.CreateSample());
         Assert.Equal(AvailabilityUp, node.State);
         Assert.Equal(initialChangeCount + 4, node.Changes.Count);
     }
@@ -260,7 +264,7 @@ public sealed class NodeStateMachineTests
     [Fact]
     public void Node_that_left_before_seed_downtime_stays_left()
     {
-        var node = NodeScenario.CreateUp().Apply(new NodeInput.Goodbye());
+        var node = NodeScenario.CreateUp().Apply(new NodeInput.ShutdownAnnounced());
         node.AdvanceWithoutTicks(600_000).Apply(new NodeInput.SeedOffline(node.LastChange.TimeMs, node.Now.WallMs)).Advance(60_000);
         Assert.Equal(AvailabilityLeft, node.State);
     }
@@ -308,5 +312,5 @@ public sealed class NodeStateMachineTests
 
     [Fact]
     public void Records_no_transitions_for_a_node_that_never_sent_a_hello() =>
-        Assert.Empty(new NodeScenario().Apply(new NodeInput.LinkOpened(), new NodeInput.Goodbye()).Advance(30_000).Changes);
+        Assert.Empty(new NodeScenario().Apply(new NodeInput.LinkOpened(), new NodeInput.ShutdownAnnounced()).Advance(30_000).Changes);
 }

@@ -15,7 +15,7 @@ public sealed class RecurringMaintenanceTests
 
     public RecurringMaintenanceTests()
     {
-        _tracker = new AvailabilityTracker(_state, new NodeStateMachine("seed-1", AvailabilityTiming.CreateDefault(20_000)));
+        _tracker = new AvailabilityTracker(_state, new NodeStateMachine("seed-1", FailureDetectionTimeouts.CreateDefault(20_000)));
         _tracker.Start(_now);
         Join("web-1");
         Join("db-1");
@@ -36,7 +36,7 @@ public sealed class RecurringMaintenanceTests
     public void Command_selects_nodes_by_label(string nodes, string name, string role, bool matches)
     {
         var command = new Client.Fleet.MaintenanceDraft(nodes, "sunday", "18:00", "2h", "UTC", "").ToCommand("a", "ann", out _)!;
-        var schedule = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").Maintenance.Single();
+        var schedule = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").MaintenanceSchedules.Single();
         Assert.Equal(matches, schedule.Nodes.Matches(name, new Dictionary<string, string> { ["role"] = role }));
         Assert.Equal(nodes, schedule.ToProto(_now.WallMs).Nodes);
     }
@@ -91,7 +91,7 @@ public sealed class RecurringMaintenanceTests
         var node = _state.FindByName("web-1")!;
         _now = ParseClockReading("2026-12-12T17:58:00.500Z");
         Poll();
-        _tracker.HandleGoodbye(node.Address!, _now);
+        _tracker.HandleGracefulShutdown(node.Address!, _now);
         for (var second = 0; second < 240; second++)
         {
             _now = new ClockReading(_now.WallMs + 1_000, _now.MonotonicMs + 1_000);
@@ -100,7 +100,7 @@ public sealed class RecurringMaintenanceTests
             Poll();
         }
 
-        Assert.InRange(node.History.Maintenance.Count, 1, 2);
+        Assert.InRange(node.History.MaintenanceWindows.Count, 1, 2);
         Assert.Contains(TimestampFormat.Format(node.Observations.MaintenanceToMs), node.Observations.Reason, StringComparison.Ordinal);
 
         void Poll() => rules.GetDueMaintenance(_now.WallMs).ToList().ForEach(due => _tracker.HandleMaintenance(due, _now));
@@ -120,7 +120,7 @@ public sealed class RecurringMaintenanceTests
         "days = friday, from = \"18:00\", for = 62h, zone = Europe/Berlin", "2026-10-26T06:00Z", "2026-10-23T16:00Z", "2026-10-26T07:00Z")]
     public void Lists_adjacent_windows_as_one(string schedule, string now, string from, string to)
     {
-        var listed = AlertScenario.ParseRules($"maintenance.a {{ {schedule} }}").Maintenance.Single()
+        var listed = AlertScenario.ParseRules($"maintenance.a {{ {schedule} }}").MaintenanceSchedules.Single()
             .ToProto(ParseClockReading(now).WallMs);
         Assert.Equal((ParseClockReading(from).WallMs, ParseClockReading(to).WallMs), (listed.FromMs, listed.ToMs));
     }
@@ -129,7 +129,8 @@ public sealed class RecurringMaintenanceTests
     public void Command_accepts_a_multi_day_window()
     {
         var command = new Client.Fleet.MaintenanceDraft("web-*", "friday", "18:00", "48h", "UTC", "").ToCommand("a", "ann", out _)!;
-        var listed = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").Maintenance.Single().ToProto(_now.WallMs);
+        var listed = AlertScenario.ParseRules($"maintenance.a {{ {command.Maintenance} }}").MaintenanceSchedules.Single()
+            .ToProto(_now.WallMs);
         Assert.Equal(
             (ParseClockReading("2026-12-04T18:00Z").WallMs, ParseClockReading("2026-12-06T18:00Z").WallMs), (listed.FromMs, listed.ToMs));
         Assert.Equal("friday 18:00 for 48h, UTC", listed.When);
@@ -154,7 +155,8 @@ public sealed class RecurringMaintenanceTests
         return new ClockReading(ms, ms - 1_000_000_000_000);
     }
 
-    private MaintenanceDue? GetDueMaintenance() => AlertScenario.ParseRules(Rules).Maintenance.Single().GetActiveWindow(_now.WallMs);
+    private MaintenanceDue? GetDueMaintenance() =>
+        AlertScenario.ParseRules(Rules).MaintenanceSchedules.Single().GetActiveWindow(_now.WallMs);
 
     private void ApplyDueMaintenanceAt(string time)
     {
@@ -165,7 +167,7 @@ public sealed class RecurringMaintenanceTests
     private void SetManualMaintenance(string name, long forMs) =>
         _tracker.HandleMaintenance(_state.FindByName(name)!, new SetMaintenance { ForMs = forMs, Who = "ann" }, _now);
 
-    private List<MaintenanceSet> GetWindows(string name) => _state.FindByName(name)!.History.Maintenance;
+    private List<MaintenanceSet> GetWindows(string name) => _state.FindByName(name)!.History.MaintenanceWindows;
 
     private void Join(string name) => _tracker.HandleHello(
         new NodeHello { NodeId = "id-" + name, Name = name, Incarnation = 1, StartedMs = 1 },

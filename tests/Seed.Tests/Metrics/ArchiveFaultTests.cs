@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Tests.Metrics;
 public sealed class ArchiveFaultTests : ArchiveTestBase
 {
     private const long T0 = NodeTestData.T0;
-    private const long DayMs = 24 * ArchiveTimes.HourMs;
+    private const long DayMs = 24 * ArchiveIntervals.HourMs;
 
     [Fact]
     public void Rolls_up_a_backlog_that_is_older_than_raw_retention()
@@ -16,7 +16,7 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
         Assert.Equal(5000, CountMinuteRollupSamples());
 
         // The backlog is subject to normal retention, so the next expiry deletes its raw samples.
-        new ArchiveWriter(History.Database).Write(NodeCompaction.CreateExpirationChange("n1", Retention, T0 + (3 * DayMs)));
+        new ArchiveWriter(History.Database).Write(NodeCompactor.CreateExpirationChange("n1", Retention, T0 + (3 * DayMs)));
         Assert.Equal(0, Harness.QueryScalar("SELECT COUNT(*) FROM history_row WHERE tier < 2"));
         Assert.Equal(5000, CountMinuteRollupSamples());
         Assert.Empty(Warnings);
@@ -28,7 +28,7 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
         var aggregate = Harness.ConnectAgent();
         Harness.Ingest(aggregate, last: 30);
         Compact(T0 + DayMs);
-        new ArchiveWriter(History.Database).Write(NodeCompaction.CreateExpirationChange("n1", Retention, T0 + (3 * DayMs)));
+        new ArchiveWriter(History.Database).Write(NodeCompactor.CreateExpirationChange("n1", Retention, T0 + (3 * DayMs)));
         Harness.Ingest(aggregate, last: 60, first: 31);
         Compact(T0 + (3 * DayMs), nowMs: T0 + (3 * DayMs));
         Assert.Equal(300, CountMinuteRollupSamples());
@@ -42,7 +42,7 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
         Harness.SendBlock(aggregate, 1, 10 * 86_400);
         Harness.WaitForAck(1);
         Harness.Ingest(aggregate, last: 31, first: 2, offsetSeconds: -10);
-        Compact(T0 + (2 * ArchiveTimes.HourMs), nowMs: T0 + (2 * ArchiveTimes.HourMs));
+        Compact(T0 + (2 * ArchiveIntervals.HourMs), nowMs: T0 + (2 * ArchiveIntervals.HourMs));
         Assert.Equal(310, CountMinuteRollupSamples());
     }
 
@@ -51,7 +51,8 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
     {
         // Older seed versions accepted blocks with such a time range.
         var end = new DateTimeOffset(9999, 12, 31, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
-        Assert.Equal([T0, end], NodeCompaction.SplitByHour(CreateZeroRun(NodeTestData.Schema, [T0, end])).Select(h => h.Run.FirstMs));
+        Assert.Equal(
+            [T0, end], NodeCompactor.SplitByHour(CreateZeroRun(NodeTestData.Schema, [T0, end])).Select(h => h.Run.FirstTimestampMs));
     }
 
     [Theory]
@@ -131,7 +132,7 @@ public sealed class ArchiveFaultTests : ArchiveTestBase
         await Harness.StopAsync();
         Harness.Execute("UPDATE journal SET message = x'FF' WHERE persistence_id LIKE '%n1'");
         Harness.Start();
-        Harness.Registry.Tell(new NodesKnown([NodeRegistryHarness.CreateHello()]), Harness.Membership.Ref);
+        Harness.Registry.Tell(new EnsureNodesStarted([NodeRegistryHarness.CreateHello()]), Harness.Membership.Ref);
         Harness.Registry.Tell(new NodeRemoved("n1"), Harness.Membership.Ref);
         await NodeRegistryHarness.WaitUntilAsync(
             () => Harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND persistence_id LIKE '%n1'") == 0);

@@ -11,13 +11,13 @@ public abstract class ArchiveTestBase : IDisposable
     private protected static readonly ArchiveRetention Retention = new(
         TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730));
 
-    private SqlHistory? _history;
+    private SqlHistoryStore? _history;
 
     private protected NodeRegistryHarness Harness { get; } = new();
 
     protected List<string> Warnings { get; } = [];
 
-    private protected SqlHistory History => _history ??= Harness.OpenHistory(Warnings.Add);
+    private protected SqlHistoryStore History => _history ??= Harness.OpenHistory(Warnings.Add);
 
     public void Dispose()
     {
@@ -49,7 +49,7 @@ public abstract class ArchiveTestBase : IDisposable
         using var session = History.Open();
         var job = new CompactionJob(
             "n1", toSequenceNr, new Dictionary<ulong, MetricSchema> { [NodeTestData.Schema.Hash] = NodeTestData.Schema });
-        return new NodeCompaction(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, nowMs);
+        return new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(boundaryMs, nowMs);
     }
 
     /// <summary>Runs the same steps as the compactor and returns the sequence number of the last compacted block.</summary>
@@ -58,7 +58,7 @@ public abstract class ArchiveTestBase : IDisposable
         var toSequenceNr = WaitForCompactionLimitAsync(boundaryMs).GetAwaiter().GetResult();
         var change = PrepareCompaction(toSequenceNr, boundaryMs, nowMs);
         new ArchiveWriter(History.Database).Write(change!);
-        return change!.CompactedTo;
+        return change!.CompactedToSequenceNr;
     }
 
     protected long CountMinuteRollupSamples()

@@ -19,7 +19,7 @@ public sealed class ArchiveTests : ArchiveTestBase
         Harness.Ingest(Harness.ConnectAgent(), blocks);
         var before = await Harness.QueryAllTiersAsync();
 
-        Assert.True(Compact(ArchiveTimes.Floor(T0 + untilMs, ArchiveTimes.HourMs)) > 0);
+        Assert.True(Compact(ArchiveIntervals.Floor(T0 + untilMs, ArchiveIntervals.HourMs)) > 0);
 
         Assert.Equal(before, await Harness.QueryAllTiersAsync());
         Assert.Equal(blocks * 10, (await Harness.GetHistoryAsync(toMs: T0 + 7_200_000)).Count);
@@ -60,12 +60,12 @@ public sealed class ArchiveTests : ArchiveTestBase
         Harness.Ingest(aggregate, last: 359);
         Harness.Ingest(aggregate, last: 380, first: 360, offsetSeconds: 10);
         Compact(NextDayMs);
-        Assert.Equal(59, CountRatesInMinute(T0 + ArchiveTimes.HourMs));
+        Assert.Equal(59, CountRatesInMinute(T0 + ArchiveIntervals.HourMs));
 
         Harness.SendBlock(aggregate, 381, 3590);
         Harness.WaitForAck(381);
         Compact(NextDayMs);
-        Assert.Equal(60, CountRatesInMinute(T0 + ArchiveTimes.HourMs));
+        Assert.Equal(60, CountRatesInMinute(T0 + ArchiveIntervals.HourMs));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class ArchiveTests : ArchiveTestBase
         Harness.ConnectAgent();
         Assert.Equal(before, await Harness.QueryAllTiersAsync());
 
-        Harness.Registry.Tell(new CompactionCompleted("n1", change!.CompactedTo, NextDayMs), ActorRefs.NoSender);
+        Harness.Registry.Tell(new CompactionCompleted("n1", change!.CompactedToSequenceNr, NextDayMs), ActorRefs.NoSender);
         await NodeRegistryHarness.WaitUntilAsync(
             () => Harness.QueryScalar("SELECT COUNT(*) FROM journal WHERE deleted = FALSE AND manifest = 'j8'") == 0);
         Assert.Equal(before, await Harness.QueryAllTiersAsync());
@@ -119,11 +119,11 @@ public sealed class ArchiveTests : ArchiveTestBase
         // Earlier releases wrote copies of blocks as tier 4.
         Harness.Execute("INSERT INTO history_row SELECT node_id, 4, start_ms, samples, data FROM history_row WHERE tier = 1");
         var writer = new ArchiveWriter(History.Database);
-        writer.Write(NodeCompaction.CreateExpirationChange("n1", Retention, T0 + (27 * ArchiveTimes.HourMs)));
+        writer.Write(NodeCompactor.CreateExpirationChange("n1", Retention, T0 + (27 * ArchiveIntervals.HourMs)));
         Assert.Equal(0, Harness.QueryScalar("SELECT COUNT(*) FROM history_row WHERE tier NOT IN (2, 3)"));
         Assert.Equal(300, CountMinuteRollupSamples());
 
-        writer.Write(NodeCompaction.CreateExpirationChange("n1", Retention, T0 + (32 * 24 * ArchiveTimes.HourMs)));
+        writer.Write(NodeCompactor.CreateExpirationChange("n1", Retention, T0 + (32 * 24 * ArchiveIntervals.HourMs)));
         Assert.Equal(0, Harness.QueryScalar("SELECT COUNT(*) FROM history_row WHERE tier = 2"));
         Assert.Equal(1, Harness.QueryScalar("SELECT COUNT(*) FROM history_row WHERE tier = 3"));
 
@@ -140,7 +140,7 @@ public sealed class ArchiveTests : ArchiveTestBase
         var compactor = Harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes.Ref, fleet, history, clock)));
         var nodeHistory = new NodeHistory(nodes.Ref, history, Assert.Fail);
         var local = Harness.Kit.Sys.ActorOf(Props.Create(() => new LocalNodeRegistry(compactor, nodeHistory)));
-        compactor.Tell(new NodeIds(["moved", "next"]));
+        compactor.Tell(new NodeIdsResponse(["moved", "next"]));
         local.Tell(nodes.FishForMessage<GetCompactionLimit>(w => w.NodeId == "moved", shortTimeout), compactor);
         nodes.FishForMessage<GetCompactionLimit>(w => w.NodeId == "next", shortTimeout);
         local.Tell(new GetHistoryContext("moved", 0, 1), nodes);
@@ -184,7 +184,10 @@ public sealed class ArchiveTests : ArchiveTestBase
         using var session = History.Open();
         var row = session
             .ReadRows(
-                "n1", ArchiveTier.Minutes, ArchiveTimes.Floor(minuteMs, ArchiveTimes.GetRowDurationMs(ArchiveTier.Minutes)), minuteMs + 1)
+                "n1",
+                ArchiveTier.Minutes,
+                ArchiveIntervals.Floor(minuteMs, ArchiveIntervals.GetRowDurationMs(ArchiveTier.Minutes)),
+                minuteMs + 1)
             .Single();
         var reader = Assert.Single(
             RollupRow.Parser.ParseFrom(row.Data.Span).Runs.Select(r => new RollupRunReader(r, NodeTestData.Schema)),

@@ -9,7 +9,7 @@ public sealed class HistoryReaderTests
     private const long T0 = NodeTestData.T0;
 
     private readonly InMemoryNodeJournal _journal = new();
-    private readonly List<LiveEntry> _tail = [];
+    private readonly List<LiveSampleEntry> _tail = [];
     private readonly List<string> _warnings = [];
     private readonly Dictionary<ulong, MetricSchema> _schemas = new() { [NodeTestData.Schema.Hash] = NodeTestData.Schema };
 
@@ -24,9 +24,10 @@ public sealed class HistoryReaderTests
 
     private HistoryContext CreateContext()
     {
-        HotRun[] hot = _journal.Blocks.Count == 0 ? [] : [new(new(1, _journal.Blocks.Count), long.MinValue, long.MaxValue)];
+        JournalRun[] hot = _journal.Blocks.Count == 0 ? [] : [new(new(1, _journal.Blocks.Count), long.MinValue, long.MaxValue)];
         var end = T0 + 120_000;
-        return new HistoryContext("n1", "web", _schemas, NodeTestData.Schema, hot, _tail) { OldestMs = T0, NewestMs = end, NowMs = end };
+        return new HistoryContext(
+            "n1", "web", _schemas, NodeTestData.Schema, hot, _tail) { OldestTimestampMs = T0, NewestTimestampMs = end, NowMs = end };
     }
 
     private async Task<HistorySeries> QuerySeriesAsync(
@@ -40,7 +41,7 @@ public sealed class HistoryReaderTests
     {
         StoreBlock(0, 10);
         StoreBlock(10, 10);
-        _tail.AddRange(NodeTestData.CreateSamples(20, 5).Select(s => new LiveEntry(7, NodeTestData.Schema, s)));
+        _tail.AddRange(NodeTestData.CreateSamples(20, 5).Select(s => new LiveSampleEntry(7, NodeTestData.Schema, s)));
 
         var cpu = await QuerySeriesAsync(NodeTestData.CreateSelector("system.cpu.utilization"));
         var net = await QuerySeriesAsync(NodeTestData.CreateSelector("system.network.io", ("direction", "receive")));
@@ -193,7 +194,7 @@ public sealed class HistoryReaderTests
 
         var query = NodeTestData.CreateQuery(
             T0, T0 + 22_000_000, 0, NodeTestData.CreateSelector("system.network.io", ("direction", "receive")));
-        var context = CreateContext() with { NewestMs = T0 + 21_999_000, NowMs = T0 + 22_000_000 };
+        var context = CreateContext() with { NewestTimestampMs = T0 + 21_999_000, NowMs = T0 + 22_000_000 };
         var parts = await new HistoryReader(_journal, _warnings.Add).StreamAsync(query, context).ToListAsync();
 
         Assert.Equal(2, parts.Count);
@@ -222,9 +223,9 @@ public sealed class HistoryReaderTests
     {
         StoreBlock(0, 10);
         StoreBlock(10, 10);
-        _tail.AddRange(NodeTestData.CreateSamples(20, 10).Select(s => new LiveEntry(7, NodeTestData.Schema, s)));
+        _tail.AddRange(NodeTestData.CreateSamples(20, 10).Select(s => new LiveSampleEntry(7, NodeTestData.Schema, s)));
 
-        var snapshot = new InstantReader(_warnings.Add).Read(_journal.Open(), CreateContext(), T0 + offsetMs, CancellationToken.None)!;
+        var snapshot = new PointInTimeReader(_warnings.Add).Read(_journal.Open(), CreateContext(), T0 + offsetMs, CancellationToken.None)!;
 
         Assert.Equal(cpu, snapshot.Vitals.Cpu, 5);
         Assert.Equal(1500, snapshot.Vitals.RxBytesPerS);
@@ -238,7 +239,7 @@ public sealed class HistoryReaderTests
     public void Instant_summary_is_null_within_a_gap()
     {
         StoreBlock(0, 10);
-        var reader = new InstantReader(_warnings.Add);
+        var reader = new PointInTimeReader(_warnings.Add);
 
         Assert.NotNull(reader.Read(_journal.Open(), CreateContext(), T0 + 18_999, CancellationToken.None));
         Assert.Null(reader.Read(_journal.Open(), CreateContext(), T0 + 19_000, CancellationToken.None));

@@ -34,7 +34,7 @@ public sealed class PostgresHistoryTests
 
         // As in production, the registry is notified first so that the node's history is not requested again.
         harness.Registry.Tell(new NodeRemoved("n1"));
-        await NodeRegistryHarness.WaitUntilAsync(async () => (await harness.AskAsync<NodeIds>(new GetNodeIds())).Ids.Count == 0);
+        await NodeRegistryHarness.WaitUntilAsync(async () => (await harness.AskAsync<NodeIdsResponse>(new GetNodeIds())).Ids.Count == 0);
         compactor.Tell(new NodeRemoved("n1"));
         await NodeRegistryHarness.WaitUntilAsync(
             () => ((string[])["row", "schema", "node"]).All(table => harness.QueryScalar($"SELECT COUNT(*) FROM history_{table}") == 0));
@@ -54,9 +54,9 @@ public sealed class PostgresHistoryTests
         foreach (var timeMs in seconds.Select(s => NodeTestData.T0 + (s * 1000)))
         {
             var context = await harness.AskAsync<HistoryContext>(
-                new GetHistoryContext("n1", timeMs - InstantReader.LookbackMs, timeMs + 1));
+                new GetHistoryContext("n1", timeMs - PointInTimeReader.LookbackMs, timeMs + 1));
             using var session = history.Open();
-            expected.Add(Format(new InstantReader(warnings.Add).Read(session, context, timeMs, CancellationToken.None)));
+            expected.Add(Format(new PointInTimeReader(warnings.Add).Read(session, context, timeMs, CancellationToken.None)));
         }
 
         Assert.Equal(10, expected.Count(text => text.Length > 0));
@@ -78,7 +78,7 @@ public sealed class PostgresHistoryTests
         Assert.Equal(expected, await ReadInstantsAsync());
         Assert.Empty(warnings);
 
-        static string Format(NodeAtInstant? node) => node is null ? "" : node.Vitals + Convert.ToHexString(node.CpuHistory);
+        static string Format(HistoricalNodeSummary? node) => node is null ? "" : node.Vitals + Convert.ToHexString(node.CpuHistory);
 
         async Task<List<string>> ReadInstantsAsync()
         {

@@ -44,7 +44,7 @@ public sealed class ProcessHistoryTests : ArchiveTestBase
     {
         var history = new NodeHistory(Harness.Registry, History, Warnings.Add);
         var found = await history.ReadManyAsync(
-            ["n1"], timeMs - InstantReader.MaxSampleAgeMs, timeMs + 1, reader => reader.GetProcessesAt(timeMs, CancellationToken.None));
+            ["n1"], timeMs - PointInTimeReader.MaxSampleAgeMs, timeMs + 1, reader => reader.GetProcessesAt(timeMs, CancellationToken.None));
         return found.GetValueOrDefault("n1");
     }
 }

@@ -36,13 +36,13 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
         {
             var job = new CompactionJob(
                 "n1", await WaitForCompactionLimitAsync(NextDayMs), new Dictionary<ulong, MetricSchema> { [Schema.Hash] = Schema });
-            change = new NodeCompaction(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs)!;
+            change = new NodeCompactor(session, job, Retention, Warnings.Add).CreateChange(NextDayMs, NextDayMs)!;
         }
 
         new ArchiveWriter(History.Database).Write(change);
         await AssertSteadyRateAsync(stepMs: 1_000);
-        await AssertSteadyRateAsync(stepMs: ArchiveTimes.MinuteMs);
-        await AssertSteadyRateAsync(stepMs: ArchiveTimes.HourMs);
+        await AssertSteadyRateAsync(stepMs: ArchiveIntervals.MinuteMs);
+        await AssertSteadyRateAsync(stepMs: ArchiveIntervals.HourMs);
         Assert.Empty(Warnings);
     }
 
@@ -56,7 +56,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
             rules.burst { metric = {{DiskIoMetric}}, attributes.direction = read, above = 20, clear-for = 10m }
             """,
             Enumerable.Range(0, 20).Select(second => (Schema, CreateSample(second))));
-        Assert.Equal(["steady", "sum"], state.Open.Values.Select(a => a.Rule).Order());
+        Assert.Equal(["steady", "sum"], state.OpenAlerts.Values.Select(a => a.Rule).Order());
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
                 (new([Read]), new Sample(NodeTestData.T0, [0], [])),
                 (new([Write, Read]), new Sample(NodeTestData.T0 + 1000, [0, 1], [])),
             ]);
-        Assert.Equal("read", Assert.Single(state.Open.Values).Attributes["direction"]);
+        Assert.Equal("read", Assert.Single(state.OpenAlerts.Values).Attributes["direction"]);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     {
         var (buffer, detail) = (new LiveSampleBuffer(), new NodeDetail { Node = new FleetNode { Identity = new(), Standing = new() } });
         buffer.Add(
-            new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, Schema, VitalsReader.ForSchema(
+            new LiveSample { TimeMs = CreateSample(7).TimeMs, Values = { CreateSample(7).Values } }, Schema, NodeSummaryReader.ForSchema(
                 Schema));
         buffer.PopulateDetail(detail);
         Assert.Equal(
@@ -88,9 +88,9 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     {
         var sample = new OutputSample(
             new NodeIdentity(), CreateSampledEvent(Schema, CreateSample(7)), CreateSampledEvent(Schema, CreateSample(6)));
-        using var json = JsonDocument.Parse(SampleJson.Write(sample));
+        using var json = JsonDocument.Parse(SampleJsonWriter.Write(sample));
         Assert.Equal([10, 30], json.RootElement.GetProperty("metrics").EnumerateArray().Select(m => m.GetProperty("value").GetDouble()));
-        var metric = Assert.Single(OtlpMetrics.CreateRequests([sample]).Single().ResourceMetrics[0].ScopeMetrics[0].Metrics);
+        var metric = Assert.Single(OtlpMetricsConverter.CreateRequests([sample]).Single().ResourceMetrics[0].ScopeMetrics[0].Metrics);
         Assert.Equal([50, 150], metric.Sum.DataPoints.Select(p => p.AsDouble));
     }
 
@@ -100,7 +100,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     private static Sample CreateSample(int second) =>
         new(NodeTestData.T0 + (second * 1000), [second / 5 * 50, second / 5 * 150, 10_000_000, 30_000_000], []);
 
-    private static NodeSampled CreateSampledEvent(MetricSchema schema, Sample sample) =>
+    private static NodeSampleReceived CreateSampledEvent(MetricSchema schema, Sample sample) =>
         NodeSampledFactory.Create("n1", schema, sample, [], sample.TimeMs);
 
     private static AlertsState Evaluate(string rules, IEnumerable<(MetricSchema Schema, Sample Sample)> samples)
@@ -123,7 +123,7 @@ public sealed class SlowCounterRateTests : ArchiveTestBase
     {
         var query = NodeTestData.CreateQuery(
             NodeTestData.T0,
-            NodeTestData.T0 + ArchiveTimes.HourMs,
+            NodeTestData.T0 + ArchiveIntervals.HourMs,
             stepMs,
             NodeTestData.CreateSelector(DiskIoMetric, ("container", "db"), ("direction", "read")),
             NodeTestData.CreateSelector(DiskIoMetric, ("container", "db")));

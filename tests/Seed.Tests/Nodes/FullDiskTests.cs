@@ -24,7 +24,8 @@ public sealed class FullDiskTests : IDisposable
         {
             _harness.SendLiveSamples(aggregate, n);
             _harness.SendBlock(aggregate, 2, 10);
-            _harness.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeTestData.CreateSample(n).TimeMs, WaitTimeout);
+            _harness.Fleet.FishForMessage<NodeSampleReceived>(
+                v => v.SummaryMetrics.TimeMs == NodeTestData.CreateSample(n).TimeMs, WaitTimeout);
             _harness.Clock.Advance(TimeSpan.FromSeconds(1));
         }
 
@@ -77,7 +78,7 @@ public sealed class FullDiskTests : IDisposable
     private async Task FillDiskAsync()
     {
         _harness.Execute("CREATE TRIGGER full BEFORE INSERT ON journal BEGIN SELECT RAISE(ABORT, 'the disk is full'); END");
-        _harness.Registry.Tell(new JournalWritable(false), _harness.Membership.Ref);
+        _harness.Registry.Tell(new JournalWritabilityChanged(false), _harness.Membership.Ref);
 
         // The query takes the same route, so a response proves that the aggregate has processed the preceding message.
         await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"));
@@ -86,6 +87,6 @@ public sealed class FullDiskTests : IDisposable
     private void FreeDisk()
     {
         _harness.Execute("DROP TRIGGER full");
-        _harness.Registry.Tell(new JournalWritable(true), _harness.Membership.Ref);
+        _harness.Registry.Tell(new JournalWritabilityChanged(true), _harness.Membership.Ref);
     }
 }

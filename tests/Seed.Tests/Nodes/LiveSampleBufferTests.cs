@@ -30,7 +30,7 @@ public sealed class LiveSampleBufferTests
         {
         }
 
-        Assert.False(buffer.TryAcquire(buffer.NextPermitMs - 1));
-        Assert.True(buffer.TryAcquire(buffer.NextPermitMs));
+        Assert.False(buffer.TryAcquire(buffer.NextTokenAvailableAtMs - 1));
+        Assert.True(buffer.TryAcquire(buffer.NextTokenAvailableAtMs));
     }
 }

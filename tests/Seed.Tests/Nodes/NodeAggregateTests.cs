@@ -47,7 +47,7 @@ public sealed class NodeAggregateTests : IDisposable
         _harness.Registry.Tell(NodeRegistryHarness.CreateHello(), _harness.Agent.Ref);
         var admission = _harness.Membership.FishForMessage<AdmitAgent>(_ => true, WaitTimeout);
         _harness.Registry.Tell(
-            new AgentRefused(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "taken" }, admission.Agent),
+            new AgentRejected(new HelloRefused { Reason = HelloRefusal.NameTaken, Text = "taken" }, admission.Agent),
             _harness.Membership.Ref);
 
         Assert.Equal("taken", _harness.Agent.ExpectMsg<HelloRefused>(WaitTimeout).Text);
@@ -67,13 +67,13 @@ public sealed class NodeAggregateTests : IDisposable
         _harness.Clock.Advance(TimeSpan.FromMilliseconds(10_050));
         _harness.SendLiveSamples(aggregate, 10, sentMs: NodeTestData.T0 + 10_350);
 
-        var vitals = _harness.Fleet.FishForMessage<NodeSampled>(_ => true, WaitTimeout).Vitals;
-        var sampled = _harness.Membership.FishForMessage<NodeSampled>(_ => true, WaitTimeout);
+        var vitals = _harness.Fleet.FishForMessage<NodeSampleReceived>(_ => true, WaitTimeout).SummaryMetrics;
+        var sampled = _harness.Membership.FishForMessage<NodeSampleReceived>(_ => true, WaitTimeout);
 
         Assert.Equal(0.12, vitals.Cpu, 5);
         Assert.Equal(50, vitals.TakenToSeedMs);
         Assert.Equal(
-            ("n1", 7ul, NodeTestData.T0 + 10_050, 300L), (sampled.NodeId, sampled.Incarnation, sampled.ReceivedAtMs, sampled.SkewMs));
+            ("n1", 7ul, NodeTestData.T0 + 10_050, 300L), (sampled.NodeId, sampled.Incarnation, sampled.ReceivedAtMs, sampled.ClockSkewMs));
     }
 
     [Fact]
@@ -146,9 +146,9 @@ public sealed class NodeAggregateTests : IDisposable
         _harness.Clock.Advance(TimeSpan.FromSeconds(12));
         await _harness.RestartWithNodeAsync();
 
-        _harness.Fleet.FishForMessage<HistoryReadable>(r => r.NodeId == "n1", WaitTimeout);
+        _harness.Fleet.FishForMessage<NodeHistoryRecovered>(r => r.NodeId == "n1", WaitTimeout);
         var history = new NodeHistory(_harness.Registry, _harness.OpenHistory(_ => { }), _ => { });
-        var trails = await new TrailReader(history).ReadAsync(["n1"], _harness.Clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var trails = await new CpuHistoryReader(history).ReadAsync(["n1"], _harness.Clock.GetUtcNow().ToUnixTimeMilliseconds());
 
         // CPU usage at second n is (2 + n)%.
         var trail = Assert.Single(trails).Value;
@@ -194,7 +194,7 @@ public sealed class NodeAggregateTests : IDisposable
         await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"));
         _harness.Clock.Advance(TimeSpan.FromSeconds(1));
         var publishedCount = 1;
-        while (_harness.Fleet.FishForMessage<NodeSampled>(_ => true, WaitTimeout).Vitals.TimeMs != NodeTestData.T0 + 199_000)
+        while (_harness.Fleet.FishForMessage<NodeSampleReceived>(_ => true, WaitTimeout).SummaryMetrics.TimeMs != NodeTestData.T0 + 199_000)
         {
             publishedCount++;
         }
@@ -209,7 +209,7 @@ public sealed class NodeAggregateTests : IDisposable
     {
         var aggregate = _harness.ConnectAgent();
         _harness.SendLiveSamples(aggregate, 10, count: 2);
-        _harness.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeTestData.T0 + 11_000, WaitTimeout);
+        _harness.Fleet.FishForMessage<NodeSampleReceived>(v => v.SummaryMetrics.TimeMs == NodeTestData.T0 + 11_000, WaitTimeout);
 
         var detail = await _harness.AskAsync<NodeDetail>(new AggregateQuery("n1"));
 
@@ -284,7 +284,8 @@ public sealed class NodeAggregateTests : IDisposable
         // The window closes and then reopens, so the agent buffers and resends its blocks. No acknowledged block is lost.
         _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window == 0, WaitTimeout);
         _harness.SendLiveSamples(aggregate, 20);
-        _harness.Fleet.FishForMessage<NodeSampled>(v => v.Vitals.TimeMs == NodeTestData.CreateSample(20).TimeMs, WaitTimeout);
+        _harness.Fleet.FishForMessage<NodeSampleReceived>(
+            v => v.SummaryMetrics.TimeMs == NodeTestData.CreateSample(20).TimeMs, WaitTimeout);
         Assert.Equal(1, _harness.Agent.FishForMessage<HelloAccepted>(a => a.Window > 0, WaitTimeout).Acked[^1].Sequence);
         Assert.Equal(aggregate, _harness.Agent.LastSender);
         _harness.Ingest(aggregate, 2, first: 2);

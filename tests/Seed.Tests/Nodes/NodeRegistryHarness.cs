@@ -25,7 +25,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     public string DatabasePath => Path.Combine(_directory, "journal.db");
 
     /// <summary>The default settings use a long hello timeout so that journal recovery can finish on a slow host.</summary>
-    public NodesSettings Settings { get; set; } = new("seed-1", SeedIncarnation)
+    public NodeRegistrySettings Settings { get; set; } = new("seed-1", SeedIncarnation)
     {
         MinRetryDelay = TimeSpan.FromMilliseconds(50),
         MaxHandshakeDelay = WaitTimeout,
@@ -47,7 +47,7 @@ internal sealed class NodeRegistryHarness : IDisposable
         Membership = _kit.CreateTestProbe("membership");
         Fleet = _kit.CreateTestProbe("fleet");
         Agent = _kit.CreateTestProbe("agent");
-        var dependencies = new NodesDependencies(Membership.Ref, Fleet.Ref, OpenHistory(_ => { }), Clock)
+        var dependencies = new NodeRegistryDependencies(Membership.Ref, Fleet.Ref, OpenHistory(_ => { }), Clock)
         {
             Archive = null,
             Alerts = ActorRefs.Nobody,
@@ -74,7 +74,7 @@ internal sealed class NodeRegistryHarness : IDisposable
     public async Task RestartWithNodeAsync()
     {
         await RestartAsync();
-        Registry.Tell(new NodesKnown([CreateHello()]), Membership.Ref);
+        Registry.Tell(new EnsureNodesStarted([CreateHello()]), Membership.Ref);
     }
 
     public void Dispose()
@@ -86,7 +86,7 @@ internal sealed class NodeRegistryHarness : IDisposable
         Directory.Delete(_directory + ".gone", recursive: true);
     }
 
-    public SqlHistory OpenHistory(Action<string> onWarning) =>
+    public SqlHistoryStore OpenHistory(Action<string> onWarning) =>
         new(_postgres is null
             ? HistoryDatabase.CreateSqlite($"Data Source={DatabasePath}")
             : HistoryDatabase.CreatePostgres(_postgres.ConnectionString), onWarning);

@@ -185,7 +185,7 @@ public sealed class EmailChannelTests
     public void Applies_a_timeout_per_step_and_ten_minutes_for_the_message_data()
     {
         var clock = new RecordingTimeProvider();
-        using var timeouts = new SmtpTimeouts(EmailChannel.DefaultStepTimeout, clock);
+        using var timeouts = new SmtpTimeoutTracker(EmailChannel.DefaultStepTimeout, clock);
         Assert.Equal(0.5, clock.DueTimeMinutes);
         timeouts.LogConnect(new Uri("smtp://mx"));
         Assert.Equal(5, clock.DueTimeMinutes);
@@ -277,7 +277,7 @@ public sealed class EmailChannelTests
             + $"{timeout}");
 
     private static string GetMessageId(Notification notification) =>
-        ParsedMail.Parse(MailMessage.Create(notification, "monitor@mail.test", ["x@y"])).GetHeader("Message-ID");
+        ParsedMail.Parse(EmailMessageBuilder.Create(notification, "monitor@mail.test", ["x@y"])).GetHeader("Message-ID");
 
     private static Receiver CreateRealServerReceiver(string to)
     {

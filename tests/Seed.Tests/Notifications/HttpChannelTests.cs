@@ -235,7 +235,7 @@ public sealed class HttpChannelTests
     [InlineData("[fd00::1]:8065", "fd00::/8", true)]
     [InlineData("[::1]", "[::1]", true)]
     public void No_proxy_list_matches_addresses_networks_and_subdomains(string host, string noProxy, bool isDirect) =>
-        Assert.Equal(isDirect, WebProxies.MatchesNoProxy(new Uri($"http://{host}/hook"), noProxy));
+        Assert.Equal(isDirect, EnvironmentWebProxy.MatchesNoProxy(new Uri($"http://{host}/hook"), noProxy));
 
     [Fact]
     public void Rejects_a_URL_with_credentials_and_redacts_them_in_errors()
@@ -259,7 +259,7 @@ public sealed class HttpChannelTests
     [InlineData(DeliveryOutcome.Rejected, 400, 413, 422)]
     [InlineData(DeliveryOutcome.Retry, 301, 401, 404, 409, 500, 503)]
     public void Maps_the_HTTP_status_code_to_a_delivery_outcome(object outcome, params int[] statuses) =>
-        Assert.All(statuses, s => Assert.Equal(outcome, HttpPost.ClassifyError((HttpStatusCode)s, null, "x").Outcome));
+        Assert.All(statuses, s => Assert.Equal(outcome, HttpNotificationSender.ClassifyError((HttpStatusCode)s, null, "x").Outcome));
 
     [Fact]
     public async Task Retries_when_the_server_stalls_disconnects_or_refuses_the_connection()

@@ -59,13 +59,14 @@ public sealed class IrcChannelTests
     [Fact]
     public void Parses_lines_with_optional_tags_prefix_and_trailing_text()
     {
-        var line = IrcLine.Parse("@time=1 :nick!u@h  PRIVMSG   #ops :hello : there ");
+        var line = IrcMessage.Parse("@time=1 :nick!u@h  PRIVMSG   #ops :hello : there ");
 
         Assert.Equal(("nick", "PRIVMSG", "hello : there "), (line.Nick, line.Command, line.Text));
         Assert.Equal("#ops", line.Parameters[0]);
-        Assert.Equal(("", "PING", "x"), (IrcLine.Parse("ping x").Prefix, IrcLine.Parse("ping x").Command, IrcLine.Parse("ping x").Text));
-        Assert.Equal("", IrcLine.Parse("").Command);
-        Assert.Equal("", IrcLine.Parse(":").Text);
+        Assert.Equal(
+            ("", "PING", "x"), (IrcMessage.Parse("ping x").Prefix, IrcMessage.Parse("ping x").Command, IrcMessage.Parse("ping x").Text));
+        Assert.Equal("", IrcMessage.Parse("").Command);
+        Assert.Equal("", IrcMessage.Parse(":").Text);
     }
 
     [Fact]
@@ -293,11 +294,11 @@ public sealed class IrcChannelTests
             _timeout.Dispose();
         }
 
-        private async Task<IrcLine> ReadUntilAsync(Func<IrcLine, bool> predicate)
+        private async Task<IrcMessage> ReadUntilAsync(Func<IrcMessage, bool> predicate)
         {
             while (true)
             {
-                var line = IrcLine.Parse(
+                var line = IrcMessage.Parse(
                     await _reader.ReadLineAsync(_timeout.Token) ?? throw new IOException("The server closed the connection."));
                 if (predicate(line))
                 {

@@ -34,9 +34,9 @@ public sealed class NotificationSenderTests : AkkaTestKit
         SetReceivers(("mail", channel));
 
         Send("k1");
-        _alerts.ExpectMsg(new NotificationEnded("k1", "mail", true, ""));
+        _alerts.ExpectMsg(new NotificationCompleted("k1", "mail", true, ""));
         Send("k1");
-        _alerts.ExpectMsg(new NotificationEnded("k1", "mail", true, ""));
+        _alerts.ExpectMsg(new NotificationCompleted("k1", "mail", true, ""));
         Assert.Equal(["k1"], channel.Attempted);
     }
 
@@ -111,7 +111,7 @@ public sealed class NotificationSenderTests : AkkaTestKit
     {
         SetReceivers(("mail", new FakeChannel { TransientError = "no" }));
         Send("k1", "ghost");
-        Assert.Equal(new NotificationEnded("k1", "ghost", false, "receiver ghost not found"), ExpectCompleted("k1"));
+        Assert.Equal(new NotificationCompleted("k1", "ghost", false, "receiver ghost not found"), ExpectCompleted("k1"));
 
         Send("k2");
         SetReceivers();
@@ -125,7 +125,7 @@ public sealed class NotificationSenderTests : AkkaTestKit
             new FakeChannel { Handler = p => p.Key == "bad" ? DeliveryResult.Rejected("550 no such user") : DeliveryResult.Delivered() }));
         Send("bad");
         Assert.Equal("550 no such user", _alerts.FishForMessage<ReceiverFailed>(_ => true).Error);
-        Assert.Equal(new NotificationEnded("bad", "mail", false, "550 no such user"), ExpectCompleted("bad"));
+        Assert.Equal(new NotificationCompleted("bad", "mail", false, "550 no such user"), ExpectCompleted("bad"));
 
         Send("good");
         _alerts.FishForMessage<ReceiverRecovered>(_ => true);
@@ -185,7 +185,8 @@ public sealed class NotificationSenderTests : AkkaTestKit
         }
 
         Assert.Equal(
-            [new NotificationEnded("k0", "mail", false, "queue for receiver mail is full (max 10000 notifications)")], queue.DrainEvents());
+            [new NotificationCompleted("k0", "mail", false, "queue for receiver mail is full (max 10000 notifications)")],
+            queue.DrainEvents());
     }
 
     private void WaitUntil(Func<bool> condition) => AwaitCondition(condition, WaitTimeout);
@@ -193,9 +194,10 @@ public sealed class NotificationSenderTests : AkkaTestKit
     private void Send(string key, string receiver = "mail") =>
         _sender.Tell(new SendNotification(NotificationTestData.Create(key, receiver)), _alerts.Ref);
 
-    private NotificationEnded ExpectCompleted(string key) => _alerts.FishForMessage<NotificationEnded>(e => e.Key == key, WaitTimeout);
+    private NotificationCompleted ExpectCompleted(string key) =>
+        _alerts.FishForMessage<NotificationCompleted>(e => e.Key == key, WaitTimeout);
 
-    private void SetReceivers(params (string Name, FakeChannel Channel)[] receivers) => _sender.Tell(new UseReceivers(new ReceiverSet(
+    private void SetReceivers(params (string Name, FakeChannel Channel)[] receivers) => _sender.Tell(new UpdateReceivers(new ReceiverSet(
         receivers.ToImmutableSortedDictionary(
             r => r.Name, r => new Receiver(r.Name, r.Channel.Definition, r.Channel, TimeSpan.FromSeconds(5))))));
 

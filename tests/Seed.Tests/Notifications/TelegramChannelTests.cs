@@ -93,8 +93,8 @@ public sealed class TelegramChannelTests
 
         Assert.Equal(
             DeliveryResult.Retry("server returned HTTP 429: Too Many Requests: retry after 37", TimeSpan.FromSeconds(37)),
-            rateLimited with { RestrictedReason = null });
+            rateLimited with { RedactedReason = null });
         Assert.Equal(
-            DeliveryResult.Retry("server returned HTTP 400: Bad Request: chat not found"), unknownChat with { RestrictedReason = null });
+            DeliveryResult.Retry("server returned HTTP 400: Bad Request: chat not found"), unknownChat with { RedactedReason = null });
     }
 }

@@ -19,11 +19,11 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
     ]);
 
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("otlp-").FullName);
-    private readonly OutputSource _source = new();
+    private readonly OutputStateCache _source = new();
 
     public OtlpOutputTests()
     {
-        _folder.Create(_folder.SeedDirectory);
+        _folder.CreateSubdirectory(_folder.SeedDirectory);
         _source.Tell(new NodeStatusChanged(
             "n-1",
             new NodeIdentity { Name = "web-1", AgentVersion = "1.4.0", Labels = { ["rack"] = "a5" }, BootedMs = 1_000, StartedMs = 5_000 },
@@ -41,7 +41,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
     public void Uses_OpenTelemetry_metric_names_and_reports_each_core_once()
     {
         var sampled = CreateSampledEvent(60_000, [5_000, 2_500, 100, 4_096, 77, long.MinValue, 45_500, 9]);
-        var request = Assert.Single(OtlpMetrics.CreateRequests(
+        var request = Assert.Single(OtlpMetricsConverter.CreateRequests(
             [new OutputSample(new NodeIdentity { Name = "web-1", BootedMs = 1_000, StartedMs = 5_000 }, sampled, null)]));
         var lines = request.ResourceMetrics[0].ScopeMetrics[0].Metrics.SelectMany(m => (m.Sum?.DataPoints ?? m.Gauge.DataPoints)
             .Select(
@@ -77,9 +77,9 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
     public void Sends_conventional_and_unreserved_names_alongside_the_legacy_names(string name, string attribute, string expected)
     {
         var schema = new MetricSchema([CreateGauge(name, "1", 0, (attribute, "value"))]);
-        var sampled = new NodeSampled("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals());
+        var sampled = new NodeSampleReceived("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals());
 
-        var request = Assert.Single(OtlpMetrics.CreateRequests([new OutputSample(new NodeIdentity(), sampled, null)]));
+        var request = Assert.Single(OtlpMetricsConverter.CreateRequests([new OutputSample(new NodeIdentity(), sampled, null)]));
 
         var sent = request.ResourceMetrics[0].ScopeMetrics[0].Metrics
             .Select(m => (Metric: m, Assert.Single(m.Sum?.DataPoints ?? m.Gauge.DataPoints).Attributes))
@@ -112,7 +112,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
     public void Serializes_zero_values_explicitly()
     {
         var sample = new OutputSample(new NodeIdentity(), CreateSampledEvent(60_000, [0, 0, 0, 0, 0, 0, 0, 0]), null);
-        var sent = ExportMetricsServiceRequest.Parser.ParseFrom(Assert.Single(OtlpMetrics.CreateRequests([sample])).ToByteArray());
+        var sent = ExportMetricsServiceRequest.Parser.ParseFrom(Assert.Single(OtlpMetricsConverter.CreateRequests([sample])).ToByteArray());
         var points = sent.ResourceMetrics[0].ScopeMetrics[0].Metrics.SelectMany(m => m.Sum?.DataPoints ?? m.Gauge.DataPoints).ToList();
         Assert.Equal(7, points.Count(p => p.ValueCase == NumberDataPoint.ValueOneofCase.AsDouble));
     }
@@ -172,7 +172,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
         var channels = new ChannelDependencies(TimeProvider.System, name => name == "TOKEN" ? "Bearer s3cret" : null);
         var url = await server.StartAsync();
         var config = HoconReader.Read($"url = \"{url}\", samples = 1s, {extraConfig}", "seed.conf");
-        var kind = OtlpOutput.FromConfig(new ReceiverFields("a", config), channels);
+        var kind = OtlpOutput.FromConfig(new ReceiverConfigReader("a", config), channels);
         var eventSources = new OutputEventSources(ActorRefs.Nobody, ActorRefs.Nobody, ActorRefs.Nobody);
         var dependencies = new OutputDependencies(
             _source, eventSources, ActorRefs.Nobody, ActorRefs.Nobody, OutputCheckpoints.CreateStore(_folder), channels)
@@ -196,7 +196,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
         return log;
     }
 
-    private static NodeSampled CreateSampledEvent(long timeMs, long[] values) =>
+    private static NodeSampleReceived CreateSampledEvent(long timeMs, long[] values) =>
         new("n-1", 1, Schema, new Sample(timeMs, values, []), new NodeVitals());
 
     private static MetricDescriptor CreateGauge(string name, string unit, int scale, params (string Key, string Value)[] attributes) =>

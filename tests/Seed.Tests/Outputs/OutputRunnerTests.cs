@@ -9,10 +9,10 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
     private static readonly string[] Nodes = ["n-1", "n-2", "n-3"];
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("output-").FullName);
     private readonly FakeEventStore _eventStore = new();
-    private readonly OutputSource _source = new();
+    private readonly OutputStateCache _source = new();
     private readonly ConcurrentQueue<string> _log = [];
 
-    public OutputRunnerTests() => _folder.Create(_folder.SeedDirectory);
+    public OutputRunnerTests() => _folder.CreateSubdirectory(_folder.SeedDirectory);
 
     void IDisposable.Dispose()
     {
@@ -207,7 +207,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         public string Description => "a bus";
         public TimeSpan? SampleInterval => null;
 
-        public async Task RunAsync(OutputRun run, CancellationToken token)
+        public async Task RunAsync(OutputRunContext run, CancellationToken token)
         {
             while (true)
             {
@@ -247,7 +247,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         public string Description => "a bus";
         public TimeSpan? SampleInterval => null;
 
-        public Task RunAsync(OutputRun run, CancellationToken token) =>
+        public Task RunAsync(OutputRunContext run, CancellationToken token) =>
             throw new OutputException($"{run.Redactor.Resolve(Secret.TryParse("env:X")!)} is wrong\nhere");
 
         public Task TestAsync(SecretRedactor redactor, CancellationToken token) => Task.CompletedTask;

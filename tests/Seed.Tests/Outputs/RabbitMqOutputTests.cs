@@ -11,7 +11,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
     private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("rabbitmq-").FullName);
     private readonly ConcurrentQueue<string> _log = [];
 
-    public RabbitMqOutputTests() => _folder.Create(_folder.SeedDirectory);
+    public RabbitMqOutputTests() => _folder.CreateSubdirectory(_folder.SeedDirectory);
 
     void IDisposable.Dispose()
     {
@@ -54,15 +54,15 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
     private static IOutput CreateOutput(FakeAmqpBroker broker)
     {
         var config = HoconReader.Read($"server = \"127.0.0.1:{broker.Port}\", tls = off, samples = 1s, rpc = on", "seed.conf");
-        return RabbitMqOutput.FromConfig(new ReceiverFields("bus", config), ChannelDependencies);
+        return RabbitMqOutput.FromConfig(new ReceiverConfigReader("bus", config), ChannelDependencies);
     }
 
     private async Task RunAsync(FakeAmqpBroker broker, Func<bool> stopCondition)
     {
-        var source = new OutputSource();
+        var source = new OutputStateCache();
         var schema = new MetricSchema([MetricDescriptor.Of("system.uptime", "s", MetricKind.Gauge, 0)]);
         source.Tell(new NodeStatusChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
-        source.Tell(new NodeSampled("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals()), null);
+        source.Tell(new NodeSampleReceived("n-1", 1, schema, new Sample(60_000, [1], []), new NodeVitals()), null);
         var eventSource = Sys.ActorOf(Props.Create(() => new EmptyEventSource()));
         var dependencies = new OutputDependencies(
             source,

@@ -9,7 +9,7 @@ public sealed class SampleFeedTests
     private static readonly MetricSchema Schema = new([Io, Load]);
     private static readonly MetricSchema ReorderedSchema = new([Load, Io]);
 
-    private readonly OutputSource _source = new();
+    private readonly OutputStateCache _source = new();
 
     [Fact]
     public async Task Buffers_one_minute_of_samples_and_counts_dropped_ones()
@@ -54,6 +54,6 @@ public sealed class SampleFeedTests
     private void PublishSample(int second, MetricSchema schema, long[] values, ulong incarnation = 1)
     {
         _source.Tell(new NodeStatusChanged("n-1", new NodeIdentity { Name = "web-1" }, null), null);
-        _source.Tell(new NodeSampled("n-1", incarnation, schema, new Sample(second * 1_000, values, []), new NodeVitals()), null);
+        _source.Tell(new NodeSampleReceived("n-1", incarnation, schema, new Sample(second * 1_000, values, []), new NodeVitals()), null);
     }
 }

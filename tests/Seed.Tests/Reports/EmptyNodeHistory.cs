@@ -12,9 +12,9 @@ internal sealed class EmptyNodeHistory : INodeHistory
         yield break;
     }
 
-    public Task<IReadOnlyDictionary<string, NodeAtInstant>> ReadAtAsync(
+    public Task<IReadOnlyDictionary<string, HistoricalNodeSummary>> ReadAtAsync(
         IReadOnlyCollection<string> nodeIds, long timeMs, CancellationToken cancellationToken = default) =>
-        Task.FromResult<IReadOnlyDictionary<string, NodeAtInstant>>(new Dictionary<string, NodeAtInstant>());
+        Task.FromResult<IReadOnlyDictionary<string, HistoricalNodeSummary>>(new Dictionary<string, HistoricalNodeSummary>());
 
     public Task<IReadOnlyDictionary<string, T>> ReadManyAsync<T>(
         IReadOnlyCollection<string> nodeIds,

@@ -15,7 +15,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
 
     private static readonly TimeZoneInfo Berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
 
-    private readonly Dictionary<string, NodeSampled> _running = [];
+    private readonly Dictionary<string, NodeSampleReceived> _running = [];
     private readonly List<(long AtMs, Action Handler)> _schedule = [];
     private MembershipState _state = new();
     private AvailabilityTracker _tracker = null!;
@@ -114,7 +114,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
 
     private void StopAgent(string id)
     {
-        _tracker.HandleGoodbye(GetAddress(id), _now);
+        _tracker.HandleGracefulShutdown(GetAddress(id), _now);
         _running.Remove(id);
     }
 
@@ -126,7 +126,7 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
         var snapshot = _state.ToSnapshot(_now.WallMs);
         _state = new MembershipState();
         _state.Load(snapshot);
-        _tracker = new AvailabilityTracker(_state, new NodeStateMachine("seed-1", AvailabilityTiming.CreateDefault(20_000)));
+        _tracker = new AvailabilityTracker(_state, new NodeStateMachine("seed-1", FailureDetectionTimeouts.CreateDefault(20_000)));
         _tracker.Start(_now);
         foreach (var id in _running.Keys.ToList())
         {

@@ -14,25 +14,27 @@ public sealed class ReportRenderingTests
     {
         var report = ReportTestData.CreateReport();
         report.OutagesLeftOut = 1_234;
-        var html = ReportMail.RenderHtml(report, ReportTestData.Berlin);
+        var html = ReportRenderer.RenderHtml(report, ReportTestData.Berlin);
         Assert.Contains("1,234 omitted", html, StringComparison.Ordinal);
         Assert.DoesNotContain("in the CSV export", html, StringComparison.Ordinal);
         Assert.Contains(
-            "1,234 omitted", new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.Outages), StringComparison.Ordinal);
+            "1,234 omitted",
+            new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.OutagesTableName),
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public void Email_has_text_html_and_csv_parts_and_stays_below_the_Gmail_limit()
     {
         var report = ReportTestData.CreateReport(nodes: 1_000, nameFormat: "a-node-with-a-rather-long-name-{0}.datacentre.example");
-        var rendered = ReportMail.RenderEmail(report, TimeZoneInfo.Utc);
+        var rendered = ReportRenderer.RenderEmail(report, TimeZoneInfo.Utc);
         var notification = new Notification(
             "report-2026-11/boss", "boss", NotificationKind.Report, Severity.Info, "", [], DateTimeOffset.UnixEpoch)
         {
             Report = rendered,
         };
         using var bytes = new MemoryStream();
-        MailMessage.Create(notification, "monitor@example.org", ["boss@example.org"]).WriteTo(bytes);
+        EmailMessageBuilder.Create(notification, "monitor@example.org", ["boss@example.org"]).WriteTo(bytes);
         bytes.Position = 0;
         var mail = MimeMessage.Load(bytes);
 
@@ -63,7 +65,7 @@ public sealed class ReportRenderingTests
     {
         var report = ReportTestData.CreateReport(nodes: 3);
         report.Outages[0].Reason = reason;
-        var row = new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.Outages).Split("\r\n")[1];
+        var row = new ReportCsvWriter(report, ReportTestData.Berlin).Write(ReportCsvWriter.OutagesTableName).Split("\r\n")[1];
         Assert.EndsWith($",no,{cell}", row, StringComparison.Ordinal);
     }
 
@@ -73,7 +75,7 @@ public sealed class ReportRenderingTests
         var report = ReportTestData.CreateReport(nodes: 3);
         var (pointSheets, commaSheets) = (new ReportCsvWriter(report, ReportTestData.Berlin),
             new ReportCsvWriter(report, ReportTestData.Berlin, useDecimalComma: true));
-        var (pointCsv, commaCsv) = (pointSheets.Write(ReportCsvWriter.Nodes), commaSheets.Write(ReportCsvWriter.Nodes));
+        var (pointCsv, commaCsv) = (pointSheets.Write(ReportCsvWriter.NodesTableName), commaSheets.Write(ReportCsvWriter.NodesTableName));
         Assert.Contains('.', pointCsv.Split("\r\n")[3].Split(',')[2]);
         Assert.Equal(pointCsv.Split("\r\n")[3].Split(',').Select(c => c.Replace('.', ',')), commaCsv.Split("\r\n")[3].Split(';'));
     }
@@ -83,7 +85,7 @@ public sealed class ReportRenderingTests
     {
         var report = ReportTestData.CreateReport(nodes: 3);
         report.Outages[0].Reason = "<script>alert(1)</script> & \"so\"";
-        var html = ReportMail.RenderHtml(report, TimeZoneInfo.Utc);
+        var html = ReportRenderer.RenderHtml(report, TimeZoneInfo.Utc);
         Assert.Contains("&lt;script&gt;alert(1)&lt;/script&gt; &amp; &quot;so&quot;", html, StringComparison.Ordinal);
     }
 

@@ -47,7 +47,7 @@ public sealed class UptimeCalculatorTests
             Assert.Equal((seed, up, down), (seed, calculator.Summary.UpMs / MinuteMs, calculator.Summary.DownMs / MinuteMs));
             var totals = history.GetTotals((to - from) * MinuteMs, to * MinuteMs);
             Assert.Equal(
-                (totals.Available, totals.Unavailable, totals.Excluded),
+                (totals.AvailableMs, totals.UnavailableMs, totals.ExcludedMs),
                 (calculator.Summary.UpMs, calculator.Summary.DownMs,
                     calculator.Summary.OffMs + calculator.Summary.MaintenanceMs + calculator.Summary.UnwatchedMs));
             Assert.Equal(

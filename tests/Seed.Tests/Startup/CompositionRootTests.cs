@@ -78,7 +78,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
     [Fact]
     public async Task Startup_error_is_thrown_and_not_logged()
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         await File.WriteAllTextAsync(Folder.SeedDatabaseFile, string.Concat(Enumerable.Repeat("not a database\n", 500)));
 
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync(TestSeed.IgnoreEvents));
@@ -95,7 +95,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
 
     private Task<SeedHost> StartAsync(SeedHostEvents events, int webPort = 0)
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["MONITOR_NAME"] = "seed-1",
@@ -104,7 +104,8 @@ public sealed class CompositionRootTests : DataFolderTestBase
         };
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
         var context = TestCli.CreateContext(error: _log);
-        return SeedHost.StartAsync(SeedOptions.Load(context, settings, Folder), ProgramLog.ToStandardError(context, settings), events);
+        return SeedHost.StartAsync(
+            SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings), events);
     }
 
     private async Task<Uri> GetWebAddressAsync() =>

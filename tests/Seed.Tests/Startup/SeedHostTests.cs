@@ -16,7 +16,7 @@ public sealed class SeedHostTests : DataFolderTestBase
 
     private async Task<SeedHost> StartAsync(int port = 0, string connection = "")
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["MONITOR_SEED_PORT"] = port.ToString(System.Globalization.CultureInfo.InvariantCulture),
@@ -31,7 +31,7 @@ public sealed class SeedHostTests : DataFolderTestBase
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
         var options = TestSeed.CreateOptions(settings, Folder, "seed-1", TimeProvider.System, new Random(++_startCount));
         var context = TestCli.CreateContext(error: TextWriter.Synchronized(_log));
-        return await TestSeed.StartAsync(options, ProgramLog.ToStandardError(context, settings));
+        return await TestSeed.StartAsync(options, ProgramLog.CreateForStandardError(context, settings));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class SeedHostTests : DataFolderTestBase
         await seed.StopAsync();
 
         using var copy = new SeedHostTests();
-        copy.Folder.Create(copy.Folder.SeedDirectory);
+        copy.Folder.CreateSubdirectory(copy.Folder.SeedDirectory);
         File.Copy(Folder.SeedDatabaseFile, copy.Folder.SeedDatabaseFile);
         var restarted = await copy.StartAsync();
         var frame = await restarted.RequestRouter.Ask<FleetFrame>(new FleetPull(), Timeout);
@@ -174,7 +174,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     [Fact]
     public async Task Rejects_a_file_that_is_not_a_database_and_leaves_it_unchanged()
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         var content = string.Concat(Enumerable.Repeat("this is not a database\n", 500));
         await File.WriteAllTextAsync(Folder.SeedDatabaseFile, content);
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync());
@@ -185,7 +185,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     [Fact]
     public async Task Rejects_a_truncated_database_and_suggests_restoring_a_backup()
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         await using (var connection = new SqliteConnection($"Data Source={Folder.SeedDatabaseFile};Pooling=False"))
         {
             await connection.OpenAsync();
@@ -207,8 +207,8 @@ public sealed class SeedHostTests : DataFolderTestBase
     [Fact]
     public void Data_directory_lock_is_exclusive_and_publishes_the_seed_address()
     {
-        Folder.Create(Folder.SeedDirectory);
-        Folder.Create(Folder.DashboardDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.DashboardDirectory);
         using (var first = SeedLock.TryAcquire(Folder, out _))
         {
             Assert.NotNull(first);
@@ -228,7 +228,7 @@ public sealed class SeedHostTests : DataFolderTestBase
     [InlineData(1, 0, "Stop the seed? Connected: agent a0")]
     [InlineData(5, 1, "Stop the seed? Connected: agents a0, a1, a2 and 2 more; viewer v0")]
     public void Quit_prompt_lists_connected_agents_and_viewers(int agents, int viewers, string? expectedPrompt) =>
-        Assert.Equal(expectedPrompt, QuitPrompt.Create(new ConnectedPeers(
+        Assert.Equal(expectedPrompt, QuitPromptBuilder.Create(new ConnectedPeers(
             [.. Enumerable.Range(0, agents).Select(i => "a" + i)], [.. Enumerable.Range(0, viewers).Select(i => "v" + i)])));
 
     /// <summary>Sends an agent hello and returns the response, skipping any check assignments that arrive first.</summary>

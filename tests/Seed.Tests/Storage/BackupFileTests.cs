@@ -83,7 +83,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         Assert.Equal(("old", "mine"), (ReadFile(TargetFolder, "agents/joined/ca.crt"), ReadFile(TargetFolder, "notes.txt")));
         var preRestoreCopy = new DataFolder(Assert.Single(Directory.GetDirectories(TargetFolder.Path, "before-restore-*")));
         Assert.All(InstalledFiles, file => Assert.Equal("fresh", ReadFile(preRestoreCopy, file)));
-        Assert.DoesNotContain(FolderFiles.Read(TargetFolder, TargetFolder.SeedDatabaseFile).Files, f => f.Path.StartsWith('b'));
+        Assert.DoesNotContain(BackupFileSet.Read(TargetFolder, TargetFolder.SeedDatabaseFile).Files, f => f.Path.StartsWith('b'));
     }
 
     [Fact]
@@ -206,7 +206,7 @@ public sealed class BackupFileTests : DataFolderTestBase
         CreateFileOfSize("1/2/3/4/5/6/lost", 1);
         Directory.CreateSymbolicLink(Path.Combine(SourceFolder.Path, "1/up"), "..");
 
-        var files = FolderFiles.Read(SourceFolder, SourceFolder.SeedDatabaseFile);
+        var files = BackupFileSet.Read(SourceFolder, SourceFolder.SeedDatabaseFile);
 
         Assert.Equal("1/2/3/4/5/kept", Assert.Single(files.Files).Path);
         Assert.Equal([$"{SourceFolder.Path}/1/2/3/4/5/6: exceeds the maximum directory depth of 5"], files.Skipped);
@@ -230,7 +230,7 @@ public sealed class BackupFileTests : DataFolderTestBase
     [Fact]
     public void Backup_does_not_modify_the_source_database()
     {
-        SourceFolder.Create(SourceFolder.SeedDirectory);
+        SourceFolder.CreateSubdirectory(SourceFolder.SeedDirectory);
         TestJournal.Execute(SourceFolder.SeedDatabaseFile, "PRAGMA auto_vacuum = INCREMENTAL; CREATE TABLE journal(n INTEGER)");
         var before = File.ReadAllBytes(SourceFolder.SeedDatabaseFile);
 
@@ -255,7 +255,7 @@ public sealed class BackupFileTests : DataFolderTestBase
 
     private void CreateDatabase()
     {
-        SourceFolder.Create(SourceFolder.SeedDirectory);
+        SourceFolder.CreateSubdirectory(SourceFolder.SeedDirectory);
         TestJournal.Execute(SourceFolder.SeedDatabaseFile, "CREATE TABLE journal(n INTEGER); CREATE TABLE snapshot(n INTEGER)");
     }
 

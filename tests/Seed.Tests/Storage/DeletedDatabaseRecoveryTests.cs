@@ -11,7 +11,7 @@ public sealed class DeletedDatabaseRecoveryTests : AkkaTestKit
 
     public DeletedDatabaseRecoveryTests()
     {
-        _folder.Create(_folder.SeedDirectory);
+        _folder.CreateSubdirectory(_folder.SeedDirectory);
         File.WriteAllText(_folder.RulesFile, "rules.x { process = x }");
         _connection = new SqliteConnection($"Data Source={_folder.SeedDatabaseFile};Pooling=False");
         _connection.Open();
@@ -57,7 +57,7 @@ public sealed class DeletedDatabaseRecoveryTests : AkkaTestKit
         using var recovery = new DeletedDatabaseRecovery(_folder, _folder.SeedDatabaseFile, TimeProvider.System);
         var fleet = CreateTestProbe("fleet");
         ICanTell fleetRef = fleet.Ref;
-        Sys.ActorOf(Props.Create(() => new DatabaseWatch(recovery, _folder, fleetRef, TimeSpan.FromMilliseconds(20))));
+        Sys.ActorOf(Props.Create(() => new DatabaseFileWatcher(recovery, _folder, fleetRef, TimeSpan.FromMilliseconds(20))));
         fleet.ExpectNoMsg(TimeSpan.FromMilliseconds(100));
         Delete("database");
         var warning = fleet.FishForMessage<WarningRaised>(

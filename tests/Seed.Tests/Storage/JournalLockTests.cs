@@ -51,12 +51,12 @@ public sealed class JournalLockTests : IDisposable
 
     private ActorSystem Start(out HistoryDatabase database)
     {
-        _folder.Create(_folder.SeedDirectory);
+        _folder.CreateSubdirectory(_folder.SeedDirectory);
         database = HistoryDatabase.CreateSqlite($"Data Source={_folder.SeedDatabaseFile};Pooling=false");
         database.ValidateAndInitialize(_ => { });
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
         var config = ConfigurationFactory.ParseString("akka.actor.provider = local").WithFallback(AkkaConfig.ForSeed(settings, _folder));
-        return ActorSystem.Create("journal-lock", MonitorSystem.CreateSetup(config));
+        return ActorSystem.Create("journal-lock", ActorSystemFactory.CreateSetup(config));
     }
 
     private static Task<string> RecoverAsync(ActorSystem system, string id)

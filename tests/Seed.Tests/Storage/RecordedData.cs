@@ -51,17 +51,17 @@ internal sealed class RecordedData : TimeProvider, IDisposable
     /// </summary>
     private void RenewExpiringCertificates()
     {
-        LocalCertificates.Prepare(Seed, "seed-1", System, _ => { });
+        LocalCertificateManager.Prepare(Seed, "seed-1", System, _ => { });
         var files = WebAgent.GetJoinedAgentCertificate("web-1");
         using var current = LocalCertificateFile.TryRead(files)!;
-        if (current.NotAfter.ToUniversalTime() < System.GetUtcNow() + LocalCertificates.RenewalWindow)
+        if (current.NotAfter.ToUniversalTime() < System.GetUtcNow() + LocalCertificateManager.RenewalWindow)
         {
             using var authority = CertificateAuthorityStore.LoadOrCreate(Seed, System, _ => { });
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             var nodeId = File.ReadAllText(Path.Combine(WebAgent.GetAgentDirectory("web-1"), "node-id")).Trim();
             using var issued = authority.Issue(
                 new PublicKey(key), "web-1", AkkaConfig.AgentRole, CertificateAuthority.LeafLifetime, nodeId);
-            LocalCertificateFile.Write(files, issued, new SystemKey(key), authority.Certificate, FileModes.OwnerFile);
+            LocalCertificateFile.Write(files, issued, new SystemPrivateKey(key), authority.Certificate, FileModes.OwnerFile);
         }
     }
 }

@@ -57,7 +57,7 @@ public sealed partial class RecordedDataTests : IDisposable
                 "seed-1",
                 _data,
                 new Random(1)),
-            ProgramLog.ToStandardError(CreateContext(TextWriter.Null), LoadSettings()));
+            ProgramLog.CreateForStandardError(CreateContext(TextWriter.Null), LoadSettings()));
         await AssertRecordedResponsesAsync(seed.Address);
 
         // The notification was still undelivered when the recorded seed stopped.
@@ -165,7 +165,7 @@ public sealed partial class RecordedDataTests : IDisposable
     }
 
     private ProgramContext CreateContext(TextWriter output) =>
-        new("test", output, TextWriter.Synchronized(_log), _data, new Random(4), Environment, Terminals.None);
+        new("test", output, TextWriter.Synchronized(_log), _data, new Random(4), Environment, TerminalStatus.None);
 
     private Dictionary<string, string> Environment => _store.Length == 0 ? [] : new() { ["MONITOR_SEED_STORE"] = _store };
 

@@ -30,7 +30,7 @@ public sealed class FilterScriptTests : IDisposable
         frame.Nodes.Add(CreateNode("web(1)*.example", AvailabilityDown, ("Rack", "a1")));
         frame.Nodes.Add(CreateNode("数据-\u001b", AvailabilityUnreachable));
         _fleet.Apply(frame);
-        var columns = new FleetColumns();
+        var columns = new ColumnarFleetSerializer();
         columns.Update(_fleet);
         using var stream = new MemoryStream();
         using (var json = new Utf8JsonWriter(stream))

@@ -17,9 +17,9 @@ public sealed class ReadinessEndpointTests : WebTestKit
     {
         SetAutoPilot(new DelegateAutoPilot((sender, message) =>
         {
-            if (message is ReadyQuery)
+            if (message is ReadinessQuery)
             {
-                sender.Tell(new JournalWritable(isWritable));
+                sender.Tell(new JournalWritabilityChanged(isWritable));
             }
 
             return AutoPilot.KeepRunning;

@@ -44,7 +44,7 @@ public sealed class StatusPageServiceTests : WebTestKit
     public async Task Shows_an_incident_opened_and_resolved_through_the_store()
     {
         // Write to the store directly, as the CLI does from a separate process.
-        var store = StatusIncidents.OpenStore(Folder);
+        var store = IncidentsDocument.OpenStore(Folder);
         var now = DateTimeOffset.UtcNow;
         var opened = store.Update(incidents => incidents.Open(
             new(0, "Orders are slow", ["Orders & bills"], "", now, null, null, [new(now, "We are <i>investigating</i>.", "ann")]), now));
@@ -54,8 +54,8 @@ public sealed class StatusPageServiceTests : WebTestKit
 
         store.Update(incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
         await WaitForContentAsync("status.json", text => text.Contains("\"over\"", StringComparison.Ordinal));
-        var entry = XDocument.Parse(await Http.GetStringAsync(GetUrl("status.atom"))).Root!.Element(AtomFeed.Atom + "entry");
-        Assert.Contains("A disk was full.", entry!.Element(AtomFeed.Atom + "content")!.Value, StringComparison.Ordinal);
+        var entry = XDocument.Parse(await Http.GetStringAsync(GetUrl("status.atom"))).Root!.Element(AtomFeedWriter.AtomNamespace + "entry");
+        Assert.Contains("A disk was full.", entry!.Element(AtomFeedWriter.AtomNamespace + "content")!.Value, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -27,8 +27,8 @@ public sealed class StatusPageSnapshotTests
     public void A_component_that_was_never_monitored_shows_no_outage_free_days()
     {
         var history = EmptyHistory.Add(
-            "Website", Seed.Reports.ComponentUptime.CreateUnknownHistory(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
-        Assert.DoesNotContain("no outage", RenderHtml(StatusIncidents.Empty, history), StringComparison.Ordinal);
+            "Website", Seed.Reports.ComponentUptimeCalculator.CreateUnknownHistory(At("2026-11-10T11:59+01:00").ToUnixTimeMilliseconds()));
+        Assert.DoesNotContain("no outage", RenderHtml(IncidentsDocument.Empty, history), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -36,8 +36,8 @@ public sealed class StatusPageSnapshotTests
     {
         var outage = At("2026-10-20T00:10+02:00").ToUnixTimeMilliseconds();
         var history = CreateOutageHistory(outage, outage + 1_000);
-        Assert.Contains("<output>99.99%</output>", RenderHtml(StatusIncidents.Empty, history), StringComparison.Ordinal);
-        var service = RenderJson(CreateState(StatusIncidents.Empty, history)).GetProperty("groups")[0].GetProperty("services")[0];
+        Assert.Contains("<output>99.99%</output>", RenderHtml(IncidentsDocument.Empty, history), StringComparison.Ordinal);
+        var service = RenderJson(CreateState(IncidentsDocument.Empty, history)).GetProperty("groups")[0].GetProperty("services")[0];
         Assert.Equal(0.999999, service.GetProperty("availability_90d").GetDouble());
     }
 
@@ -49,11 +49,13 @@ public sealed class StatusPageSnapshotTests
     {
         // Incidents stored by an earlier release can contain any character.
         var invalid = CreateMaintenance("2026-11-09T06:00+01:00", "Disks " + character, "Text " + character);
-        var state = CreateState(StatusIncidents.Empty with { Incidents = [invalid] }, EmptyHistory);
+        var state = CreateState(IncidentsDocument.Empty with { Incidents = [invalid] }, EmptyHistory);
         Assert.Contains("Disks", Encoding.UTF8.GetString(StatusPageRenderer.Render(state)), StringComparison.Ordinal);
         Assert.StartsWith(
             "Disks", RenderJson(state).GetProperty("incidents")[0].GetProperty("title").GetString(), StringComparison.Ordinal);
-        Assert.Equal("Disks \ufffd", RenderFeed(state).Element(AtomFeed.Atom + "entry")!.Element(AtomFeed.Atom + "title")!.Value[..7]);
+        Assert.Equal(
+            "Disks \ufffd",
+            RenderFeed(state).Element(AtomFeedWriter.AtomNamespace + "entry")!.Element(AtomFeedWriter.AtomNamespace + "title")!.Value[..7]);
     }
 
     [Fact]
@@ -81,7 +83,7 @@ public sealed class StatusPageSnapshotTests
     {
         var unnamed = OpenIncident(CreateMaintenance("2026-11-09T06:00+01:00", "Disks", "New ones."));
         var before = GetFeedIds(unnamed);
-        var (a, b) = (unnamed.EnsureFeedId("a"), StatusIncidents.Empty.EnsureFeedId("b"));
+        var (a, b) = (unnamed.EnsureFeedId("a"), IncidentsDocument.Empty.EnsureFeedId("b"));
         Assert.Equal(before[1], GetFeedIds(a)[1]);
         Assert.Equal(a, a.EnsureFeedId("c"));
         var later = CreateMaintenance("2026-12-09T06:00+01:00", "Cables", "New ones.");
@@ -97,19 +99,19 @@ public sealed class StatusPageSnapshotTests
     private static JsonElement RenderJson(StatusPageSnapshot state) =>
         JsonDocument.Parse(Client.Dtos.Json.Serialize(StatusPageMapper.ToDto(state))).RootElement;
 
-    private static List<string> GetFeedIds(StatusIncidents store) =>
-        [.. RenderFeed(CreateState(store, EmptyHistory)).Descendants(AtomFeed.Atom + "id").Select(id => id.Value)];
+    private static List<string> GetFeedIds(IncidentsDocument store) =>
+        [.. RenderFeed(CreateState(store, EmptyHistory)).Descendants(AtomFeedWriter.AtomNamespace + "id").Select(id => id.Value)];
 
     private static XElement RenderFeed(StatusPageSnapshot state) =>
-        XDocument.Parse(Encoding.UTF8.GetString(StatusPageFeed.Write(state))).Root!;
+        XDocument.Parse(Encoding.UTF8.GetString(StatusPageFeedWriter.Write(state))).Root!;
 
-    private static string RenderHtml(StatusIncidents incidents, Past history) =>
+    private static string RenderHtml(IncidentsDocument incidents, Past history) =>
         Encoding.UTF8.GetString(StatusPageRenderer.Render(CreateState(incidents, history)));
 
-    private static StatusPageSnapshot CreateState(StatusIncidents incidents, Past history) =>
+    private static StatusPageSnapshot CreateState(IncidentsDocument incidents, Past history) =>
         new(Settings, history, incidents, At("2026-11-10T12:00+01:00"), Berlin);
 
-    private static StatusIncidents OpenIncident(Incident incident) => StatusIncidents.Empty.Open(incident, incident.From).Document;
+    private static IncidentsDocument OpenIncident(Incident incident) => IncidentsDocument.Empty.Open(incident, incident.From).Document;
 
     private static Incident CreateMaintenance(string from, string title, string text) =>
         new(0, title, [], "", At(from), At(from).AddHours(1), null, [new IncidentUpdate(At(from), text, "ann")]);
@@ -121,7 +123,7 @@ public sealed class StatusPageSnapshotTests
     {
         var now = DateTimeOffset.UnixEpoch.AddDays(1);
         long At(int hours) => now.AddHours(hours).ToUnixTimeMilliseconds();
-        var store = StatusIncidents.Empty.WithRecurringMaintenance(
+        var store = IncidentsDocument.Empty.WithRecurringMaintenance(
         [
             new PlannedMaintenance { Name = "secret", Why = "secret", FromMs = At(1), ToMs = At(2) },
             new PlannedMaintenance { Name = "disks", Announcement = "New disks", FromMs = At(1), ToMs = At(2) },

@@ -27,7 +27,7 @@ public sealed class WebServerTests : WebTestKit
         var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System)
         {
             Alerts = ActorRefs.Nobody,
-            Setup = ActorRefs.Nobody,
+            SetupHandler = ActorRefs.Nobody,
             Reports = ActorRefs.Nobody,
             Checks = Sys.ActorOf(Props.Create(() => new FakeChecksActor())),
             History = new EmptyNodeHistory(),

@@ -191,7 +191,7 @@ public sealed class WebSettingsTests : WebTestKit
     public async Task A_browser_can_be_signed_in_to_two_seeds_on_the_same_host()
     {
         var other = new DataFolder(Path.Combine(Folder.Path, "other"));
-        other.Create(other.SeedDirectory);
+        other.CreateSubdirectory(other.SeedDirectory);
         var otherUsers = new WebUserStore(other, TimeProvider.System);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
         await using var first = await StartAsync(settings);

@@ -15,7 +15,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     protected WebTestKit(TimeProvider? time = null)
     {
         _time = time ?? TimeProvider.System;
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         Users = new WebUserStore(Folder, _time);
     }
 
@@ -77,7 +77,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         ServicesQuery query, DateTimeOffset now, IEnumerable<FleetNode> nodes, params ServiceInfo[] checks)
     {
         var nowMs = now.ToUnixTimeMilliseconds();
-        return ComponentUptime.Calculate(
+        return ComponentUptimeCalculator.Calculate(
             query,
             [.. nodes.Select(n => CreateTimeline(n.NodeId, n.Standing) with { Identity = n.Identity })],
             [.. checks.Select(c => CreateTimeline(c.Name, c.Standing))],

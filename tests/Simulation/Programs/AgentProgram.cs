@@ -33,7 +33,7 @@ internal sealed class AgentProgram
         var profile = new AgentProfile(
             Fleet.GetNodeId(host), host, AgentIdentity.NewIncarnation(Rng), Process.GetUtcNow().ToUnixTimeMilliseconds(), "simulated",
             new MachineInfo("simulated", "1", 1, 1 << 30, 0), ImmutableSortedDictionary<string, string>.Empty);
-        State = new AgentState(profile, _source, new Outbox(new OutboxLimits())) { Checks = new AgentCheckRunner(RunCheck, Process) };
+        State = new AgentState(profile, _source, new Outbox(new OutboxLimits())) { CheckRunner = new AgentCheckRunner(RunCheck, Process) };
         _sampler = new Sampler(State, Process);
         ScheduleNextSample();
         StartActorSystem();
@@ -60,7 +60,7 @@ internal sealed class AgentProgram
             _backoff.Reset();
         }
 
-        Process.After(_backoff.NextDelay(), StartActorSystem);
+        Process.After(_backoff.GetNextDelay(), StartActorSystem);
     }
 
     /// <summary>Simulates a probe that always succeeds immediately.</summary>
@@ -102,7 +102,7 @@ internal sealed class AgentSystem : ILinkEndpoint
         var name = $"{program.Host}.{program.Generation}.{number}";
         ((LocalActorRefProvider)((ExtendedActorSystem)fleet.System.Actors).Provider).RegisterExtraName(
             name, new NodeRegistryProxy(this, fleet));
-        var settings = new UplinkSettings([$"/{name}"], Address.ToString()) { Seed = Fleet.SeedHost };
+        var settings = new UplinkSettings([$"/{name}"], Address.ToString()) { SeedKey = Fleet.SeedHost };
         var (state, random, reconnectPolicy) = (program.State, new Random(program.Rng.Next()), _reconnectPolicy);
         _uplink = fleet.System.StartActor(
             Process, Props.Create(() => new UplinkActor(state, settings, program.Process, random, reconnectPolicy.OnUplinkReport)), name);

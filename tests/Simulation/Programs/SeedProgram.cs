@@ -87,18 +87,18 @@ internal sealed class SeedProgram : ILinkEndpoint
         {
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,
-            Seeds = new SeedList(SeedRoster.Empty),
+            Seeds = new SeedRosterStore(SeedRoster.Empty),
             Outputs = [],
             Web = null,
             StatusPage = null,
         };
-        var timing = AvailabilityTiming.Create(_fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs);
+        var timing = FailureDetectionTimeouts.Create(_fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs);
 
         // The snapshot intervals are short so that every run exercises snapshots.
         return new ServiceCollection()
             .AddSingleton(options)
             .AddMonitoring()
-            .AddSingleton(new NodesSettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
+            .AddSingleton(new NodeRegistrySettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
             .AddSingleton(new MembershipSettings(Host, incarnation, timing) { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksFile(Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable))
@@ -116,9 +116,9 @@ internal sealed class SeedProgram : ILinkEndpoint
             StartActor = StartActor,
             SelectActor = SelectActor,
             History = null,
-            Evidence = new LinkEvidence(_links),
+            PeerActivity = new LinkEvidence(_links),
             DownAgent = cluster.Down,
-            ClusterListener = Props.Create(() => new FakeClusterListener(cluster)),
+            ClusterListenerProps = Props.Create(() => new FakeClusterListener(cluster)),
             GetClusterMembers = null,
             CreateNodeProxyFactory = null,
             Archive = null,
@@ -133,7 +133,7 @@ internal sealed class SeedProgram : ILinkEndpoint
 
     private ActorSelection SelectActor(string name) => _fleet.System.Actors.ActorSelection($"/user/{_prefix}{name}");
 
-    private sealed class LinkEvidence(Dictionary<Address, Link> links) : IPeerEvidence
+    private sealed class LinkEvidence(Dictionary<Address, Link> links) : IPeerActivityProvider
     {
         public long? GetIdleMs(Address address) => links.TryGetValue(address, out var link) ? (long)link.IdleTime.TotalMilliseconds : null;
     }

@@ -82,7 +82,13 @@ public sealed class CommandOutputTests
         Assert.Equal(isValid, Record.Exception(() => FrameCommand.ParseSize(text)) is null);
 
     private static ProgramContext CreateContext(TextWriter output) => new(
-        "Tui", output, output, new ManualTimeProvider(SampleFleet.Now), new Random(1), new Dictionary<string, string>(), Terminals.None);
+        "Tui",
+        output,
+        output,
+        new ManualTimeProvider(SampleFleet.Now),
+        new Random(1),
+        new Dictionary<string, string>(),
+        TerminalStatus.None);
 
     private static void WriteHistory(IHistoryWriter writer, string node = "web-1", int pageCount = 1)
     {

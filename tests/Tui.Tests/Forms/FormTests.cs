@@ -79,7 +79,7 @@ public sealed class FormTests : WindowTestBase
     {
         foreach (var form in new Form[]
         {
-            new RuleForm(MetricChoice.FromColumn(SummaryColumn.Cpu), 0.5, "1"),
+            new RuleForm(MetricSelection.FromColumn(SummaryColumn.Cpu), 0.5, "1"),
             new ReceiverForm(_state),
             new TokenForm(),
             new QuitForm("Stop the seed?"),

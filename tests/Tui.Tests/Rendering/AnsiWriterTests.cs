@@ -125,7 +125,7 @@ public sealed class AnsiWriterTests
             for (var x = 0; x < screen.Width; x++)
             {
                 var (cell, actual) = (screen[x, y], terminal.GetCell(x, y));
-                if (cell.Grapheme == Graphemes.RightHalf)
+                if (cell.Grapheme == GraphemeCache.WideGlyphContinuation)
                 {
                     continue;
                 }

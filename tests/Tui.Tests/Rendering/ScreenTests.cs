@@ -90,8 +90,8 @@ public sealed class ScreenTests
     [Fact]
     public void Grapheme_clusters_are_interned_and_oversized_clusters_are_replaced()
     {
-        Assert.Same(Graphemes.Intern("e\u0301"), Graphemes.Intern(string.Concat("e", "\u0301")));
-        Assert.Equal(Graphemes.Replacement, Graphemes.Intern("z" + new string('\u0301', 100)));
+        Assert.Same(GraphemeCache.Intern("e\u0301"), GraphemeCache.Intern(string.Concat("e", "\u0301")));
+        Assert.Equal(GraphemeCache.Replacement, GraphemeCache.Intern("z" + new string('\u0301', 100)));
     }
 
     [Theory]

@@ -14,7 +14,7 @@ internal static class SgrText
         {
             foreach (var cell in screen.GetRow(y))
             {
-                if (cell.Grapheme == Graphemes.RightHalf)
+                if (cell.Grapheme == GraphemeCache.WideGlyphContinuation)
                 {
                     continue;
                 }

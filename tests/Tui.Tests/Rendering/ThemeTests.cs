@@ -24,7 +24,7 @@ public sealed class ThemeTests
     {
         var c = ThemeCatalog.Default.Find(name)!;
         Assert.All(
-            [c.Text, c.Muted, c.Accent, c.Good, c.Warn, c.Serious, c.Bad, c.Mauve, c.Cyan],
+            [c.Text, c.Muted, c.Accent, c.Success, c.Warning, c.SevereWarning, c.Error, c.Mauve, c.Cyan],
             foreground => Assert.InRange(GetContrastRatio(foreground, Rgb.FromHex((uint)background)), minContrast, 21));
         Assert.All(c.TileColors, tile => Assert.InRange(GetContrastRatio(c.Text, tile), 3, 21));
         Assert.InRange(GetContrastRatio(c.Text, c.Selection), 7, 21);
@@ -35,10 +35,10 @@ public sealed class ThemeTests
     {
         uint[] states =
         [
-            ThemeColors.ColorBlind.Good,
-            ThemeColors.ColorBlind.Warn,
-            ThemeColors.ColorBlind.Serious,
-            ThemeColors.ColorBlind.Bad,
+            ThemeColors.ColorBlind.Success,
+            ThemeColors.ColorBlind.Warning,
+            ThemeColors.ColorBlind.SevereWarning,
+            ThemeColors.ColorBlind.Error,
         ];
         foreach (var matrix in ColorVisionMatrices)
         {
@@ -55,7 +55,7 @@ public sealed class ThemeTests
         var themes = ThemeCatalog.Read(
             LoadSettings("mine { extends = light, good = \"#010203\", heat = [\"#000000\", \"#ffffff\"] }"), _ => null);
         var custom = themes.Find("mine")!;
-        Assert.Equal((Rgb.FromHex(0x010203), ThemeColors.Light.Bad, 2), (custom.Good, custom.Bad, custom.HeatSteps.Count));
+        Assert.Equal((Rgb.FromHex(0x010203), ThemeColors.Light.Error, 2), (custom.Success, custom.Error, custom.HeatGradientStops.Count));
         Assert.Contains("mine", themes.Names);
         Assert.Equal(ThemeColors.Light, ThemeCatalog.Read(LoadSettings(""), _ => "0;15").Find("auto"));
         Assert.Equal(ThemeColors.Dark, themes.Find("auto"));

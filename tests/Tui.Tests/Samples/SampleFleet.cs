@@ -143,7 +143,7 @@ internal static class SampleFleet
         foreach (var (chart, request) in state.Node.GetRequests().Where(q => q.QueueName == "charts").Index().ToList())
         {
             var response = new HistoryAnswer();
-            response.Series.Add(CreateSeries(chart, state.Node.Range, state.History.AtMs ?? NowMs));
+            response.Series.Add(CreateSeries(chart, state.Node.Range, state.TimeTravel.SelectedTimeMs ?? NowMs));
             request.OnResponse(response);
         }
     }
@@ -152,11 +152,11 @@ internal static class SampleFleet
     public static void TravelToPast(AppState state, int nodes, int? open = null)
     {
         state.SeekTo(NowMs - 372_000);
-        state.Apply(CreateFleetAt(state.History.AtMs!.Value, nodes));
+        state.Apply(CreateFleetAt(state.TimeTravel.SelectedTimeMs!.Value, nodes));
         if (open is { } node)
         {
             OpenNode(state, node);
-            var metrics = HistoryRequests.SelectMetrics(CreateDetail(node).Metrics);
+            var metrics = NodeHistoryQueries.SelectMetrics(CreateDetail(node).Metrics);
             var values = new NodeDetail();
             values.Metrics.Add(metrics);
             values.Current.Add(metrics.Select((m, k) => m.Name switch

@@ -9,7 +9,7 @@ internal static class SampleViews
     {
         foreach (var rune in text.EnumerateRunes())
         {
-            Input.OnKey(state, rune.Value == '\n' ? Key.Enter : Key.FromRune(rune));
+            InputDispatcher.OnKey(state, rune.Value == '\n' ? Key.Enter : Key.FromRune(rune));
         }
     }
 

@@ -15,7 +15,7 @@ public sealed class IdleModeTests
 
         time.Advance(TimeSpan.FromSeconds(21));
         Assert.True(IsIdle());
-        Input.OnKey(state, 'j');
+        InputDispatcher.OnKey(state, 'j');
         Assert.False(IsIdle());
 
         time.Advance(TimeSpan.FromSeconds(21));

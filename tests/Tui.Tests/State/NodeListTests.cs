@@ -12,12 +12,12 @@ public sealed class NodeListTests : ViewTestBase
     public void Numeric_columns_sort_descending_by_default_with_missing_values_always_last()
     {
         Sort(NodeColumn.FromSummary(SummaryColumn.Cpu));
-        Assert.Equal(List.Rows.Max(r => r.HasCurrentMetrics ? r.Vitals.Cpu : 0), List.Rows[0].Vitals.Cpu);
+        Assert.Equal(List.Rows.Max(r => r.HasCurrentMetrics ? r.Metrics.Cpu : 0), List.Rows[0].Metrics.Cpu);
         Assert.False(List.Rows[^1].HasCurrentMetrics);
 
         List.Reverse();
         List.Refresh(_state.Fleet);
-        Assert.Equal(List.Rows.Min(r => r.HasCurrentMetrics ? r.Vitals.Cpu : 2), List.Rows[0].Vitals.Cpu);
+        Assert.Equal(List.Rows.Min(r => r.HasCurrentMetrics ? r.Metrics.Cpu : 2), List.Rows[0].Metrics.Cpu);
         Assert.False(List.Rows[^1].HasCurrentMetrics);
     }
 

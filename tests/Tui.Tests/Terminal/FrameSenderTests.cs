@@ -39,8 +39,8 @@ public sealed class FrameSenderTests
         Draw("one");
         _frames.TrySend();
         Draw("two");
-        Assert.Equal(FlowControl.InitialResponseTimeout, _frames.TimeUntilNextFrame);
-        _time.Advance(FlowControl.InitialResponseTimeout);
+        Assert.Equal(TerminalFlowController.InitialResponseTimeout, _frames.TimeUntilNextFrame);
+        _time.Advance(TerminalFlowController.InitialResponseTimeout);
         Assert.True(_frames.TrySend());
         Assert.Null(_frames.TimeUntilNextFrame);
     }

@@ -29,7 +29,7 @@ internal sealed partial class PseudoTerminal : IDisposable
     {
         var termios = stackalloc byte[Libc.TermiosSize];
         Assert.Equal(0, Libc.GetAttributes(Slave, termios));
-        return SttyAttributes.Format(new ReadOnlySpan<byte>(termios, Libc.TermiosSize));
+        return SttyFormatter.Format(new ReadOnlySpan<byte>(termios, Libc.TermiosSize));
     }
 
     public unsafe void Type(ReadOnlySpan<byte> bytes)

@@ -11,9 +11,9 @@ public sealed class TerminalTests : IDisposable
     private const byte EndOfTransmission = 4;
 
     private readonly PseudoTerminal _pty = new(80, 24);
-    private readonly TerminalPort _port;
+    private readonly TerminalDevice _port;
 
-    public TerminalTests() => _port = new TerminalPort(_pty.Slave);
+    public TerminalTests() => _port = new TerminalDevice(_pty.Slave);
 
     public void Dispose()
     {
@@ -40,15 +40,15 @@ public sealed class TerminalTests : IDisposable
     public void Wait_returns_on_input_and_on_hangup()
     {
         var input = new byte[8];
-        Assert.Equal(PortEvent.None, _port.Wait(1));
+        Assert.Equal(TerminalWaitResult.None, _port.Wait(1));
         Assert.Equal(0, _port.Read(input));
         _pty.Type("q\n"u8);
-        Assert.Equal(PortEvent.Input, _port.Wait(5000));
+        Assert.Equal(TerminalWaitResult.Input, _port.Wait(5000));
         Assert.Equal("q\n", Encoding.Latin1.GetString(input, 0, _port.Read(input)));
-        Assert.Equal(PortEvent.None, _port.Wait(1));
+        Assert.Equal(TerminalWaitResult.None, _port.Wait(1));
 
         _pty.HangUp();
-        Assert.Equal(PortEvent.HangUp, _port.Wait(5000));
+        Assert.Equal(TerminalWaitResult.HangUp, _port.Wait(5000));
         Assert.False(_port.IsWritable);
         Assert.False(_port.Write("x"u8));
     }
@@ -62,7 +62,7 @@ public sealed class TerminalTests : IDisposable
         foreach (var part in (byte[][])[[0x61, 0xE6, 0x95, EndOfTransmission], [0xB0, EndOfTransmission]])
         {
             _pty.Type(part);
-            Assert.Equal(PortEvent.Input, _port.Wait(5000));
+            Assert.Equal(TerminalWaitResult.Input, _port.Wait(5000));
             keys.ReadFrom(_port);
         }
 
@@ -74,7 +74,7 @@ public sealed class TerminalTests : IDisposable
     {
         var wait = Task.Run(() => _port.Wait(-1));
         _port.Wake();
-        Assert.Equal(PortEvent.Woken, await wait.WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal(TerminalWaitResult.Woken, await wait.WaitAsync(TimeSpan.FromSeconds(10)));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class TerminalTests : IDisposable
             await Task.Yield();
         }
 
-        _port.Abandon();
+        _port.BeginShutdown();
         Assert.False(await write.WaitAsync(TimeSpan.FromSeconds(10)));
         await Task.Run(() => _port.WriteWithTimeout("bye"u8)).WaitAsync(TimeSpan.FromSeconds(10));
         Assert.False(_port.IsWritable);
@@ -96,6 +96,6 @@ public sealed class TerminalTests : IDisposable
     public void Throws_for_a_file_descriptor_that_is_not_a_terminal()
     {
         using var file = File.OpenHandle(Path.GetTempFileName(), options: FileOptions.DeleteOnClose);
-        Assert.Throws<IOException>(() => new TerminalPort((int)file.DangerousGetHandle()));
+        Assert.Throws<IOException>(() => new TerminalDevice((int)file.DangerousGetHandle()));
     }
 }

@@ -16,8 +16,8 @@ public sealed class TimeTravelTests : ViewTestBase
     public void Bracket_keys_step_back_by_increasing_intervals(char key, int seconds)
     {
         Press(key);
-        Assert.Equal(TruncateToSecond(NowMs - (seconds * 1000L)), _state.History.AtMs);
-        Assert.Equal(_state.History.AtMs, _state.GetRequests().Select(q => q.Request).OfType<FleetAtQuery>().Single().TimeMs);
+        Assert.Equal(TruncateToSecond(NowMs - (seconds * 1000L)), _state.TimeTravel.SelectedTimeMs);
+        Assert.Equal(_state.TimeTravel.SelectedTimeMs, _state.GetRequests().Select(q => q.Request).OfType<FleetAtQuery>().Single().TimeMs);
     }
 
     [Theory]
@@ -29,9 +29,9 @@ public sealed class TimeTravelTests : ViewTestBase
     public void Arrow_keys_move_by_one_second_and_by_larger_steps_with_modifiers(string modifiers, int seconds)
     {
         Press($"{modifiers}CursorLeft");
-        Assert.Equal(TruncateToSecond(NowMs - (seconds * 1000L)), _state.History.AtMs);
+        Assert.Equal(TruncateToSecond(NowMs - (seconds * 1000L)), _state.TimeTravel.SelectedTimeMs);
         Press($"{modifiers}CursorRight");
-        Assert.False(_state.History.IsActive);
+        Assert.False(_state.TimeTravel.IsActive);
     }
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class TimeTravelTests : ViewTestBase
     public void Accepts_absolute_and_relative_times(string text, int seconds)
     {
         Type($"t{text}\n");
-        Assert.Equal(TruncateToSecond(NowMs) + (seconds * 1000L), _state.History.AtMs);
+        Assert.Equal(TruncateToSecond(NowMs) + (seconds * 1000L), _state.TimeTravel.SelectedTimeMs);
         Assert.Null(_state.Prompt);
     }
 
@@ -54,7 +54,7 @@ public sealed class TimeTravelTests : ViewTestBase
         Press(Key.Backspace);
         Assert.Equal(("", "20.1"), (_state.Prompt.Error, _state.Prompt.Text));
         Press(Key.Esc);
-        Assert.False(_state.History.IsActive);
+        Assert.False(_state.TimeTravel.IsActive);
     }
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class TimeTravelTests : ViewTestBase
     {
         TravelToPast(26);
         Press(key == '\u001b' ? Key.Esc : new Key(key));
-        Assert.False(_state.History.IsActive);
+        Assert.False(_state.TimeTravel.IsActive);
         Assert.Same(_state.LiveFleet, _state.Fleet);
     }
 
@@ -76,9 +76,9 @@ public sealed class TimeTravelTests : ViewTestBase
         Assert.Equal(AvailabilityDown, _state.Fleet.Find("id-7")!.State);
         Assert.Equal(25, _state.Nodes.Rows.Count);
 
-        var cpu = _state.Fleet.Find("id-2")!.Vitals.Cpu;
+        var cpu = _state.Fleet.Find("id-2")!.Metrics.Cpu;
         _state.Apply(SampleFleet.CreateDeltaFrame(26, 1));
-        Assert.Equal(cpu, _state.Fleet.Find("id-2")!.Vitals.Cpu);
+        Assert.Equal(cpu, _state.Fleet.Find("id-2")!.Metrics.Cpu);
         Assert.Equal(25, _state.Nodes.Rows.Count);
     }
 
@@ -87,10 +87,10 @@ public sealed class TimeTravelTests : ViewTestBase
     {
         TravelToPast(26);
         Press(Key.CursorLeft);
-        Assert.True(_state.History.IsLoading);
+        Assert.True(_state.TimeTravel.IsLoading);
         Assert.Equal(26, _state.Fleet.Count);
-        _state.Apply(SampleFleet.CreateFleetAt(_state.History.AtMs!.Value, 3));
-        Assert.False(_state.History.IsLoading);
+        _state.Apply(SampleFleet.CreateFleetAt(_state.TimeTravel.SelectedTimeMs!.Value, 3));
+        Assert.False(_state.TimeTravel.IsLoading);
         Assert.Equal(3, _state.Nodes.Rows.Count);
     }
 
@@ -98,10 +98,10 @@ public sealed class TimeTravelTests : ViewTestBase
     public void A_paged_snapshot_is_shown_after_the_last_page_arrives()
     {
         Press(Key.CursorLeft);
-        var snapshot = SampleFleet.CreateFleetAt(_state.History.AtMs!.Value, 3);
+        var snapshot = SampleFleet.CreateFleetAt(_state.TimeTravel.SelectedTimeMs!.Value, 3);
         for (var i = 0; i < 3; i++)
         {
-            Assert.True(_state.History.IsLoading);
+            Assert.True(_state.TimeTravel.IsLoading);
             var request = _state.GetRequests().Single(q => q.Request is FleetAtQuery);
             Assert.Equal(i == 0 ? "" : snapshot.Nodes[i - 1].NodeId, ((FleetAtQuery)request.Request).After);
             request.OnResponse(new FleetAt
@@ -114,7 +114,7 @@ public sealed class TimeTravelTests : ViewTestBase
             });
         }
 
-        Assert.False(_state.History.IsLoading);
+        Assert.False(_state.TimeTravel.IsLoading);
         Assert.Equal(3, _state.Nodes.Rows.Count);
     }
 
@@ -122,7 +122,7 @@ public sealed class TimeTravelTests : ViewTestBase
     public void Ignores_a_snapshot_that_arrives_after_returning_to_the_live_view()
     {
         Press(Key.CursorLeft);
-        var atMs = _state.History.AtMs!.Value;
+        var atMs = _state.TimeTravel.SelectedTimeMs!.Value;
         Press('n');
         _state.Apply(SampleFleet.CreateFleetAt(atMs, 3));
         Assert.Equal(26, _state.Fleet.Count);
@@ -134,11 +134,11 @@ public sealed class TimeTravelTests : ViewTestBase
         SampleFleet.OpenNode(_state, 2);
         var liveRequest = _state.Node.GetRequests().First(q => q.QueueName == "charts");
         SampleFleet.TravelToPast(_state, 26, open: 2);
-        var newest = _state.Node.Series[0].NewestMs;
-        Assert.True(newest < _state.History.AtMs);
+        var newest = _state.Node.Series[0].LatestTimestampMs;
+        Assert.True(newest < _state.TimeTravel.SelectedTimeMs);
         _state.Apply(SampleFleet.CreateDeltaFrame(26, 1));
         liveRequest.OnResponse(new HistoryAnswer { Series = { SampleFleet.CreateSeries(0, _state.Node.Range) } });
-        Assert.Equal(newest, _state.Node.Series[0].NewestMs);
+        Assert.Equal(newest, _state.Node.Series[0].LatestTimestampMs);
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class TimeTravelTests : ViewTestBase
     {
         SampleFleet.TravelToPast(_state, 26, open: 2);
         var screen = new Screen(120, 40);
-        EvidencePanel.Draw(
+        NodeDiagnosticsPanel.Draw(
             screen, new Rect(0, 0, 120, 40), _state.Fleet.Find("id-2")!, _state, new Theme(ColorDepth.None, GlyphTier.Ascii));
 
         // The state began 1,000 s before the selected time, which is 372 s in the past.
@@ -158,15 +158,15 @@ public sealed class TimeTravelTests : ViewTestBase
     {
         SampleFleet.OpenNode(_state, 2);
         Press(Key.CursorLeft);
-        Assert.Equal(TruncateToSecond(NowMs - 30_000), _state.History.AtMs);
+        Assert.Equal(TruncateToSecond(NowMs - 30_000), _state.TimeTravel.SelectedTimeMs);
     }
 
     [Fact]
     public void Time_travel_is_disabled_before_the_first_frame()
     {
         var state = SampleFleet.CreateUnconnectedState(_time);
-        Input.OnKey(state, Key.CursorLeft);
-        Assert.False(state.History.IsActive);
+        InputDispatcher.OnKey(state, Key.CursorLeft);
+        Assert.False(state.TimeTravel.IsActive);
     }
 
     private static long TruncateToSecond(long ms) => ms / 1000 * 1000;

@@ -20,7 +20,7 @@ public abstract class ViewTestBase
         }
     }
 
-    private protected void Press(Key key) => Input.OnKey(_state, key);
+    private protected void Press(Key key) => InputDispatcher.OnKey(_state, key);
 
     private protected void Type(string text) => SampleViews.Type(_state, text);
 }

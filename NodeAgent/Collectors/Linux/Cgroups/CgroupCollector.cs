@@ -5,7 +5,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// list every 30 seconds. Hosts without containers produce no series.
 /// </summary>
 /// <param name="watched">If set, the systemd units referenced by alert rules are measured instead of containers.</param>
-internal sealed class CgroupCollector(string root, ContainerNameResolver names, WatchedCommands? watched = null) : ICollector, ISlowCounters
+internal sealed class CgroupCollector(string root, ContainerNameResolver names, WatchList? watched = null) : ICollector, ISlowCounterSource
 {
     private const int DiscoveryIntervalTicks = 30;
     private const int UsageIntervalTicks = 5;
@@ -22,50 +22,51 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
 
     private const int SeriesPerContainer = 8;
 
-    private readonly ContainerStatusReader? _status =
-        watched is null ? new ContainerStatusReader(root, new CgroupTree($"{root}/sys"), names.Engines) : null;
+    private readonly ContainerStatusReader? _statusReader =
+        watched is null ? new ContainerStatusReader(root, new CgroupTree($"{root}/sys"), names.Poller) : null;
     private readonly CgroupTree _tree = new($"{root}/sys");
-    private readonly PhysicalDiskFilter _disks = new($"{root}/sys", "dev/block");
-    private readonly CgroupFile _vmstat = new($"{root}/proc/vmstat");
+    private readonly PhysicalDiskFilter _diskFilter = new($"{root}/sys", "dev/block");
+    private readonly CgroupFile _vmstatFile = new($"{root}/proc/vmstat");
     private readonly ContainerSelector _selector = new();
     private readonly List<TrackedContainer> _containers = [];
     private readonly byte[] _buffer = new byte[16 * 1024];
-    private ImmutableArray<TrackedContainer> _reported = [];
-    private ImmutableArray<TrackedContainer> _withHealth = [];
+    private ImmutableArray<TrackedContainer> _reportedContainers = [];
+    private ImmutableArray<TrackedContainer> _containersWithHealthCheck = [];
     private ImmutableArray<string> _units = [];
     private (long All, long Open, long DetectedAtTick) _oomKills = (MetricValue.Missing, 0, -1);
     private double _elapsedSeconds;
     private long _nextDiscoveryTick;
-    private long _seriesChangedAt;
+    private long _lastSeriesChangeSeconds;
 
     public string Name => watched is null ? "containers" : "units";
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
-    public IReadOnlyList<string> Errors => _status?.Errors ?? [];
+    public IReadOnlyList<string> Errors => _statusReader?.Errors ?? [];
 
     private long NowSeconds => (long)_elapsedSeconds;
 
     public void Read(in CollectorTick tick)
     {
         _elapsedSeconds += tick.Elapsed.TotalSeconds;
-        if (tick.Number >= _nextDiscoveryTick || _status is { HasUpdate: true } || (watched is not null && watched.MeasuredUnits != _units))
+        if (tick.Number >= _nextDiscoveryTick || _statusReader is { HasUpdate: true }
+            || (watched is not null && watched.MeasuredUnits != _units))
         {
             _units = watched?.MeasuredUnits ?? [];
             _nextDiscoveryTick = tick.Number + (Discover() ? FastDiscoveryIntervalTicks : DiscoveryIntervalTicks);
         }
 
-        _status?.PollIfDue(tick.Number, _containers);
-        if (_reported.Length == 0)
+        _statusReader?.PollIfDue(tick.Number, _containers);
+        if (_reportedContainers.Length == 0)
         {
             return;
         }
 
-        var exitedContainers = _reported.Where(c => c.ReadCpu(_buffer, NowSeconds)).ToList();
+        var exitedContainers = _reportedContainers.Where(c => c.ReadCpu(_buffer, NowSeconds)).ToList();
         if (exitedContainers.Count > 0)
         {
             _nextDiscoveryTick = Math.Min(_nextDiscoveryTick, tick.Number + FastDiscoveryIntervalTicks);
-            _status?.SchedulePoll(tick.Number + FastDiscoveryIntervalTicks);
+            _statusReader?.SchedulePoll(tick.Number + FastDiscoveryIntervalTicks);
         }
 
         if (exitedContainers.Count > 0 || tick.Number % UsageIntervalTicks == 0)
@@ -73,10 +74,10 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             UpdateOomKills(tick.Number);
         }
 
-        for (var i = 0; i < _reported.Length; i++)
+        for (var i = 0; i < _reportedContainers.Length; i++)
         {
-            var container = _reported[i];
-            if (NowSeconds - _seriesChangedAt >= RestartPublishDelaySeconds)
+            var container = _reportedContainers[i];
+            if (NowSeconds - _lastSeriesChangeSeconds >= RestartPublishDelaySeconds)
             {
                 container.PublishRestarts();
             }
@@ -85,7 +86,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
                 && ((tick.Number + i) % UsageIntervalTicks == 0 || _oomKills.DetectedAtTick == tick.Number
                     || container.Usage == CgroupUsage.None))
             {
-                _oomKills.Open -= container.ReadUsage(_buffer, _disks, (long)(_elapsedSeconds * 1000));
+                _oomKills.Open -= container.ReadUsage(_buffer, _diskFilter, (long)(_elapsedSeconds * 1000));
             }
         }
 
@@ -99,7 +100,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     public void Write(Span<long> values)
     {
         var index = 0;
-        foreach (var container in _reported)
+        foreach (var container in _reportedContainers)
         {
             var usage = container.Usage;
             values[index++] = container.CpuMicroseconds;
@@ -112,21 +113,21 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             values[index++] = container.OomKills;
         }
 
-        foreach (var container in _withHealth)
+        foreach (var container in _containersWithHealthCheck)
         {
-            values[index++] = container.Unhealthy;
+            values[index++] = container.UnhealthyGaugeValue;
         }
     }
 
     // Restarts and OOM kills are events, so they are attributed to the second in which they are detected.
     public bool IsSlow(int column) => Descriptors[column].Name.Split('.')[^1] is "throttled_time" or "io";
 
-    public ReadingTime GetReadingTime(int column) => new(_reported[column / SeriesPerContainer].UsageReadAtMs);
+    public ReadingTime GetReadingTime(int column) => new(_reportedContainers[column / SeriesPerContainer].UsageReadAtMs);
 
     public void Dispose()
     {
         _containers.ForEach(c => c.Dispose());
-        _vmstat.Dispose();
+        _vmstatFile.Dispose();
     }
 
     /// <summary>Creates the metric descriptors for a container or a systemd unit.</summary>
@@ -156,7 +157,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     private bool Discover()
     {
         var discovered = watched is null ? _tree.Find() : _units.IsEmpty ? [] : _tree.Find(units: true).FindAll(c => ShouldMonitor(c.Name));
-        var snapshot = names.Engines.Latest;
+        var snapshot = names.Poller.Latest;
         var knownPaths = _containers.Select(c => c.Cgroup.Path).ToHashSet(StringComparer.Ordinal);
 
         // New containers can be short-lived and are reported after a delay. Units are reported immediately.
@@ -164,7 +165,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         _containers.AddRange(discovered.Where(c => !knownPaths.Contains(c.Path)).Select(c => new TrackedContainer(_tree, c, firstSeenAt)));
         foreach (var container in _containers)
         {
-            if (!_reported.Contains(container))
+            if (!_reportedContainers.Contains(container))
             {
                 container.ReadCpu(_buffer, NowSeconds);
             }
@@ -173,7 +174,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         }
 
         var isChangePending = ResolveNames();
-        _status?.Apply(snapshot, _containers, NowSeconds);
+        _statusReader?.Apply(snapshot, _containers, NowSeconds);
         RemoveStaleContainers();
         UpdateDescriptors();
         return isChangePending;
@@ -184,23 +185,28 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
         var hasChanged = _selector.Update(
             _containers.Where(c => !string.IsNullOrEmpty(c.Name) && ShouldMonitor(c.Cgroup.Name))
                 .Select(
-                    c => new ContainerCandidate(c.Name!, c.FirstSeenAt, c.ExitedAt, c.RecentCpu) { HasProblem = c.HasProblem(NowSeconds) }),
+                    c =>
+                        new ContainerCandidate(
+                            c.Name!,
+                            c.FirstSeenAt,
+                            c.ExitedAt,
+                            c.RecentCpuMicroseconds) { WasRecentlyUnhealthy = c.WasRecentlyUnhealthy(NowSeconds) }),
             NowSeconds,
-            isIncomplete: _containers.Exists(c => c is { FirstSeenAt: 0, Name: null, ExitedAt: null }));
-        if (!hasChanged && _reported.Count(c => c.HasHealthCheck) == _withHealth.Length)
+            hasUnresolvedNames: _containers.Exists(c => c is { FirstSeenAt: 0, Name: null, ExitedAt: null }));
+        if (!hasChanged && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length)
         {
             return;
         }
 
         // A container is reported under its fallback name until the selection changes, even if its real name has been resolved.
-        _reported = [.. _selector.Names.Select(n => _containers.Find(c => c.Name == n)).OfType<TrackedContainer>()];
-        _withHealth = [.. _reported.Where(c => c.HasHealthCheck)];
+        _reportedContainers = [.. _selector.Names.Select(n => _containers.Find(c => c.Name == n)).OfType<TrackedContainer>()];
+        _containersWithHealthCheck = [.. _reportedContainers.Where(c => c.HasHealthCheck)];
         Descriptors =
         [
-            .. _reported.SelectMany(c => CreateDescriptors(c.Name!, watched is not null)),
-            .. _withHealth.Select(c => CreateHealthDescriptor(c.Name!)),
+            .. _reportedContainers.SelectMany(c => CreateDescriptors(c.Name!, watched is not null)),
+            .. _containersWithHealthCheck.Select(c => CreateHealthDescriptor(c.Name!)),
         ];
-        _seriesChangedAt = NowSeconds;
+        _lastSeriesChangeSeconds = NowSeconds;
     }
 
     /// <summary>Returns true for all containers, and for units that are referenced by an alert rule.</summary>
@@ -211,7 +217,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     /// </summary>
     private bool ResolveNames()
     {
-        var hasRecentExit = _reported.Any(
+        var hasRecentExit = _reportedContainers.Any(
             c => c.ExitedAt is { } exitedAt && NowSeconds - exitedAt is >= 2 and < 2 * DiscoveryIntervalTicks);
         var isChangePending = hasRecentExit;
         foreach (var container in _containers.Where(c => c.ExitedAt is null && (c.Name is null || c.Name == c.Cgroup.Name.FallbackName))
@@ -240,7 +246,9 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
             }
             else
             {
-                container.Name = name.Length == 0 ? "" : SafeName.MakeUnique(name, [.. _containers.Select(c => c.Name).OfType<string>()]);
+                container.Name = name.Length == 0
+                    ? ""
+                    : NameSanitizer.MakeUnique(name, [.. _containers.Select(c => c.Name).OfType<string>()]);
             }
         }
 
@@ -251,7 +259,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     {
         var stale = _containers
             .Where(c => !ShouldMonitor(c.Cgroup.Name)
-                || (c.ExitedAt is { } exitedAt && NowSeconds - exitedAt > DiscoveryIntervalTicks && !c.HasProblem(NowSeconds)))
+                || (c.ExitedAt is { } exitedAt && NowSeconds - exitedAt > DiscoveryIntervalTicks && !c.WasRecentlyUnhealthy(NowSeconds)))
             .Where(c => !_selector.Names.Contains(c.Name ?? ""))
             .ToList();
         foreach (var container in stale)
@@ -268,7 +276,7 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
     /// </summary>
     private void UpdateOomKills(long tick)
     {
-        var totalKills = KernelTextReader.FindNumber(_vmstat.Read(_buffer), "\noom_kill "u8);
+        var totalKills = KernelTextReader.FindNumber(_vmstatFile.Read(_buffer), "\noom_kill "u8);
         if (totalKills > _oomKills.All && _oomKills.All >= 0)
         {
             _oomKills = (totalKills, Math.Max(0, _oomKills.Open) + totalKills - _oomKills.All, tick);

@@ -7,23 +7,23 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 internal sealed class CgroupFiles : IDisposable
 {
     private readonly bool _isV2;
-    private readonly CgroupFile _cpu;
-    private readonly CgroupFile _throttling;
-    private readonly CgroupFile _memory;
-    private readonly CgroupFile _memoryStat;
-    private readonly CgroupFile _memoryLimit;
-    private readonly CgroupFile _oomKills;
-    private readonly CgroupFile _io;
+    private readonly CgroupFile _cpuFile;
+    private readonly CgroupFile _throttlingFile;
+    private readonly CgroupFile _memoryFile;
+    private readonly CgroupFile _memoryStatFile;
+    private readonly CgroupFile _memoryLimitFile;
+    private readonly CgroupFile _oomKillsFile;
+    private readonly CgroupFile _ioFile;
 
     public CgroupFiles(CgroupTree tree, string path)
     {
         _isV2 = tree.IsV2;
         var cpu = tree.GetDirectory(path, "cpu");
         var memory = tree.GetDirectory(path, "memory");
-        _throttling = new CgroupFile($"{cpu}/cpu.stat");
-        _memoryStat = new CgroupFile($"{memory}/memory.stat");
-        (_cpu, _memory, _memoryLimit, _oomKills, _io) = _isV2
-            ? (_throttling, CreateFile("memory.current"), CreateFile("memory.max"), CreateFile("memory.events"), CreateFile("io.stat"))
+        _throttlingFile = new CgroupFile($"{cpu}/cpu.stat");
+        _memoryStatFile = new CgroupFile($"{memory}/memory.stat");
+        (_cpuFile, _memoryFile, _memoryLimitFile, _oomKillsFile, _ioFile) = _isV2
+            ? (_throttlingFile, CreateFile("memory.current"), CreateFile("memory.max"), CreateFile("memory.events"), CreateFile("io.stat"))
             : (new CgroupFile($"{tree.GetDirectory(path, "cpuacct")}/cpuacct.usage"),
                 CreateFile("memory.usage_in_bytes"),
                 CreateFile("memory.limit_in_bytes"),
@@ -36,7 +36,7 @@ internal sealed class CgroupFiles : IDisposable
     /// <summary>Returns the CPU time in microseconds, or <see cref="MetricValue.Missing"/> if the cgroup no longer exists.</summary>
     public long ReadCpu(Span<byte> buffer)
     {
-        var text = _cpu.Read(buffer);
+        var text = _cpuFile.Read(buffer);
         return text.IsEmpty ? MetricValue.Missing
             : _isV2 ? KernelTextReader.FindNumber(text, "usage_usec "u8)
             : new KernelTextReader(text).ReadInt64() / 1000;
@@ -46,17 +46,17 @@ internal sealed class CgroupFiles : IDisposable
     public CgroupUsage Read(Span<byte> buffer, PhysicalDiskFilter disks)
     {
         var throttled = _isV2
-            ? KernelTextReader.FindNumber(_throttling.Read(buffer), "throttled_usec "u8)
-            : KernelTextReader.FindNumber(_throttling.Read(buffer), "throttled_time "u8) is var ns and >= 0
+            ? KernelTextReader.FindNumber(_throttlingFile.Read(buffer), "throttled_usec "u8)
+            : KernelTextReader.FindNumber(_throttlingFile.Read(buffer), "throttled_time "u8) is var ns and >= 0
                 ? ns / 1000
                 : MetricValue.Missing;
         Span<byte> usage = stackalloc byte[32];
         var memory = CgroupUsage.ParseMemory(
-            _memory.Read(usage), _memoryStat.Read(buffer), _isV2 ? "\ninactive_file "u8 : "\ntotal_inactive_file "u8);
-        var limit = CgroupUsage.ParseLimit(_memoryLimit.Read(buffer));
-        var oomKills = KernelTextReader.FindNumber(_oomKills.Read(buffer), "oom_kill "u8);
-        var io = _io.Read(buffer);
-        var (read, written) = _io.IsOpen
+            _memoryFile.Read(usage), _memoryStatFile.Read(buffer), _isV2 ? "\ninactive_file "u8 : "\ntotal_inactive_file "u8);
+        var limit = CgroupUsage.ParseLimit(_memoryLimitFile.Read(buffer));
+        var oomKills = KernelTextReader.FindNumber(_oomKillsFile.Read(buffer), "oom_kill "u8);
+        var io = _ioFile.Read(buffer);
+        var (read, written) = _ioFile.IsOpen
             ? _isV2 ? CgroupUsage.ParseIoV2(io, disks) : CgroupUsage.ParseIoV1(io, disks)
             : (MetricValue.Missing, MetricValue.Missing);
         return new CgroupUsage(throttled, memory, limit, read, written, oomKills);
@@ -64,7 +64,7 @@ internal sealed class CgroupFiles : IDisposable
 
     public void Dispose()
     {
-        foreach (var file in new[] { _cpu, _throttling, _memory, _memoryStat, _memoryLimit, _oomKills, _io })
+        foreach (var file in new[] { _cpuFile, _throttlingFile, _memoryFile, _memoryStatFile, _memoryLimitFile, _oomKillsFile, _ioFile })
         {
             file.Dispose();
         }

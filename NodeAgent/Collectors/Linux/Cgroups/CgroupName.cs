@@ -20,7 +20,7 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
     /// <summary>
     /// With <c>--cgroups=split</c>, which Quadlet uses, Podman places the container under the cgroup of its systemd unit.
     /// </summary>
-    public const string SplitPrefix = "libpod-payload-";
+    public const string PodmanPayloadPrefix = "libpod-payload-";
 
     private const int IdLength = 64;
     private const int ShortIdLength = 12;
@@ -30,7 +30,7 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
         ("docker-", CgroupKind.Docker),
         ("nerdctl-", CgroupKind.Docker),
         ("libpod-", CgroupKind.Podman),
-        (SplitPrefix, CgroupKind.Podman),
+        (PodmanPayloadPrefix, CgroupKind.Podman),
         ("cri-containerd-", CgroupKind.Kubernetes),
         ("crio-", CgroupKind.Kubernetes),
     ];
@@ -145,6 +145,6 @@ internal readonly record struct CgroupName(CgroupKind Kind, string Id, string Po
             }
         }
 
-        return SafeName.Sanitize(bytes.ToArray());
+        return NameSanitizer.Sanitize(bytes.ToArray());
     }
 }

@@ -64,7 +64,7 @@ internal sealed class CgroupTree(string sysPath)
                 }
                 else if (!units && (isUnit || (parsed is null && name.EndsWith(".scope", StringComparison.Ordinal))))
                 {
-                    Search(child, childPath, depth + 1, $"{CgroupName.SplitPrefix}*");
+                    Search(child, childPath, depth + 1, $"{CgroupName.PodmanPayloadPrefix}*");
                 }
             }
         }

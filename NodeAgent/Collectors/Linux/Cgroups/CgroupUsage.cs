@@ -47,7 +47,7 @@ internal readonly record struct CgroupUsage(
         while (lines.TryReadLine(out var line))
         {
             var disk = line.ReadToken();
-            if (IsCounted(disk, disks) && !line.Remaining.IsEmpty)
+            if (IsPhysicalDisk(disk, disks) && !line.Remaining.IsEmpty)
             {
                 read += Math.Max(0, KernelTextReader.FindNumber(line.Remaining, "rbytes="u8));
                 written += Math.Max(0, KernelTextReader.FindNumber(line.Remaining, "wbytes="u8));
@@ -69,11 +69,11 @@ internal readonly record struct CgroupUsage(
         {
             var disk = line.ReadToken();
             var operation = line.ReadToken();
-            if (operation.SequenceEqual("Read"u8) && IsCounted(disk, disks))
+            if (operation.SequenceEqual("Read"u8) && IsPhysicalDisk(disk, disks))
             {
                 read += line.ReadInt64();
             }
-            else if (operation.SequenceEqual("Write"u8) && IsCounted(disk, disks))
+            else if (operation.SequenceEqual("Write"u8) && IsPhysicalDisk(disk, disks))
             {
                 written += line.ReadInt64();
             }
@@ -82,6 +82,6 @@ internal readonly record struct CgroupUsage(
         return (read, written);
     }
 
-    private static bool IsCounted(ReadOnlySpan<byte> disk, PhysicalDiskFilter disks) =>
+    private static bool IsPhysicalDisk(ReadOnlySpan<byte> disk, PhysicalDiskFilter disks) =>
         disk.IndexOf((byte)':') > 0 && disks.IsPhysicalDisk(new KernelTextReader(disk[..disk.IndexOf((byte)':')]).ReadInt64(), disk);
 }

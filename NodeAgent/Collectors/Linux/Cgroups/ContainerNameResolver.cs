@@ -18,9 +18,9 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
 
     private static readonly TimeSpan MinRefreshInterval = TimeSpan.FromMinutes(1);
 
-    private readonly CgroupProcesses _processes = new($"{root}/proc");
+    private readonly CgroupProcessReader _processReader = new($"{root}/proc");
 
-    public EnginePoller Engines => engines;
+    public EnginePoller Poller => engines;
 
     /// <summary>
     /// Creates a resolver that queries the container engines through the helper, or directly if the current user has access.
@@ -39,13 +39,13 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
         CgroupKind.VirtualMachine when IsProxmoxGuest(container) => ResolveFromQemu(directory) ?? container.Id,
         _ when !container.HasOpaqueId => container.Id,
         CgroupKind.Kubernetes => ResolveFromLogs(container.Id) ?? (IsSandbox(directory) ? "" : container.FallbackName),
-        CgroupKind.Podman when ResolveFromPodman(CgroupProcesses.GetFirstPid(directory)) is { } name =>
+        CgroupKind.Podman when ResolveFromPodman(CgroupProcessReader.GetFirstPid(directory)) is { } name =>
             name.EndsWith("-infra", StringComparison.Ordinal) ? "" : name,
         _ => ResolveFromEngine(container, age),
     };
 
     /// <summary>Converts an engine-reported name to the name used in metric labels.</summary>
-    public static string Normalize(string name) => RemoveSwarmTaskId(SafeName.Sanitize(name));
+    public static string Normalize(string name) => RemoveSwarmTaskId(NameSanitizer.Sanitize(name));
 
     /// <summary>Removes the task ID that Docker Swarm appends to container names, as in web.1.TASKID.</summary>
     public static string RemoveSwarmTaskId(string name)
@@ -112,7 +112,7 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
 
     private static bool IsNumber(ReadOnlySpan<char> segment) => !segment.ContainsAnyExceptInRange('0', '9');
 
-    private bool IsProxmoxGuest(CgroupName container) => IsNumber(container.Id) && ProxmoxGuests.IsProxmox(root);
+    private bool IsProxmoxGuest(CgroupName container) => IsNumber(container.Id) && ProxmoxGuestReader.IsProxmox(root);
 
     private string? ResolveFromEngine(CgroupName container, TimeSpan age)
     {
@@ -120,7 +120,7 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
         {
             var name = container.HasOpaqueId
                 ? snapshot.Containers.GetValueOrDefault(container.Id)?.Name
-                : snapshot.Guests.GetValueOrDefault(container.Id);
+                : snapshot.ProxmoxHostnames.GetValueOrDefault(container.Id);
             if (!string.IsNullOrEmpty(name))
             {
                 return Normalize(name);
@@ -138,10 +138,10 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
     }
 
     /// <summary>Reads the VM name from the QEMU arguments, for example "-name web,debug-threads=on".</summary>
-    private string? ResolveFromQemu(string directory) => _processes.GetCommandLines(directory)
+    private string? ResolveFromQemu(string directory) => _processReader.GetCommandLines(directory)
         .Select(args => args.SkipWhile(arg => arg != "-name").ElementAtOrDefault(1)?.Split(',')[0])
         .Where(name => !string.IsNullOrEmpty(name))
-        .Select(name => SafeName.Sanitize(name!))
+        .Select(name => NameSanitizer.Sanitize(name!))
         .FirstOrDefault();
 
     private string? ResolveFromLogs(string id)
@@ -164,12 +164,12 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
     {
         for (var depth = 0; depth < MaxAncestorDepth && pid is not null; depth++)
         {
-            pid = _processes.GetParentPid(pid);
-            var args = _processes.GetCommandLine(pid);
+            pid = _processReader.GetParentPid(pid);
+            var args = _processReader.GetCommandLine(pid);
             var optionIndex = Array.IndexOf(args, "-n");
             if (Path.GetFileName(args[0]) == "conmon" && optionIndex > 0 && optionIndex + 1 < args.Length)
             {
-                return SafeName.Sanitize(Encoding.UTF8.GetBytes(args[optionIndex + 1]));
+                return NameSanitizer.Sanitize(Encoding.UTF8.GetBytes(args[optionIndex + 1]));
             }
         }
 
@@ -178,6 +178,6 @@ internal sealed class ContainerNameResolver(string root, EnginePoller engines)
 
     /// <summary>Detects a pod sandbox, which contains a pause process under containerd and, by default, no process under CRI-O.</summary>
     private bool IsSandbox(string directory) =>
-        CgroupProcesses.GetFirstPid(directory) is not { } firstPid
-            || _processes.GetCommandLine(firstPid)[0] is "/pause" or "/usr/bin/pause";
+        CgroupProcessReader.GetFirstPid(directory) is not { } firstPid
+            || _processReader.GetCommandLine(firstPid)[0] is "/pause" or "/usr/bin/pause";
 }

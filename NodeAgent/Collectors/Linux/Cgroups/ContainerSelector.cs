@@ -2,11 +2,11 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 
 /// <param name="FirstSeenAt">The time the container was first seen, in seconds.</param>
 /// <param name="ExitedAt">The exit time in seconds, or null if the container is running.</param>
-/// <param name="RecentCpu">The recent CPU time, used for ranking.</param>
-internal readonly record struct ContainerCandidate(string Name, long FirstSeenAt, long? ExitedAt, long RecentCpu)
+/// <param name="RecentCpuMicroseconds">The recent CPU time, used for ranking.</param>
+internal readonly record struct ContainerCandidate(string Name, long FirstSeenAt, long? ExitedAt, long RecentCpuMicroseconds)
 {
     /// <summary>Gets whether the container restarted or was unhealthy within the last hour.</summary>
-    public bool HasProblem { get; init; }
+    public bool WasRecentlyUnhealthy { get; init; }
 }
 
 /// <summary>
@@ -22,44 +22,47 @@ internal sealed class ContainerSelector
     private const int SecondsPerHour = 3600;
 
     // Restarting and unhealthy containers are tracked separately so that backoff caused by container churn does not delay their alerts.
-    private readonly ThrottledNameSet _problemSet = new();
-    private ThrottledNameSet _regularSet = new();
-    private bool _wasIncomplete;
+    private readonly ThrottledNameSet _unhealthyContainerNames = new();
+    private ThrottledNameSet _healthyContainerNames = new();
+    private bool _hadUnresolvedNames;
     private long _lastRankedAt;
 
     public ImmutableArray<string> Names { get; private set; } = [];
 
     /// <summary>Updates the selection and returns true if it changed.</summary>
     /// <param name="now">Seconds since the agent started. Containers found at startup are selected immediately.</param>
-    /// <param name="isIncomplete">
+    /// <param name="hasUnresolvedNames">
     /// True if some containers found at startup have no name yet, in which case the next update is not rate-limited.
     /// </param>
-    public bool Update(IEnumerable<ContainerCandidate> containers, long now, bool isIncomplete = false)
+    public bool Update(IEnumerable<ContainerCandidate> containers, long now, bool hasUnresolvedNames = false)
     {
-        _regularSet = _wasIncomplete ? new ThrottledNameSet() : _regularSet;
-        _wasIncomplete = isIncomplete;
+        _healthyContainerNames = _hadUnresolvedNames ? new ThrottledNameSet() : _healthyContainerNames;
+        _hadUnresolvedNames = hasUnresolvedNames;
         var candidates = containers.ToList();
-        if (_regularSet.CanUpdate(now))
+        if (_healthyContainerNames.CanUpdate(now))
         {
             var eligible = candidates.FindAll(c => IsEligible(c, now));
-            _regularSet.TryUpdate(Sort((eligible.Count > MaxContainers ? SelectTop(eligible, now) : eligible).Select(c => c.Name)), now);
+            _healthyContainerNames.TryUpdate(
+                Sort((eligible.Count > MaxContainers ? SelectTop(eligible, now) : eligible).Select(c => c.Name)), now);
         }
 
         var problems = candidates
-            .Where(c => c.HasProblem && (_problemSet.Names.Contains(c.Name) || !_regularSet.Names.Contains(c.Name)))
-            .OrderByDescending(c => _problemSet.Names.Contains(c.Name));
-        _problemSet.TryUpdate(Sort(problems.Take(MaxContainers).Select(c => c.Name)), now);
+            .Where(c => c.WasRecentlyUnhealthy
+                && (_unhealthyContainerNames.Names.Contains(c.Name) || !_healthyContainerNames.Names.Contains(c.Name)))
+            .OrderByDescending(c => _unhealthyContainerNames.Names.Contains(c.Name));
+        _unhealthyContainerNames.TryUpdate(Sort(problems.Take(MaxContainers).Select(c => c.Name)), now);
 
         var previous = Names;
-        Names = Sort(_regularSet.Names.Union(_problemSet.Names));
+        Names = Sort(_healthyContainerNames.Names.Union(_unhealthyContainerNames.Names));
         return !Names.SequenceEqual(previous);
     }
 
     private static ImmutableArray<string> Sort(IEnumerable<string> names) => [.. names.Order(StringComparer.Ordinal)];
 
     private bool IsEligible(ContainerCandidate candidate, long now) => candidate.ExitedAt is { } exitedAt
-        ? _regularSet.Names.Contains(candidate.Name) && now - exitedAt < SecondsPerHour
-        : _regularSet.Names.Contains(candidate.Name) || candidate.FirstSeenAt == 0 || now - candidate.FirstSeenAt >= SecondsPerMinute;
+        ? _healthyContainerNames.Names.Contains(candidate.Name) && now - exitedAt < SecondsPerHour
+        : _healthyContainerNames.Names.Contains(candidate.Name) || candidate.FirstSeenAt == 0
+            || now - candidate.FirstSeenAt >= SecondsPerMinute;
 
     /// <summary>
     /// Selects the containers with the highest CPU usage. To limit churn, the current selection is re-ranked at most once per hour.
@@ -70,8 +73,8 @@ internal sealed class ContainerSelector
         _lastRankedAt = isDue ? now : _lastRankedAt;
         return [.. candidates
             .OrderByDescending(c => c.ExitedAt is null)
-            .ThenByDescending(c => !isDue && _regularSet.Names.Contains(c.Name))
-            .ThenByDescending(c => c.RecentCpu)
+            .ThenByDescending(c => !isDue && _healthyContainerNames.Names.Contains(c.Name))
+            .ThenByDescending(c => c.RecentCpuMicroseconds)
             .Take(MaxContainers)];
     }
 }

@@ -7,7 +7,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
     /// <summary>Bounds memory usage on hosts where uniquely named containers fail continuously.</summary>
     private const int MaxContainersWithoutCgroup = 2 * ContainerSelector.MaxContainers;
 
-    private readonly KubeletRestartReader _kubelet = new(root);
+    private readonly KubeletRestartReader _kubeletRestartReader = new(root);
     private EngineSnapshot? _appliedSnapshot;
     private long _nextPollTick;
 
@@ -39,7 +39,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
     public void Apply(EngineSnapshot? snapshot, List<TrackedContainer> containers, long now)
     {
         _appliedSnapshot = snapshot;
-        var restarts = _kubelet.Update();
+        var restarts = _kubeletRestartReader.Update();
         while (engines.TryDequeueRestart(out var restart))
         {
             restarts.Add(restart);
@@ -52,7 +52,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
 
         foreach (var dead in snapshot?.Containers.Values.Where(c => c.State == "dead") ?? [])
         {
-            TrackDead(dead.Id, ContainerNameResolver.Normalize(dead.Name), containers, now);
+            TrackDeadContainer(dead.Id, ContainerNameResolver.Normalize(dead.Name), containers, now);
         }
 
         foreach (var container in containers)
@@ -60,9 +60,9 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             var name = container.Cgroup.Name;
             if (container.ExitedAt is null)
             {
-                container.HasRestartSource = name.HasEngine
-                    ? snapshot is { Error: null } ? snapshot.IdsWithRestartCount.Contains(name.Id) : container.HasRestartSource
-                    : _kubelet.HasRestartCount(name.Id);
+                container.HasExternalRestartCount = name.HasEngine
+                    ? snapshot is { Error: null } ? snapshot.IdsWithRestartCount.Contains(name.Id) : container.HasExternalRestartCount
+                    : _kubeletRestartReader.HasRestartCount(name.Id);
             }
 
             if (name.HasEngine && snapshot is not null)
@@ -78,7 +78,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
         containers.Exists(c => c.ExitedAt is null && c.Cgroup.Name.HasEngine);
 
     /// <summary>Tracks a dead container, which usually has no cgroup and might have died before it was discovered or named.</summary>
-    private void TrackDead(string id, string name, List<TrackedContainer> containers, long now)
+    private void TrackDeadContainer(string id, string name, List<TrackedContainer> containers, long now)
     {
         if (containers.Find(c => c.Cgroup.Name.Id == id) is { } existing)
         {
@@ -89,7 +89,7 @@ internal sealed class ContainerStatusReader(string root, CgroupTree tree, Engine
             containers.Add(TrackedContainer.CreateWithoutCgroup(tree, CreateUniqueName(), now, id));
         }
 
-        string CreateUniqueName() => SafeName.MakeUnique(
+        string CreateUniqueName() => NameSanitizer.MakeUnique(
             name.Length > 0 ? name : new CgroupName(CgroupKind.Docker, id).FallbackName,
             [.. containers.Select(c => c.Name).OfType<string>()]);
     }

@@ -8,7 +8,7 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 /// <param name="Error">The error message, or null if the poll succeeded.</param>
 internal sealed record EngineSnapshot(long Timestamp, IReadOnlyDictionary<string, ContainerInfo> Containers, string? Error = null)
 {
-    public IReadOnlyDictionary<string, string> Guests { get; init; } = ImmutableDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> ProxmoxHostnames { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>Gets the IDs of the containers for which an engine reports a restart count.</summary>
     public IReadOnlySet<string> IdsWithRestartCount { get; init; } = ImmutableHashSet<string>.Empty;
@@ -62,14 +62,14 @@ internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWin
         var helper = new HelperClient(root, time);
         return new EnginePoller(root, time, async window => helper.IsAvailable
             ? EngineReport.Parse(await helper.RequestAsync("containers", $"{window.Since}", $"{window.Until}").ConfigureAwait(false))
-            : await ContainerEngines.GetReportAsync(root, window, CancellationToken.None).ConfigureAwait(false));
+            : await ContainerEngineScanner.GetReportAsync(root, window, CancellationToken.None).ConfigureAwait(false));
     }
 
     /// <summary>Starts a poll if one is due.</summary>
     /// <param name="hasContainers">Whether any Docker or Podman cgroups exist.</param>
     public void Poll(bool hasContainers)
     {
-        var hasSocket = ContainerEngines.HasSystemSocket(root);
+        var hasSocket = ContainerEngineScanner.HasSystemSocket(root);
         if (_consecutiveFailures >= FailureThreshold)
         {
             Refresh(_isActive ? IdleInterval : RetryInterval);
@@ -115,7 +115,7 @@ internal sealed class EnginePoller(string root, TimeProvider time, Func<EventWin
             _consecutiveFailures = 0;
             _latest = new EngineSnapshot(time.GetTimestamp(), report.Containers.ToDictionary(c => c.Id, StringComparer.Ordinal))
             {
-                Guests = report.Guests,
+                ProxmoxHostnames = report.ProxmoxHostnames,
                 IdsWithRestartCount = trackedIds,
             };
         }

@@ -13,20 +13,20 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
     private const int ShortIdLength = 12;
 
     // Process start times and the system uptime are measured in hundredths of a second.
-    private const int TickMs = 10;
+    private const int MillisecondsPerClockTick = 10;
 
     private static readonly TimeSpan EngineRefreshInterval = TimeSpan.FromSeconds(30);
 
     private readonly CgroupTree _tree = new($"{root}/sys");
-    private readonly PhysicalDiskFilter _disks = new($"{root}/sys", "dev/block");
-    private readonly CgroupProcesses _processes = new($"{root}/proc");
+    private readonly PhysicalDiskFilter _diskFilter = new($"{root}/sys", "dev/block");
+    private readonly CgroupProcessReader _processReader = new($"{root}/proc");
     private readonly byte[] _buffer = new byte[16 * 1024];
-    private Dictionary<string, CgroupCounters>? _previous;
+    private Dictionary<string, CgroupCounters>? _previousCountersByPath;
     private long _lastRefreshTimestamp;
 
-    public bool HasBaseline => _previous is not null;
+    public bool HasBaseline => _previousCountersByPath is not null;
 
-    public void Reset() => _previous = null;
+    public void Reset() => _previousCountersByPath = null;
 
     public object CreateSnapshot(TimeProvider time)
     {
@@ -34,7 +34,7 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         var seconds = HasBaseline ? time.GetElapsedTime(_lastRefreshTimestamp, now).TotalSeconds : 0;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         using var uptime = new KernelFile($"{root}/proc/uptime");
-        var bootTimeMs = nowMs - (new KernelTextReader(uptime.Read()).ReadFixedPoint(2) * TickMs);
+        var bootTimeMs = nowMs - (new KernelTextReader(uptime.Read()).ReadFixedPoint(2) * MillisecondsPerClockTick);
         var countersByPath = new Dictionary<string, CgroupCounters>(StringComparer.Ordinal);
         var rows = new List<WorkloadLine>();
         foreach (var cgroup in _tree.Find(listUnits))
@@ -55,9 +55,9 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         }
 
         rows.ForEach(l => l.InTrouble = l is { Health: "unhealthy", State: "running" } || l.State is "failed" or "restarting" or "dead");
-        _previous = countersByPath;
+        _previousCountersByPath = countersByPath;
         _lastRefreshTimestamp = now;
-        return WorkloadLimit.Apply(rows, nowMs);
+        return WorkloadLimiter.Apply(rows, nowMs);
     }
 
     private static int ComputePermyriad(long current, long previous, double seconds) =>
@@ -80,12 +80,12 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
     {
         using var files = new CgroupFiles(_tree, cgroup.Path);
         var cpu = files.ReadCpu(_buffer);
-        var usage = files.Read(_buffer, _disks);
+        var usage = files.Read(_buffer, _diskFilter);
         var directory = _tree.GetDirectory(cgroup.Path);
         var id = cgroup.Name.Id;
         var hasId = cgroup.Name.HasOpaqueId;
         var name = names.Resolve(cgroup.Name, directory, TimeSpan.Zero) ?? cgroup.Name.FallbackName;
-        var startTicks = _processes.GetStartTicks(directory);
+        var startTicks = _processReader.GetStartTicks(directory);
         if (name.Length == 0 || (cpu == MetricValue.Missing && startTicks == 0))
         {
             return null; // The cgroup belongs to a pod sandbox or an exited container.
@@ -94,7 +94,8 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         // Compare start times because a new cgroup can reuse the same path.
         var current = new CgroupCounters(startTicks, cpu, usage);
         countersByPath[cgroup.Path] = current;
-        var previous = _previous is not null && _previous.TryGetValue(cgroup.Path, out var existing) && existing.StartTicks == startTicks
+        var previous = _previousCountersByPath is not null && _previousCountersByPath.TryGetValue(cgroup.Path, out var existing)
+            && existing.StartTicks == startTicks
             ? existing
             : current;
         return new WorkloadLine
@@ -103,8 +104,8 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
             Name = name,
             Id = hasId ? id[..ShortIdLength] : "",
             State = "running",
-            StartedMs = startTicks == 0 ? 0 : bootTimeMs + (startTicks * TickMs),
-            CpuPermyriad = ComputePermyriad(cpu, previous.Cpu, seconds),
+            StartedMs = startTicks == 0 ? 0 : bootTimeMs + (startTicks * MillisecondsPerClockTick),
+            CpuPermyriad = ComputePermyriad(cpu, previous.CpuMicroseconds, seconds),
             MemoryBytes = Math.Max(-1, usage.WorkingSetBytes),
             MemoryLimitBytes = Math.Max(-1, usage.MemoryLimitBytes),
             ReadBytesPerS = ComputeRate(usage.BytesRead, previous.Usage.BytesRead, seconds),
@@ -148,9 +149,9 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
     /// </summary>
     private void MergeEngineState(List<WorkloadLine> rows)
     {
-        names.Engines.Refresh(EngineRefreshInterval);
+        names.Poller.Refresh(EngineRefreshInterval);
         var byId = rows.Where(l => l.Id.Length > 0).ToDictionary(l => l.Id, StringComparer.Ordinal);
-        foreach (var container in names.Engines.Latest?.Containers.Values ?? [])
+        foreach (var container in names.Poller.Latest?.Containers.Values ?? [])
         {
             var row = byId.GetValueOrDefault(container.Id[..Math.Min(ShortIdLength, container.Id.Length)]);
             var hasCgroup = row is not null;
@@ -175,5 +176,5 @@ internal sealed class LiveCgroupTable(string root, ContainerNameResolver names, 
         }
     }
 
-    private readonly record struct CgroupCounters(long StartTicks, long Cpu, CgroupUsage Usage);
+    private readonly record struct CgroupCounters(long StartTicks, long CpuMicroseconds, CgroupUsage Usage);
 }

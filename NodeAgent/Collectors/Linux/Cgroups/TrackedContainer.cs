@@ -5,13 +5,13 @@ namespace ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
 internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firstSeenAt) : IDisposable
 {
     /// <summary>How long, in seconds, a container continues to be reported after a restart or a failed health check.</summary>
-    private const int ProblemRetentionSeconds = 60 * 60;
+    private const int UnhealthyRetentionSeconds = 60 * 60;
 
     private CgroupFiles? _files = cgroup.Path.Length > 0 ? new(tree, cgroup.Path) : null;
     private long _pendingRestarts;
-    private long? _lastProblemAt;
+    private long? _lastUnhealthyAt;
     private long _previousOomKills;
-    private long _previousCpu;
+    private long _previousCpuMicroseconds;
 
     public Cgroup Cgroup { get; private set; } = cgroup;
 
@@ -26,7 +26,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     public long CpuMicroseconds { get; private set; } = MetricValue.Missing;
 
     /// <summary>Gets the CPU time in microseconds that was used between the last two calls to <see cref="UpdateRecentCpu"/>.</summary>
-    public long RecentCpu { get; private set; }
+    public long RecentCpuMicroseconds { get; private set; }
 
     public CgroupUsage Usage { get; private set; } = CgroupUsage.None;
 
@@ -43,7 +43,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         : MetricValue.Missing;
 
     /// <summary>Gets or sets whether the engine or the kubelet reports restarts. If false, restarts are inferred from the cgroup.</summary>
-    public bool HasRestartSource { get; set; }
+    public bool HasExternalRestartCount { get; set; }
 
     /// <summary>Gets whether the engine has ever reported a health status or the "dead" state for this container.</summary>
     public bool HasHealthCheck { get; private set; }
@@ -52,19 +52,24 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     /// Gets the health metric value: 1 if the container is dead or failing its health check, 0 if it is not, or
     /// <see cref="MetricValue.Missing"/> if the engine is unreachable.
     /// </summary>
-    public long Unhealthy { get; private set; } = MetricValue.Missing;
+    public long UnhealthyGaugeValue { get; private set; } = MetricValue.Missing;
 
     /// <summary>Creates an entry for a restarting or dead container whose cgroup was not discovered.</summary>
     public static TrackedContainer CreateWithoutCgroup(CgroupTree tree, string name, long now, string id = "") =>
-        new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, id), ""), now) { Name = name, ExitedAt = now, HasRestartSource = true };
+        new(tree, new Cgroup(new CgroupName(CgroupKind.Docker, id), ""), now)
+        {
+            Name = name,
+            ExitedAt = now,
+            HasExternalRestartCount = true,
+        };
 
-    public bool HasProblem(long now) => now - _lastProblemAt < ProblemRetentionSeconds;
+    public bool WasRecentlyUnhealthy(long now) => now - _lastUnhealthyAt < UnhealthyRetentionSeconds;
 
     /// <summary>Records restarts. They are not reflected in <see cref="Restarts"/> until <see cref="PublishRestarts"/> is called.</summary>
     public void AddRestarts(long count, long now)
     {
         _pendingRestarts += count;
-        _lastProblemAt = now;
+        _lastUnhealthyAt = now;
     }
 
     public void PublishRestarts()
@@ -79,10 +84,10 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
         HasHealthCheck |= info is { Health.Length: > 0 } or { State: "dead" };
 
         // A stopped container retains its last health status, and Docker reports paused containers as unhealthy.
-        Unhealthy = info is { State: "running", Health: "unhealthy" } or { State: "dead" } ? 1
+        UnhealthyGaugeValue = info is { State: "running", Health: "unhealthy" } or { State: "dead" } ? 1
             : info is not null || (snapshot.Error is null && ExitedAt is not null) ? 0
             : MetricValue.Missing;
-        _lastProblemAt = Unhealthy == 1 ? now : _lastProblemAt;
+        _lastUnhealthyAt = UnhealthyGaugeValue == 1 ? now : _lastUnhealthyAt;
     }
 
     /// <summary>Reads the CPU time and detects exits and starts. Returns true if the container exited since the last call.</summary>
@@ -117,8 +122,8 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
     public void UpdateRecentCpu()
     {
         var cpu = Math.Max(0, CpuMicroseconds);
-        RecentCpu = cpu - (cpu < _previousCpu ? 0 : _previousCpu);
-        _previousCpu = cpu;
+        RecentCpuMicroseconds = cpu - (cpu < _previousCpuMicroseconds ? 0 : _previousCpuMicroseconds);
+        _previousCpuMicroseconds = cpu;
     }
 
     /// <summary>Returns true if the name matches, ignoring any suffix added to duplicate names, as in web#2.</summary>
@@ -159,7 +164,7 @@ internal sealed class TrackedContainer(CgroupTree tree, Cgroup cgroup, long firs
 
     private void MarkStarted(long exitedAt, long now)
     {
-        Restarts += !HasRestartSource && now - exitedAt <= RestartTracker.MaxRestartDelaySeconds ? 1 : 0;
+        Restarts += !HasExternalRestartCount && now - exitedAt <= RestartTracker.MaxRestartDelaySeconds ? 1 : 0;
         ExitedAt = null;
     }
 }

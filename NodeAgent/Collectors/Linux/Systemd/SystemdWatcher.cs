@@ -13,25 +13,25 @@ internal sealed class SystemdWatcher : IUnitSource
     private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ResolveInterval = TimeSpan.FromMinutes(1);
 
-    private readonly ISystemd _systemd;
+    private readonly ISystemdClient _systemd;
     private readonly TimeProvider _time;
-    private readonly TimerReader _timers;
-    private readonly CrashCounter _crashes;
+    private readonly TimerReader _timerReader;
+    private readonly CrashCounter _crashCounter;
     private readonly Dictionary<string, (string? Path, long Time)> _resolvedPaths = new(StringComparer.Ordinal);
-    private Dictionary<string, long> _startingSince = [];
+    private Dictionary<string, long> _activatingSinceByUnit = [];
     private Dictionary<string, bool> _isRunningByName = [];
     private ImmutableArray<string> _watchedUnits = [];
 
-    public SystemdWatcher(ISystemd systemd, JobRegistry jobs, TimeProvider time)
+    public SystemdWatcher(ISystemdClient systemd, JobRegistry jobs, TimeProvider time)
     {
         _systemd = systemd;
         _time = time;
-        _timers = new TimerReader(systemd, jobs, time);
-        _crashes = new CrashCounter(time);
+        _timerReader = new TimerReader(systemd, jobs, time);
+        _crashCounter = new CrashCounter(time);
         systemd.ServiceChanged += change =>
         {
-            _crashes.Add(change);
-            _timers.Invalidate(change.Path);
+            _crashCounter.Add(change);
+            _timerReader.Invalidate(change.Path);
         };
     }
 
@@ -45,7 +45,7 @@ internal sealed class SystemdWatcher : IUnitSource
 
     public IReadOnlyList<string> AliasTargets { get; private set; } = [];
 
-    public IReadOnlyList<string> Errors => _timers.Errors;
+    public IReadOnlyList<string> Errors => _timerReader.Errors;
 
     /// <summary>Gets the error from the last query, or null if the query succeeded.</summary>
     public string? LastError { get; private set; }
@@ -80,18 +80,19 @@ internal sealed class SystemdWatcher : IUnitSource
         try
         {
             var units = await _systemd.ListUnitsAsync().ConfigureAwait(false);
-            var crashes = _crashes.Update(units);
-            await _timers.ReadAsync(units).ConfigureAwait(false);
+            var crashes = _crashCounter.Update(units);
+            await _timerReader.ReadAsync(units).ConfigureAwait(false);
             var unitsByName = await ResolveUnitsAsync(watched, units).ConfigureAwait(false);
-            _startingSince = units.Where(u => u.ActiveState == "activating")
-                .ToDictionary(u => u.Name, u => _startingSince.GetValueOrDefault(u.Name, _time.GetTimestamp()), StringComparer.Ordinal);
+            _activatingSinceByUnit = units.Where(u => u.ActiveState == "activating")
+                .ToDictionary(
+                    u => u.Name, u => _activatingSinceByUnit.GetValueOrDefault(u.Name, _time.GetTimestamp()), StringComparer.Ordinal);
             _isRunningByName = unitsByName.ToDictionary(
                 n => n.Key, n => n.Value is { } unit && IsRunning(unit, crashes.GetValueOrDefault(unit.Name)), StringComparer.Ordinal);
             AliasTargets = [.. unitsByName.Values.OfType<SystemdUnit>().Select(u => u.Name).Except(watched)];
             CrashCounts = crashes.ToDictionary(c => c.Key, c => c.Value.Crashes, StringComparer.Ordinal);
 
             // Assign Units last, because readers treat a new list instance as the signal that new data is available.
-            Units = [.. units.Where(u => !_timers.TriggeredUnits.Contains(u.Name) && !TimerReader.IsHealthCheck(u.Name))];
+            Units = [.. units.Where(u => !_timerReader.TriggeredUnits.Contains(u.Name) && !TimerReader.IsHealthCheck(u.Name))];
             LastError = null;
         }
         catch (Exception e) when (e is DBusExceptionBase or IOException or TimeoutException or SocketException or InvalidOperationException)
@@ -107,7 +108,7 @@ internal sealed class SystemdWatcher : IUnitSource
         // A oneshot service remains in the activating state while it runs.
         "activating" => !unit.IsWaitingForRestart
             && history.Crashes < 2
-            && (_timers.TriggeredUnits.Contains(unit.Name) || _time.GetElapsedTime(_startingSince[unit.Name]) < StartTimeout),
+            && (_timerReader.TriggeredUnits.Contains(unit.Name) || _time.GetElapsedTime(_activatingSinceByUnit[unit.Name]) < StartTimeout),
         _ => false,
     };
 

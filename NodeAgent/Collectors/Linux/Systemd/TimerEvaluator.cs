@@ -15,7 +15,7 @@ internal static class TimerEvaluator
         var lastRun = GetLastRun(timer, service);
         var periodMs = timer.IntervalMs + timer.RandomizedDelayMs + timer.AccuracyMs;
         var lastTriggerMs = timer.LastTrigger.MonotonicMs;
-        var changedMs = timer.ChangedMonotonicMs;
+        var changedMs = timer.StateChangedAtMonotonicMs;
         if (unit.ActiveState != "active")
         {
             // A timer with an invalid unit file has no schedule.
@@ -56,7 +56,7 @@ internal static class TimerEvaluator
         {
             // The unit never left the inactive state, so Result refers to an earlier run.
             return service.HasJob ? new JobRun(trigger.UnixMs, 0, 0)
-                : service.SkippedMonotonicMs >= trigger.MonotonicMs ? new JobRun(trigger.UnixMs, trigger.UnixMs, 0)
+                : service.SkippedAtMonotonicMs >= trigger.MonotonicMs ? new JobRun(trigger.UnixMs, trigger.UnixMs, 0)
                 : new JobRun(trigger.UnixMs, trigger.UnixMs, GenericFailureExitCode, "not started: a dependency or an assertion failed");
         }
 

@@ -5,7 +5,7 @@ using Tmds.DBus.Protocol;
 namespace ClusterMonitor.NodeAgent.Collectors.Linux.Systemd;
 
 /// <summary>Loads systemd timers into the <see cref="JobRegistry"/> once per minute and whenever a related unit changes state.</summary>
-internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvider time)
+internal sealed class TimerReader(ISystemdClient systemd, JobRegistry jobs, TimeProvider time)
 {
     public const int MaxTimers = 500;
 
@@ -15,7 +15,7 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
 
     // Caches unit properties by object path. A service has hundreds of properties, so they are reloaded only after a change.
     private readonly ConcurrentDictionary<string, CachedUnit?> _cache = new(StringComparer.Ordinal);
-    private Dictionary<string, long> _firstSeenStopped = [];
+    private Dictionary<string, long> _stoppedSinceMsByTimer = [];
     private HashSet<SystemdUnit> _relatedUnits = [];
     private long? _lastReadTimestamp;
 
@@ -37,7 +37,7 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
     public async Task ReadAsync(List<SystemdUnit> units)
     {
         if (_lastReadTimestamp is { } lastRead && time.GetElapsedTime(lastRead) < RefreshInterval
-            && _relatedUnits.SetEquals(units.Where(IsRelated)))
+            && _relatedUnits.SetEquals(units.Where(IsTimerOrTriggeredUnit)))
         {
             return;
         }
@@ -72,8 +72,8 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
         // Disabling a timer resolves its alert, so the last failure must not reappear as a failed unit.
         TriggeredUnits = [.. statuses.Keys, .. TriggeredUnits.Where(name => byName.GetValueOrDefault(name)?.ActiveState == "failed")];
         Errors = errors.SequenceEqual(Errors) ? Errors : errors;
-        _relatedUnits = [.. units.Where(IsRelated)];
-        _firstSeenStopped = stoppedSince;
+        _relatedUnits = [.. units.Where(IsTimerOrTriggeredUnit)];
+        _stoppedSinceMsByTimer = stoppedSince;
         _lastReadTimestamp = time.GetTimestamp();
         foreach (var path in _cache.Keys.Except(_relatedUnits.Select(u => u.Path)))
         {
@@ -84,7 +84,8 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
             statuses.DistinctBy(f => GetJobName(f.Key)).ToDictionary(f => GetJobName(f.Key), f => f.Value, StringComparer.Ordinal));
     }
 
-    private static (bool, long) GetSortKey(TimerStatus status) => (status.IsStopped, status.NextMs > 0 ? status.NextMs : long.MaxValue);
+    private static (bool, long) GetSortKey(TimerStatus status) =>
+        (status.IsStopped, status.NextTriggerMs > 0 ? status.NextTriggerMs : long.MaxValue);
 
     private static string GetJobName(string unit) =>
         unit.EndsWith(".service", StringComparison.Ordinal) ? unit[..^".service".Length] : unit;
@@ -93,7 +94,7 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
         && !IsHealthCheck(unit.Name)
         && unit.LoadState is not ("not-found" or "masked");
 
-    private bool IsRelated(SystemdUnit unit) => IsTimer(unit) || TriggeredUnits.Contains(unit.Name);
+    private bool IsTimerOrTriggeredUnit(SystemdUnit unit) => IsTimer(unit) || TriggeredUnits.Contains(unit.Name);
 
     /// <summary>Returns the name of the activated unit and the timer status, or null if the timer is not expected to run.</summary>
     private async Task<(string Unit, TimerStatus Status)?> ReadTimerAsync(
@@ -110,8 +111,8 @@ internal sealed class TimerReader(ISystemd systemd, JobRegistry jobs, TimeProvid
             }
 
             // A timer that was enabled but never started has no timestamps.
-            stoppedSince[unit.Name] = _firstSeenStopped.GetValueOrDefault(unit.Name, now.MonotonicMs);
-            timer = timer.ChangedMonotonicMs > 0 ? timer : timer with { ChangedMonotonicMs = stoppedSince[unit.Name] };
+            stoppedSince[unit.Name] = _stoppedSinceMsByTimer.GetValueOrDefault(unit.Name, now.MonotonicMs);
+            timer = timer.StateChangedAtMonotonicMs > 0 ? timer : timer with { StateChangedAtMonotonicMs = stoppedSince[unit.Name] };
         }
 
         var name = timer.Unit.Length > 0 ? timer.Unit : Path.ChangeExtension(unit.Name, ".service");

@@ -60,7 +60,7 @@ public sealed class AlertsViewTests : ViewTestBase
     {
         Press(Key.CursorDown);
         var alert = _state.Alerts.Alerts.Single(a => _state.GetRequests().Any(q => q.Key == $"curve {a.Id}"));
-        var query = AlertCurve.CreateQuery(alert, SampleFleet.Now.ToUnixTimeMilliseconds())!;
+        var query = AlertChartData.CreateQuery(alert, SampleFleet.Now.ToUnixTimeMilliseconds())!;
         Assert.Equal(("id-2", "/var"), (query.Node, query.Selectors[0].Attributes["mountpoint"]));
         var response = new HistoryAnswer { FromMs = query.FromMs, ToMs = query.ToMs, StepMs = query.StepMs };
         response.Series.Add(new HistorySeries { Unit = "1" });
@@ -70,7 +70,7 @@ public sealed class AlertsViewTests : ViewTestBase
         }
 
         Assert.DoesNotContain("system.filesystem", ScreenText, StringComparison.Ordinal);
-        _state.AlertCurve.Load(alert.Id, response);
+        _state.AlertChartData.Load(alert.Id, response);
         Assert.Contains("system.filesystem.utilization", ScreenText, StringComparison.Ordinal);
     }
 
@@ -111,11 +111,11 @@ public sealed class AlertsViewTests : ViewTestBase
     {
         Press(Key.Enter);
         Assert.Equal("id-12", _state.Node.Id);
-        Assert.Null(_state.History.AtMs);
+        Assert.Null(_state.TimeTravel.SelectedTimeMs);
 
         _state.ShowView<AlertsView>();
         Press('t');
-        Assert.Equal(SampleFleet.Now.ToUnixTimeMilliseconds() - 131_000 + 10_000, _state.History.AtMs!.Value, 1_000.0);
+        Assert.Equal(SampleFleet.Now.ToUnixTimeMilliseconds() - 131_000 + 10_000, _state.TimeTravel.SelectedTimeMs!.Value, 1_000.0);
     }
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class NodesViewTests : ViewTestBase
     [Fact]
     public void The_process_tree_tolerates_cyclic_parent_IDs()
     {
-        var rows = new ProcessRows();
+        var rows = new ProcessRowList();
         rows.Update(
             new ProcessList
             {

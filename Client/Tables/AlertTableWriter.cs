@@ -1,0 +1,67 @@
+using ClusterMonitor.Client.Formatting;
+
+namespace ClusterMonitor.Client.Tables;
+
+/// <summary>Writes alerts as human-readable tables.</summary>
+internal static class AlertTableWriter
+{
+    public static void WriteTable(ProgramContext context, IReadOnlyList<AlertInfo> alerts, AlertsFrame? currentFrame, Clock clock)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        if (alerts.Count > 0)
+        {
+            var rows = alerts.Select(a => new[]
+            {
+                a.Id,
+                a.Severity.Word(),
+                FormatStatus(a),
+                clock.FormatLongTime(a.FiredMs > 0 ? a.FiredMs : a.SinceMs, buffer).ToString(),
+                a.Node,
+                a.Rule,
+                a.Text,
+            }).ToList();
+            ReportTableWriter.Write(context, ["ID", "SEVERITY", "STATE", "SINCE", "NODE", "RULE", "SUMMARY"], rows);
+        }
+
+        foreach (var line in currentFrame is null ? [] : GetFooterLines(currentFrame, clock))
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape(line));
+        }
+
+        if (alerts.Count == 0)
+        {
+            context.Out.WriteLine(currentFrame is null ? "no alerts in this time range" : "no active alerts");
+        }
+    }
+
+    private static string FormatStatus(AlertInfo alert) => alert switch
+    {
+        { State: AlertState.Resolved, Ended.Length: > 0 } => $"resolved: {alert.Ended}",
+        { Acknowledged: { } acknowledgment } => $"acknowledged by {acknowledgment.Who}",
+        _ when AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } muteReason => muteReason,
+        _ => alert.State.Word(),
+    };
+
+    private static IEnumerable<string> GetFooterLines(AlertsFrame currentFrame, Clock clock)
+    {
+        foreach (var silence in currentFrame.Silences)
+        {
+            var reason = silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "";
+            var until = FormatTime(silence.UntilMs, clock);
+            yield return $"silence {silence.Id} ({AlertFormatter.Format(silence)}) until {until}, created by {silence.Set?.Who}{reason}";
+        }
+
+        foreach (var receiverError in currentFrame.Troubles)
+        {
+            yield return $"receiver {receiverError.Receiver} unreachable since {FormatTime(receiverError.SinceMs, clock)}: "
+                + $"{receiverError.Error}";
+        }
+
+        if (currentFrame.RulesProblem.Length > 0)
+        {
+            yield return $"failed to load the rules file: {currentFrame.RulesProblem}";
+        }
+    }
+
+    private static string FormatTime(long ms, Clock clock) => clock.FormatShortTime(ms, new char[Quantity.BufferSize]).ToString();
+}

@@ -1,0 +1,130 @@
+using ClusterMonitor.Client.Fleet;
+
+namespace ClusterMonitor.Client.Tables;
+
+/// <summary>Writes checks as human-readable tables.</summary>
+internal static class CheckTableWriter
+{
+    public static void WriteTable(ProgramContext context, ChecksFrame frame, Clock clock)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        var rows = frame.Services
+            .OrderBy(s => s.Standing.State == AvailabilityState.AvailabilityDown ? 0 : 1)
+            .ThenBy(s => s.Name, NaturalOrder.Comparer)
+            .Select(s => new[]
+            {
+                s.Name,
+                s.Standing.State.Word(),
+                clock.FormatShortTime(s.Standing.SinceMs, buffer).ToString(),
+                Quantity.Availability(s.Standing.Availability24H, buffer).ToString(),
+                FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
+                FormatTarget(s),
+                s.Standing.Reason,
+            }).ToList();
+        if (rows.Count > 0)
+        {
+            ReportTableWriter.Write(
+                context,
+                ["CHECK", "STATE", "SINCE", "24h", "LATENCY", "TARGET", "REASON"],
+                rows,
+                firstNumericColumn: 3,
+                lastNumericColumn: 4);
+        }
+        else if (frame.Problem.Length == 0)
+        {
+            context.Out.WriteLine("no checks configured; run `Seed checks add https://shop.example/` on the seed host to add one");
+        }
+
+        if (frame.Problem.Length > 0)
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape($"failed to load the checks file: {frame.Problem}"));
+        }
+
+        if (frame.Differing.Count > 0)
+        {
+            context.Out.WriteLine(ControlCharEscaper.Escape(FormatConfigMismatch(frame.Differing)));
+        }
+    }
+
+    /// <summary>Formats the warning shown when checks.conf differs between seeds. The file is not replicated.</summary>
+    public static string FormatConfigMismatch(IReadOnlyCollection<string> seeds) =>
+        $"{string.Join(", ", seeds)} {(seeds.Count == 1 ? "has" : "have")} a different checks.conf; "
+            + "copy the correct file to every seed";
+
+    public static void WriteDetails(ProgramContext context, ServiceInfo check, Clock clock)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        context.Out.WriteLine(ControlCharEscaper.Escape(
+            $"{check.Name} ({FormatTarget(check)}) has been {check.Standing.State.Word()} since "
+                + $"{clock.FormatLongTime(check.Standing.SinceMs, buffer)}: {check.Standing.Reason}"));
+        WriteLocations(context, check.Places);
+        foreach (var (i, outage) in check.Outages.Index())
+        {
+            var ongoingSuffix = i == 0 && check.Standing.State == AvailabilityState.AvailabilityDown ? " (ongoing)" : "";
+            context.Out.WriteLine(ControlCharEscaper.Escape(
+                $"down at {clock.FormatLongTime(outage.FromMs, buffer)} for {Durations.Say(outage.ToMs - outage.FromMs)}{ongoingSuffix}: "
+                    + $"{outage.Reason}"));
+        }
+
+        if (check.Outages.Count == 0)
+        {
+            context.Out.WriteLine("no outages in the last 30 days");
+        }
+    }
+
+    /// <summary>
+    /// Formats the check target, for example <c>https://shop.example/</c>, <c>ping db-1</c> or <c>tls mail.example:443</c>.
+    /// </summary>
+    public static string FormatTarget(ServiceInfo check) =>
+        check.Kind == CheckKind.Http ? check.Target : $"{check.Kind.Word()} {check.Target}";
+
+    /// <summary>Returns the display name of a location's result. The names must match <c>resultLabels</c> in services.js.</summary>
+    public static string FormatResult(PlaceSays result) => result switch
+    {
+        PlaceSays.Good => "OK",
+        PlaceSays.Doubtful => "retrying",
+        PlaceSays.Bad => "failed",
+        PlaceSays.Slow => "slow",
+        PlaceSays.NotDone => "skipped",
+        _ => "pending",
+    };
+
+    public static void WriteLocations(ProgramContext context, IEnumerable<PlaceSeen> locations)
+    {
+        var buffer = new char[Quantity.BufferSize];
+        var rows = locations.Select(p => new[]
+        {
+            p.Node,
+            FormatResult(p.Says),
+            FormatLatency(p.Last?.Phases?.DnsUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.ConnectUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.TlsUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.FirstByteUs ?? 0, buffer).ToString(),
+            FormatLatency(p.Last?.Phases?.AllUs ?? 0, buffer).ToString(),
+            p.Last?.Reason ?? "",
+        }).ToList();
+        ReportTableWriter.Write(
+            context,
+            ["LOCATION", "RESULT", "DNS", "CONNECT", "TLS", "FIRST BYTE", "TOTAL", "REASON"],
+            rows,
+            firstNumericColumn: 2,
+            lastNumericColumn: 6);
+    }
+
+    /// <summary>Returns the highest latency in microseconds among the locations where the check passes, or 0 if there are none.</summary>
+    public static long GetMaxLatencyUs(ServiceInfo check) =>
+        check.Places.Where(p => p.Says == PlaceSays.Good).Select(p => p.Last?.Phases?.AllUs ?? 0).DefaultIfEmpty().Max();
+
+    /// <summary>
+    /// Formats a latency such as <c>4.2ms</c> or <c>130ms</c>. Returns an empty span for 0, which means that the phase did not occur.
+    /// </summary>
+    public static ReadOnlySpan<char> FormatLatency(long microseconds, Span<char> buffer)
+    {
+        var written = 0;
+        _ = microseconds > 0
+            && (microseconds < 10_000
+                ? buffer.TryWrite(CultureInfo.InvariantCulture, $"{microseconds / 1000.0:0.0}ms", out written)
+                : buffer.TryWrite(CultureInfo.InvariantCulture, $"{microseconds / 1000}ms", out written));
+        return buffer[..written];
+    }
+}

@@ -1,0 +1,41 @@
+using System.Reflection;
+using Akka.Actor.Internal;
+
+namespace ClusterMonitor.Hosting.AkkaInternals;
+
+/// <summary>Creates actor systems through a constructor that is not part of Akka.NET's stable API.</summary>
+internal static class ActorSystemInternals
+{
+    private const BindingFlags NonPublicInstance = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    /// <summary>Equivalent to <c>ActorSystem.Create</c>, but skips the App.config lookup, which permanently allocates 4 MB.</summary>
+    public static ActorSystem Start(string name, Config config, ActorSystemSetup setup)
+    {
+        var system = new ActorSystemImpl(name, config, setup);
+        try
+        {
+            system.Start();
+            system.RegisterOnTermination(() => DisposeThreadLocalCaches(system));
+            return system;
+        }
+        catch (AggregateException e) when (e.Flatten().InnerException is UserError userError)
+        {
+            throw new UserError(userError.Message, e) { ExitCode = userError.ExitCode };
+        }
+    }
+
+    /// <summary>
+    /// Disposes of Akka.Remote's thread-local actor caches. Akka never releases these caches, so every actor system that an agent creates
+    /// would otherwise leak.
+    /// </summary>
+    private static void DisposeThreadLocalCaches(ActorSystemImpl system)
+    {
+        if (system.Provider is RemoteActorRefProvider provider
+            && typeof(RemoteActorRefProvider).GetField("_actorRefResolveThreadLocalCache", NonPublicInstance)?.GetValue(
+                provider) is { } caches)
+        {
+            var type = Type.GetType("Akka.Remote.Serialization.ActorRefResolveThreadLocalCache, Akka.Remote");
+            (type?.GetField("_current", NonPublicInstance)?.GetValue(caches) as IDisposable)?.Dispose();
+        }
+    }
+}

@@ -1,0 +1,33 @@
+namespace ClusterMonitor.Hosting.CommandLine;
+
+/// <summary>Indicates which standard streams are attached to a terminal. All terminal detection goes through this type.</summary>
+public sealed record TerminalStatus(bool IsInputTerminal, bool IsOutputTerminal, bool IsErrorTerminal)
+{
+    /// <summary>Gets an instance for a process whose streams are all redirected.</summary>
+    public static TerminalStatus None { get; } = new(false, false, false);
+
+    public bool IsInteractive => IsInputTerminal && IsOutputTerminal;
+
+    public static TerminalStatus Detect() => new(!Console.IsInputRedirected, !Console.IsOutputRedirected, !Console.IsErrorRedirected);
+
+    /// <summary>Reads a line of user input.</summary>
+    /// <param name="isSecret">Whether to disable echo.</param>
+    public static string? ReadLine(bool isSecret)
+    {
+        if (!isSecret)
+        {
+            return Console.ReadLine();
+        }
+
+        var text = new StringBuilder();
+        while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
+        {
+            _ = key.Key == ConsoleKey.Backspace && text.Length > 0 ? text.Remove(text.Length - 1, 1)
+                : char.IsControl(key.KeyChar) ? text
+                : text.Append(key.KeyChar);
+        }
+
+        Console.Error.WriteLine();
+        return text.ToString();
+    }
+}

@@ -1,0 +1,113 @@
+namespace ClusterMonitor.Hosting.Logging;
+
+/// <summary>
+/// A log file with size-based rotation. A full file is renamed to <c>NAME.1</c>, older backups are shifted, and the oldest is deleted.
+/// Every write is flushed. Write failures are counted instead of thrown so that a full disk does not stop monitoring.
+/// </summary>
+public sealed class RotatingFileWriter : TextWriter
+{
+    private readonly string _path;
+    private readonly long _maxSize;
+    private readonly int _maxBackups;
+    private readonly object _lock = new();
+    private FileStream? _stream;
+
+    /// <param name="maxSize">The file size in bytes that triggers rotation.</param>
+    public RotatingFileWriter(string path, long maxSize, int maxBackups)
+    {
+        _path = path;
+        _maxSize = maxSize;
+        _maxBackups = maxBackups;
+        try
+        {
+            _stream = Open();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(path, "write to", e);
+        }
+    }
+
+    public override Encoding Encoding => Encoding.UTF8;
+
+    public long FailedWriteCount { get; private set; }
+
+    public override void Write(char value) => Write(value.ToString());
+
+    public override void WriteLine(string? value) => Write(value + "\n");
+
+    public override void Write(string? value)
+    {
+        var bytes = Encoding.UTF8.GetBytes(value ?? "");
+        lock (_lock)
+        {
+            try
+            {
+                _stream ??= Open();
+                if (_stream.Length > 0 && _stream.Length + bytes.Length > _maxSize)
+                {
+                    Rotate();
+                }
+
+                _stream!.Write(bytes);
+                _stream.Flush();
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                FailedWriteCount++;
+            }
+        }
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            lock (_lock)
+            {
+                _stream?.Dispose();
+                _stream = null;
+            }
+        }
+
+        base.Dispose(disposing);
+    }
+
+    private FileStream Open()
+    {
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.Append,
+            Access = FileAccess.Write,
+            Share = FileShare.ReadWrite | FileShare.Delete,
+        };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = FileModes.GroupFile;
+        }
+
+        return new FileStream(_path, options);
+    }
+
+    private void Rotate()
+    {
+        _stream?.Dispose();
+        _stream = null;
+        File.Delete($"{_path}.{_maxBackups}");
+        for (var i = _maxBackups - 1; i >= 0; i--)
+        {
+            var source = i == 0 ? _path : $"{_path}.{i}";
+            if (File.Exists(source))
+            {
+                File.Move(source, $"{_path}.{i + 1}", overwrite: true);
+            }
+        }
+
+        if (_maxBackups == 0)
+        {
+            File.Delete(_path);
+        }
+
+        _stream = Open();
+    }
+}

@@ -1,0 +1,76 @@
+namespace ClusterMonitor.Hosting.Manual;
+
+/// <summary>Renders a program's help as a man page using the man(7) macros.</summary>
+internal static class ManPageRenderer
+{
+    /// <param name="names">The names of the program. The first is used as the page title.</param>
+    public static string Render(
+        IReadOnlyList<string> names, string version, IReadOnlyList<CommandHelp> commands, IReadOnlyList<CommandExample> examples)
+    {
+        var page = new StringBuilder();
+        var program = commands[0];
+        AppendLine(page, $".TH {Escape(names[0]).ToUpperInvariant()} 1 \"\" \"ClusterMonitor {Escape(version)}\" \"ClusterMonitor\"");
+        AppendSection(page, "NAME");
+        AppendLine(page, $"{string.Join(", ", names.Select(Escape))} \\- {Escape(program.Description)}");
+        AppendSection(page, "SYNOPSIS");
+        foreach (var command in commands.Where(c => c.Subcommands.Count == 0 || c.Path.Length == 0))
+        {
+            AppendLine(page, $".B {Escape($"{names[0]} {command.Path}".Trim())}");
+            AppendLine(page, string.Join(' ', command.Arguments.Select(a => $"\\fI{Escape(a.Name)}\\fR").Append("[options]")));
+            AppendLine(page, ".br");
+        }
+
+        AppendSection(page, "OPTIONS");
+        AppendParameters(page, program.Options);
+        AppendSection(page, "COMMANDS");
+        var globalOptions = program.Options.ToHashSet();
+        foreach (var command in commands.Skip(1).Where(c => c.Subcommands.Count == 0))
+        {
+            AppendLine(page, $".SS {Escape(command.Path)}");
+            AppendLine(page, Escape(command.Description));
+            AppendParameters(page, command.Arguments.Concat(command.Options.Where(o => !globalOptions.Contains(o))));
+        }
+
+        AppendSection(page, "EXAMPLES");
+        foreach (var example in examples)
+        {
+            AppendEntry(page, $"\\fB{Escape(example.CommandLine)}\\fR", example.Description);
+        }
+
+        AppendSection(page, "EXIT STATUS");
+        AppendEntry(page, ExitCodes.Success.ToString(CultureInfo.InvariantCulture), "Success.");
+        AppendEntry(
+            page, ExitCodes.Failure.ToString(CultureInfo.InvariantCulture), "Failure. The last line on standard error gives the reason.");
+        AppendEntry(page, ExitCodes.Usage.ToString(CultureInfo.InvariantCulture), "Invalid command line or configuration.");
+        return page.ToString();
+    }
+
+    private static void AppendParameters(StringBuilder page, IEnumerable<ParameterHelp> parameters)
+    {
+        foreach (var parameter in parameters)
+        {
+            var value = parameter.ValueName is { } name && name != parameter.Name ? $" \\fI{Escape(name)}\\fR" : "";
+            AppendEntry(page, $"\\fB{Escape(parameter.Name)}\\fR{value}", parameter.Description);
+        }
+    }
+
+    private static void AppendSection(StringBuilder page, string name) => AppendLine(page, $".SH {name}");
+
+    private static void AppendEntry(StringBuilder page, string term, string text)
+    {
+        AppendLine(page, ".TP");
+        AppendLine(page, term);
+        AppendLine(page, Escape(text));
+    }
+
+    private static void AppendLine(StringBuilder page, string text) => page.Append(text).Append('\n');
+
+    /// <summary>
+    /// Escapes text for troff, which would otherwise render a dash as a hyphen and treat a leading dot or apostrophe as a request.
+    /// </summary>
+    private static string Escape(string text)
+    {
+        var escaped = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal);
+        return escaped is ['.' or '\'', ..] ? "\\&" + escaped : escaped;
+    }
+}

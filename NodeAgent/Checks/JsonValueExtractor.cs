@@ -1,0 +1,141 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+
+namespace ClusterMonitor.NodeAgent.Checks;
+
+/// <summary>Extracts one value from streamed JSON while buffering at most one token.</summary>
+/// <param name="path">
+/// The path to the value, such as <c>data.0.state</c> or <c>data[0].state</c>. A name that contains dots must be quoted, as in
+/// <c>status['db.main']</c> or <c>status."db.main"</c>.
+/// </param>
+/// <param name="charset">The charset from the response headers, used for values that are not valid UTF-8.</param>
+internal sealed partial class JsonValueExtractor(string path, string? charset = null)
+{
+    /// <summary>Any longer token aborts the search, even if it is not on the path.</summary>
+    public const int MaxTokenBytes = 256 * 1024;
+
+    private readonly string[] _segments = ParsePath(path);
+    private byte[] _buffer = new byte[4096];
+    private int _length;
+    private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = 256 });
+
+    // The number of path segments matched so far, and the index of the next element in the current array.
+    private int _matchedDepth;
+    private int _arrayIndex;
+    private bool _isPropertyMatch;
+    private bool _hasStarted;
+
+    /// <summary>
+    /// Gets the value as text, or null if it has not been found. Objects and arrays are represented as <c>{…}</c> and <c>[…]</c>.
+    /// </summary>
+    public string? Value { get; private set; }
+
+    /// <summary>Gets a value indicating whether the search is complete and further input is ignored.</summary>
+    public bool IsDone { get; private set; }
+
+    public void ProcessChunk(ReadOnlySpan<byte> chunk, bool isFinal)
+    {
+        if (IsDone)
+        {
+            return;
+        }
+
+        if (_length + chunk.Length > _buffer.Length)
+        {
+            Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, _length + chunk.Length));
+        }
+
+        chunk.CopyTo(_buffer.AsSpan(_length));
+        _length += chunk.Length;
+        if (!_hasStarted && _length < 3 && !isFinal)
+        {
+            return;
+        }
+
+        var start = !_hasStarted && _buffer.AsSpan(0, _length).StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0;
+        _hasStarted = true;
+        var reader = new Utf8JsonReader(_buffer.AsSpan(start, _length - start), isFinal, _state);
+        while (!IsDone && reader.Read())
+        {
+            ProcessToken(ref reader);
+        }
+
+        _state = reader.CurrentState;
+        var consumed = start + (int)reader.BytesConsumed;
+        _buffer.AsSpan(consumed, _length - consumed).CopyTo(_buffer);
+        _length -= consumed;
+        if (_length > MaxTokenBytes && !IsDone)
+        {
+            throw new JsonException($"token exceeds {MaxTokenBytes / 1024} KiB");
+        }
+    }
+
+    private void ProcessToken(ref Utf8JsonReader reader)
+    {
+        // An end token has the depth of its container, which is one less than the depth of the contents.
+        var isEnd = reader.TokenType is JsonTokenType.EndObject or JsonTokenType.EndArray;
+        if (isEnd)
+        {
+            IsDone = reader.CurrentDepth < _matchedDepth;
+            return;
+        }
+
+        if (reader.CurrentDepth != _matchedDepth)
+        {
+            return;
+        }
+
+        if (reader.TokenType == JsonTokenType.PropertyName)
+        {
+            _isPropertyMatch = reader.ValueTextEquals(_segments[_matchedDepth - 1]);
+            return;
+        }
+
+        // The root value always matches.
+        if (_matchedDepth > 0 && !MatchNextValue())
+        {
+            return;
+        }
+
+        if (_matchedDepth == _segments.Length)
+        {
+            Value = reader.TokenType switch
+            {
+                JsonTokenType.StartObject => "{…}",
+                JsonTokenType.StartArray => "[…]",
+                JsonTokenType.String => ReadString(ref reader),
+                _ => Encoding.UTF8.GetString(reader.ValueSpan),
+            };
+            IsDone = true;
+        }
+        else if (reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
+        {
+            _arrayIndex = reader.TokenType == JsonTokenType.StartArray ? 0 : -1;
+            _isPropertyMatch = false;
+            _matchedDepth++;
+        }
+        else
+        {
+            IsDone = true;
+        }
+    }
+
+    private string ReadString(ref Utf8JsonReader reader) =>
+        Utf8.IsValid(reader.ValueSpan)
+            ? reader.GetString()!
+            : CharsetDetector.GetEncoding(charset ?? "windows-1252").GetString(reader.ValueSpan);
+
+    private static string[] ParsePath(string path)
+    {
+        var segments = SegmentRegex().Matches(path);
+        return segments.Sum(s => s.Length) == path.Length ? [.. segments.Select(s => s.Groups["name"].Value)] : path.Split('.');
+    }
+
+    [GeneratedRegex(
+        """\G(\['(?<name>[^']+)'\]|\[(?<name>\d+)\]|\.?"(?<name>[^"]+)"|\.?(?<name>[^."\[]+))""", RegexOptions.CultureInvariant)]
+    private static partial Regex SegmentRegex();
+
+    private bool MatchNextValue() =>
+        _arrayIndex < 0 ? _isPropertyMatch : (_arrayIndex++).ToString(CultureInfo.InvariantCulture) == _segments[_matchedDepth - 1];
+}

@@ -1,0 +1,111 @@
+using ClusterMonitor.NodeAgent.Collectors;
+
+namespace ClusterMonitor.NodeAgent.Checks;
+
+/// <summary>Dispatches checks to the prober for their type and converts any exception to a result.</summary>
+internal sealed class ProbeDispatcher
+{
+    private readonly TimeProvider _timeProvider;
+
+    // Probers are created lazily so that .NET loads the code for a check type only when it is first used.
+    private readonly Dictionary<CheckKind, Lazy<IProber>> _probers;
+
+    public ProbeDispatcher(
+        CheckPermissions permissions,
+        SystemHostResolver resolver,
+        TrustedRootStore trustedRoots,
+        IMachine machine,
+        TimeProvider timeProvider,
+        TcpConnector? connector = null)
+    {
+        _timeProvider = timeProvider;
+        if (permissions.Egress is not { } egressPolicy)
+        {
+            var disabledProber = new Lazy<IProber>(
+                () => throw CheckException.Skipped("checks are disabled on this node (monitor.agent.checks is off)"));
+            _probers = Enum.GetValues<CheckKind>().ToDictionary(k => k, _ => disabledProber);
+            return;
+        }
+
+        var dialer = new ProbeDialer(
+            egressPolicy, resolver, connector ?? ProbeDialer.DialAsync, new ProbeTlsClient(trustedRoots, timeProvider), timeProvider);
+        _probers = new()
+        {
+            [CheckKind.Http] = new(() => new HttpProber(dialer)),
+            [CheckKind.Tcp] = new(() => new TcpProber(dialer)),
+            [CheckKind.Tls] = new(() => new TlsProber(dialer)),
+            [CheckKind.Dns] = new(() => new DnsProber(dialer, egressPolicy)),
+            [CheckKind.Ping] = new(() => new PingProber(dialer, machine.Ping)),
+            [CheckKind.Process] = new(() => new ProcessProber(machine)),
+            [CheckKind.Command] = new(() => new CommandProber(permissions.Commands, machine.Programs)),
+            [CheckKind.Version] = new(() => new VersionProber(dialer)),
+        };
+    }
+
+    public async Task<CheckResult> ProbeAsync(CheckTask task)
+    {
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromMilliseconds(task.TimeoutMs), _timeProvider);
+        var context = new ProbeContext(task, _timeProvider, timeoutSource.Token);
+        var result = context.Result;
+        var startTimestamp = context.BeginStep("probe");
+        try
+        {
+            await GetProber(task.Kind).ProbeAsync(context).ConfigureAwait(false);
+            result.Outcome = CheckOutcome.Good;
+            result.Reason = result.Warning?.Text ?? result.Reason;
+        }
+        catch (Exception e)
+        {
+            // The target can trigger arbitrary exceptions, so all of them are reported as check results.
+            (result.Outcome, result.Reason) = ClassifyException(e, context, timeoutSource.IsCancellationRequested);
+        }
+
+        if (result.Outcome != CheckOutcome.NotDone && result.Phases.AllUs == 0)
+        {
+            result.Phases.AllUs = context.GetElapsedUs(startTimestamp);
+        }
+
+        result.Reason = CheckReasonFormatter.ToSingleLine(HeaderRedactor.Redact(result.Reason, task.Http));
+
+        // Return a copy, because an abandoned connection attempt may still write to the result.
+        return result.Clone();
+    }
+
+    private static (CheckOutcome Outcome, string Reason) ClassifyException(Exception e, ProbeContext context, bool isTimedOut)
+    {
+        for (var inner = e; inner is not null; inner = inner.InnerException)
+        {
+            if (inner is CheckException checkException)
+            {
+                return (checkException.Outcome, checkException.Message);
+            }
+        }
+
+        if (isTimedOut)
+        {
+            return (CheckOutcome.Bad, $"{context.CurrentStep} timed out after {FormatSeconds(context.Task.TimeoutMs)}");
+        }
+
+        var cause = e.GetBaseException();
+        return (CheckOutcome.Bad,
+            $"{context.CurrentStep} failed: {(cause is SocketException socket ? DescribeSocketError(socket) : cause.Message)}");
+    }
+
+    private static string DescribeSocketError(SocketException e) => e.SocketErrorCode switch
+    {
+        SocketError.ConnectionRefused => "connection refused",
+        SocketError.ConnectionReset => "connection reset",
+        SocketError.HostNotFound => "no such host",
+        SocketError.NoData => "host has no IP address",
+        SocketError.TryAgain => "no response from any name server",
+        SocketError.NetworkUnreachable => "network unreachable",
+        SocketError.HostUnreachable => "no route to host",
+        SocketError.TimedOut => "connection timed out",
+        _ => e.Message,
+    };
+
+    private static string FormatSeconds(int ms) => (ms / 1000.0).ToString("0.###", CultureInfo.InvariantCulture) + "s";
+
+    private IProber GetProber(CheckKind kind) => _probers.GetValueOrDefault(kind)?.Value
+        ?? throw CheckException.Skipped($"agent version {ProgramContext.Version} does not support this check type; upgrade the agent");
+}

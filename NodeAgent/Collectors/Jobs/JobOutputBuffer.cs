@@ -1,0 +1,58 @@
+using System.Text.RegularExpressions;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Jobs;
+
+/// <summary>Captures the last non-blank line of a job's standard error, as a terminal would display it.</summary>
+internal sealed partial class JobOutputBuffer
+{
+    private const int MaxLength = 300;
+    private const int MaxLineBytes = CredentialRedactor.MaxLength;
+
+    private readonly Lock _lock = new();
+    private readonly byte[] _line = new byte[MaxLineBytes];
+    private int _length;
+    private string _lastLine = "";
+
+    public string LastLine
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return NameSanitizer.Sanitize(CredentialRedactor.Redact(GetCurrentOrLastLine()), MaxLength);
+            }
+        }
+    }
+
+    public void Append(ReadOnlySpan<byte> bytes)
+    {
+        lock (_lock)
+        {
+            while (true)
+            {
+                // Progress bars redraw their line after a carriage return.
+                var lineEnd = bytes.IndexOfAny((byte)'\n', (byte)'\r');
+                var length = Math.Min(lineEnd < 0 ? bytes.Length : lineEnd, MaxLineBytes - _length);
+                bytes[..length].CopyTo(_line.AsSpan(_length));
+                _length += length;
+                if (lineEnd < 0)
+                {
+                    return;
+                }
+
+                _lastLine = GetCurrentOrLastLine();
+                _length = 0;
+                bytes = bytes[(lineEnd + 1)..];
+            }
+        }
+    }
+
+    private string GetCurrentOrLastLine() =>
+        EscapeSequenceRegex().Replace(Encoding.UTF8.GetString(_line, 0, _length), "").Replace('\t', ' ').Trim() is { Length: > 0 } text
+            ? text
+            : _lastLine;
+
+    // Matches ECMA-48 control sequences (colors), operating system commands (links) and short sequences such as ESC ( B.
+    [GeneratedRegex(@"\e(\[[0-?]*[ -/]*[@-~]|\][^\a\e]*(\a|\e\\)|[ -/]*[0-~])")]
+    private static partial Regex EscapeSequenceRegex();
+}

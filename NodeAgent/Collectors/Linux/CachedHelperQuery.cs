@@ -1,0 +1,40 @@
+using System.Text.Json;
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>
+/// Periodically runs a helper task and caches its response. If the helper is not installed or the task is not allowed, the result has no
+/// data and no error.
+/// </summary>
+/// <param name="parse">Parses one line of the response.</param>
+/// <param name="intervalTicks">The interval between requests, in one-second ticks.</param>
+internal sealed class CachedHelperQuery<T>(HelperClient helper, string task, Func<string, T> parse, int intervalTicks)
+{
+    private readonly BackgroundReader<(IReadOnlyList<T>? Items, string? Error)?> _reader =
+        new(task, () => QueryHelper(helper, task, parse), intervalTicks, maxAgeTicks: int.MaxValue);
+
+    public long MeasuredAtTick => _reader.MeasuredAtTick;
+
+    /// <summary>
+    /// Returns the latest result, or null before the first response. The result contains an error message if the helper failed.
+    /// </summary>
+    public (IReadOnlyList<T>? Items, string? Error)? GetLatest(long tick) =>
+        helper.IsAvailable ? _reader.GetLatest(tick) : (null, null);
+
+    private static (IReadOnlyList<T>? Items, string? Error)? QueryHelper(HelperClient helper, string task, Func<string, T> parse)
+    {
+        try
+        {
+            return ([.. helper.RequestAsync(task).GetAwaiter().GetResult().Select(parse)], null);
+        }
+        catch (IOException e) when (e.Message.Contains(HelperServer.RefusedPrefix, StringComparison.Ordinal))
+        {
+            return (null, null);
+        }
+        catch (Exception e) when (e is IOException or JsonException or InvalidOperationException or FormatException)
+        {
+            return (null, $"{task} ({e.Message})");
+        }
+    }
+}

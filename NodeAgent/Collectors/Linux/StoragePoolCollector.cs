@@ -1,0 +1,116 @@
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Linux;
+
+/// <summary>
+/// Collects ZFS pool states from /proc/spl/kstat/zfs/POOL/state, and btrfs missing devices and errors from /sys/fs/btrfs/ID/devinfo. ZFS
+/// error counts are only available from zpool(8), which the helper runs.
+/// </summary>
+internal sealed class StoragePoolCollector(string procPath, string sysPath, HelperClient helper, HardwareInventory inventory)
+    : LowFrequencyCollector("pool", 30)
+{
+    // Pools can be imported after the agent starts. One tick is one second.
+    private const int ImportGracePeriodTicks = 120;
+    private const int ErrorPollIntervalTicks = 300;
+
+    private readonly CachedHelperQuery<ZfsPoolErrors> _poolErrorsQuery = new(helper, "pools", ZfsPoolErrors.Parse, ErrorPollIntervalTicks);
+    private readonly HashSet<string> _importedPools = new(StringComparer.Ordinal);
+
+    /// <summary>Maps a ZFS pool state to a hardware state, or returns null if the state is not recognized. See zpoolconcepts(7).</summary>
+    public static HardwareState? ParseZfsState(string? state) => state switch
+    {
+        "ONLINE" => HardwareState.Good,
+        "DEGRADED" => HardwareState.Degraded,
+        "FAULTED" or "SUSPENDED" or "UNAVAIL" or "REMOVED" or "OFFLINE" => HardwareState.Failed,
+        _ => null,
+    };
+
+    /// <summary>Sums counters such as "write_errs 0". Returns <see cref="MetricValue.Missing"/> if there are none.</summary>
+    public static long ParseErrorCount(ReadOnlySpan<byte> text)
+    {
+        var lines = new KernelTextReader(text);
+        var sum = 0L;
+        var hasCounters = false;
+        while (lines.TryReadLine(out var line))
+        {
+            if (line.ReadToken().EndsWith("_errs"u8))
+            {
+                sum += Math.Min(line.ReadInt64(), long.MaxValue / 16);
+                hasCounters = true;
+            }
+        }
+
+        return hasCounters ? sum : MetricValue.Missing;
+    }
+
+    protected override void Poll(ReadingsBuilder readings, long tick, TimeSpan elapsed)
+    {
+        AddZfsPools(readings, tick);
+        readings.MeasuredAtTick = tick;
+        foreach (var fileSystem in Sysfs.GetDirectories($"{sysPath}/fs/btrfs", "*-*").Where(s => Directory.Exists($"{s}/devinfo")))
+        {
+            // Fall back to the name of the first device if the file system has no label, as in btrfs-filesystem(8).
+            var disk = Sysfs.GetDirectories($"{fileSystem}/devices", "*").FirstOrDefault();
+            var name = readings.GetUniqueDeviceName(
+                "pool", KernelFile.ReadTextOrNull($"{fileSystem}/label") ?? Path.GetFileName(disk ?? fileSystem));
+            var disks = Sysfs.GetDirectories($"{fileSystem}/devinfo", "*").ToList();
+            readings.AddHealth(
+                "pool", name, disks.Exists(d => Sysfs.ReadNumber($"{d}/missing") > 0) ? HardwareState.Degraded : HardwareState.Good);
+            readings.AddCounter("hw.errors", "{error}", 0, ReadErrorCount(disks), ("type", "pool"), ("device", name));
+        }
+    }
+
+    private void AddZfsPools(ReadingsBuilder readings, long tick)
+    {
+        var pools = Sysfs.GetDirectories($"{procPath}/spl/kstat/zfs", "*")
+            .Where(p => File.Exists($"{p}/state"))
+            .Select(p => (Name: NameSanitizer.Sanitize(Path.GetFileName(p)), State: ParseZfsState(KernelFile.ReadTextOrNull($"{p}/state"))))
+            .ToList();
+        var response = pools.Count > 0 ? _poolErrorsQuery.GetLatest(tick) : (null, null);
+        IsResponsePending = response is null;
+        SetError(response?.Error);
+        readings.MeasuredAtTick = _poolErrorsQuery.MeasuredAtTick;
+        foreach (var (name, state) in pools)
+        {
+            var errors = response?.Items?.FirstOrDefault(e => e.Pool == name);
+            readings.AddHealth("pool", name, state == HardwareState.Good && errors is { DataErrors: > 0 } ? HardwareState.Degraded : state);
+            if (errors is not null)
+            {
+                readings.AddCounter("hw.errors", "{error}", 0, errors.DeviceErrors + errors.DataErrors, ("type", "pool"), ("device", name));
+            }
+        }
+
+        // A pool that disappears while the agent is running must have been exported. A pool that loses its disks remains listed as
+        // SUSPENDED.
+        foreach (var exported in _importedPools.Except(pools.Select(p => p.Name)).ToList())
+        {
+            _importedPools.Remove(exported);
+            inventory.Remove("pool", exported);
+        }
+
+        _importedPools.UnionWith(pools.Where(p => p.State is HardwareState.Good or HardwareState.Degraded).Select(p => p.Name));
+        foreach (var (pool, state) in inventory.Track(
+            "pool", [.. _importedPools.Select(name => new ExpectedHardwarePart(name, name))], tick, ImportGracePeriodTicks))
+        {
+            readings.AddHealth("pool", pool.Name, state);
+        }
+    }
+
+    private static long ReadErrorCount(List<string> disks)
+    {
+        var counts = disks.Select(ReadErrorCount).Where(e => e != MetricValue.Missing).ToList();
+        return counts.Count == 0 ? MetricValue.Missing : counts.Sum();
+    }
+
+    // error_stats requires Linux 5.14 or later.
+    private static long ReadErrorCount(string disk)
+    {
+        if (!File.Exists($"{disk}/error_stats"))
+        {
+            return MetricValue.Missing;
+        }
+
+        using var file = new KernelFile($"{disk}/error_stats");
+        return ParseErrorCount(file.Read());
+    }
+}

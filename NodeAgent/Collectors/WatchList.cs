@@ -1,0 +1,51 @@
+namespace ClusterMonitor.NodeAgent.Collectors;
+
+/// <summary>
+/// Holds the commands and systemd units referenced by a seed's alert rules. The seed sends the names, so adding a rule requires no agent
+/// configuration. The agent reports only a process count for each command. The uplink writes this state and the sampler reads it.
+/// </summary>
+internal sealed class WatchList
+{
+    public const int MaxNames = 64;
+
+    private volatile object _commands = ImmutableArray<string>.Empty;
+
+    private volatile object _units = ImmutableArray<string>.Empty;
+
+    private volatile object _measuredUnits = ImmutableArray<string>.Empty;
+
+    private volatile IReadOnlyList<string> _aliasTargets = [];
+
+    /// <summary>
+    /// Gets <see cref="Units"/> and the canonical names of any aliases among them. A cgroup uses the canonical name of its unit.
+    /// </summary>
+    public ImmutableArray<string> MeasuredUnits => (ImmutableArray<string>)_measuredUnits;
+
+    /// <summary>Gets the systemd units referenced by alert rules, in column order.</summary>
+    public ImmutableArray<string> Units => (ImmutableArray<string>)_units;
+
+    /// <summary>Gets the commands referenced by alert rules, in column order.</summary>
+    public ImmutableArray<string> Commands => (ImmutableArray<string>)_commands;
+
+    public static bool IsValidName(string text) => text.Length is > 0 and <= 255;
+
+    public void Update(IEnumerable<string> commands, IEnumerable<string> units)
+    {
+        _commands = GetUpdatedNames(Commands, commands);
+        _units = GetUpdatedNames(Units, units);
+        SetAliasTargets(_aliasTargets);
+    }
+
+    public void SetAliasTargets(IReadOnlyList<string> names)
+    {
+        _aliasTargets = names;
+        _measuredUnits = GetUpdatedNames(MeasuredUnits, Units.Concat(names));
+    }
+
+    /// <summary>Returns the existing array instance if the names are unchanged.</summary>
+    private static ImmutableArray<string> GetUpdatedNames(ImmutableArray<string> current, IEnumerable<string> names)
+    {
+        ImmutableArray<string> updated = [.. names.Where(IsValidName).Distinct(StringComparer.Ordinal).Take(MaxNames)];
+        return current.AsSpan().SequenceEqual(updated.AsSpan()) ? current : updated;
+    }
+}

@@ -1,0 +1,73 @@
+using System.Text.Json.Nodes;
+
+namespace ClusterMonitor.NodeAgent.Helper;
+
+/// <summary>
+/// Writes the containers of all local engines as JSON lines (see <see cref="ContainerInfo"/>). If the arguments specify an
+/// <see cref="EventWindow"/>, the response is a complete <see cref="EngineReport"/>.
+/// </summary>
+internal static class ListContainersTask
+{
+    public static async Task RunAsync(HelperRequest request)
+    {
+        var report = request.Arguments switch
+        {
+            [] => new EngineReport(await ContainerEngineScanner.ListAsync(request.Root, request.CancellationToken).ConfigureAwait(false)),
+            [var sinceText, var untilText] when TryParseTime(sinceText, out var since) && TryParseTime(untilText, out var until) =>
+                await ContainerEngineScanner.GetReportAsync(request.Root, new EventWindow(since, until), request.CancellationToken)
+                    .ConfigureAwait(false),
+            _ => throw new IOException("invalid arguments: expected a start and an end time in Unix seconds"),
+        };
+        foreach (var line in report.ToLines())
+        {
+            await request.WriteLineAsync(line).ConfigureAwait(false);
+        }
+    }
+
+    private static bool TryParseTime(string text, out long seconds) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds);
+}
+
+/// <summary>Container information reported by a container engine.</summary>
+/// <param name="Engine">The engine name, either docker or podman.</param>
+/// <param name="Id">The 64-digit hexadecimal container ID.</param>
+/// <param name="State">The state reported by the engine, such as running, exited or paused.</param>
+/// <param name="Health">One of healthy, unhealthy or starting, or empty if the container has no health check.</param>
+internal sealed record ContainerInfo(string Engine, string Id, string Name, string Image, string State, string Health)
+{
+    /// <summary>Gets the engine socket path, or an empty string if unknown.</summary>
+    public string Socket { get; init; } = "";
+
+    /// <summary>Gets the API version segment for engine URLs, such as <c>v1.47/</c>, or an empty string if unknown.</summary>
+    public string ApiPrefix { get; init; } = "";
+
+    /// <summary>
+    /// Gets the number of restarts triggered by the restart policy. The value is null if the count is unavailable, or if the query was
+    /// skipped because the count cannot have changed.
+    /// </summary>
+    public long? RestartCount { get; init; }
+
+    public bool IsLive => State is "running" or "restarting" or "paused";
+
+    public string ToJson() => new JsonObject
+    {
+        ["engine"] = Engine,
+        ["id"] = Id,
+        ["name"] = Name,
+        ["image"] = Image,
+        ["state"] = State,
+        ["health"] = Health,
+        ["restarts"] = RestartCount,
+    }.ToJsonString();
+
+    public static ContainerInfo FromJson(JsonNode? fields)
+    {
+        return new ContainerInfo(
+            GetString("engine"), GetString("id"), GetString("name"), GetString("image"), GetString("state"), GetString("health"))
+        {
+            RestartCount = (long?)fields?["restarts"],
+        };
+
+        string GetString(string key) => (string?)fields?[key] ?? "";
+    }
+}

@@ -1,0 +1,74 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Evaluation;
+using ClusterMonitor.Seed.Alerts.Rules;
+
+namespace ClusterMonitor.Seed.Alerts.Backtesting;
+
+internal sealed record FiringInterval(long FromMs, long? ToMs, double Value);
+
+/// <summary>
+/// Evaluates one rule for one instance on a node against historical data, using the same conditions and timing as live evaluation.
+/// </summary>
+internal sealed class RuleReplayer(Rule rule)
+{
+    private readonly List<FiringInterval> _firings = [];
+    private readonly ConditionState _state = new(rule, new AlertKey(rule.Name, "", ""));
+    private readonly TrendEstimator? _trend = rule.TrendWindowMs is { } windowMs ? new TrendEstimator(windowMs) : null;
+
+    public IReadOnlyList<FiringInterval> Firings => _firings;
+
+    /// <summary>Gets a value indicating whether the condition is neither pending nor firing.</summary>
+    public bool IsClear => _state.Phase == ConditionPhase.Clear;
+
+    /// <summary>Returns whether the value satisfies the condition in the current state, or null if the result is unknown.</summary>
+    public bool? Evaluate(double value) =>
+        (rule.Condition as SeriesCondition)?.Evaluate(new SeriesReading(
+            value, IsPresent: !double.IsNaN(value), _trend, HasTrendChanged: true, _state.IsTrue));
+
+    /// <summary>Adds a historical value, or the mean of an interval in which the condition result did not change.</summary>
+    public void Add(long timeMs, double value)
+    {
+        AdvanceTo(timeMs);
+        _state.Value = value;
+        _trend?.Add(timeMs, value);
+        RecordTransition(timeMs, _state.Observe(Evaluate(value), timeMs));
+    }
+
+    public void Add(long timeMs, AvailabilityState state)
+    {
+        AdvanceTo(timeMs);
+        if (rule.Condition is StateCondition condition)
+        {
+            RecordTransition(timeMs, _state.Observe(condition.Evaluate(state, _state.IsFiring), timeMs));
+        }
+    }
+
+    /// <summary>Marks the start of a data gap that lasts until the next value.</summary>
+    public void MarkDataGap(long timeMs)
+    {
+        AdvanceTo(timeMs);
+        _state.MarkUnknown(timeMs);
+    }
+
+    /// <summary>Advances the clock and applies each pending transition at its due time.</summary>
+    public void AdvanceTo(long timeMs)
+    {
+        while (_state.HasDeadline && _state.DueMs <= timeMs)
+        {
+            var dueMs = _state.DueMs;
+            RecordTransition(dueMs, _state.Advance(dueMs));
+        }
+    }
+
+    private void RecordTransition(long timeMs, ConditionTransition step)
+    {
+        if (step == ConditionTransition.Fired)
+        {
+            _firings.Add(new FiringInterval(timeMs, null, _state.Value));
+        }
+        else if (step == ConditionTransition.Cleared && _firings.Count > 0)
+        {
+            _firings[^1] = _firings[^1] with { ToMs = timeMs };
+        }
+    }
+}

@@ -1,0 +1,401 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Alerts.Evaluation;
+
+/// <summary>
+/// Evaluates all rules against incoming samples and node states, and reports the transitions. Conditions are compiled once per schema, so a
+/// sample costs one comparison per evaluated series.
+/// </summary>
+/// <param name="getOpenAlertState">
+/// Looks up the open alert for a key. Returns true if its state is known, false if unknown, and null if no alert is open.
+/// </param>
+internal sealed class RuleEvaluator(Func<AlertKey, bool?> getOpenAlertState)
+{
+    /// <summary>How long a series must be missing before its instance is considered removed.</summary>
+    public const long StaleTimeoutMs = 60_000;
+
+    /// <summary>
+    /// The time allowed for agents to reconnect after the seed starts. A node whose last recorded state is <c>left</c> may have restarted
+    /// while the seed was down.
+    /// </summary>
+    private const long ReconnectGraceMs = 60_000;
+
+    private const int MaxCompiledSchemas = 512;
+
+    private readonly Dictionary<string, NodeEvaluationState> _nodes = new(StringComparer.Ordinal);
+    private readonly Dictionary<(ulong Hash, bool IsDerived), CompiledSchema> _schemaCache = [];
+    private readonly Dictionary<AlertKey, (NodeEvaluationState Node, RuleInstance? Instance, ConditionState State)> _scheduledConditions =
+        [];
+    private List<ConditionResult> _results = [];
+    private readonly BackfillQueue _backfillQueue = new();
+
+    public RuleSet Rules { get; private set; } = RuleSet.Empty;
+
+    public IEnumerable<ConditionResult> PendingResults => _scheduledConditions.Values
+        .Where(w => w.State.Phase == ConditionPhase.Pending)
+        .Select(w => CreateResult(w.Node, w.Instance, w.State, ConditionTransition.BecamePending, ""));
+
+    /// <summary>
+    /// Returns whether an alert's condition is still evaluated, or null if its node has not reported since the seed started.
+    /// </summary>
+    public bool? IsEvaluated(AlertKey key)
+    {
+        if (!_nodes.TryGetValue(key.NodeId, out var node) || !node.HasIdentity)
+        {
+            return null;
+        }
+
+        return node.StateConditions.Any(w => w.Key == key) || node.AgentMetricsEvaluator.Contains(key)
+            || node.DerivedMetricsEvaluator.Contains(key) ? true
+            : node.AgentMetricsEvaluator.CompiledSchema is null && node.DerivedMetricsEvaluator.CompiledSchema is null ? null
+            : false;
+    }
+
+    /// <summary>Returns whether an alert's rule applies to its node, using the node's current labels if available.</summary>
+    public bool RuleAppliesTo(AlertInfo alert) => _nodes.GetValueOrDefault(alert.NodeId) is { HasIdentity: true, Subject: var subject }
+        ? Rules.Find(alert.Rule)?.ResolveFor(subject.Name, subject.Labels) is not null
+        : Rules.Find(alert.Rule)?.ResolveFor(alert.Node, alert.Labels) is not null;
+
+    /// <summary>All known nodes and checks.</summary>
+    public IEnumerable<AlertSubject> Subjects =>
+        _nodes.Values.Where(n => n.HasIdentity && n.Subject.Id != AlertKey.SeedNode).Select(n => n.Subject);
+
+    /// <summary>Incremented whenever <see cref="Subjects"/> or <see cref="Rules"/> changes.</summary>
+    public long Revision { get; private set; }
+
+    public IEnumerable<string> CheckIds => _nodes.Values.Where(n => n.Subject.IsCheck).Select(n => n.Subject.Id);
+
+    /// <summary>Returns the name of a node, or null if its identity is unknown.</summary>
+    public string? GetNodeName(string nodeId) =>
+        _nodes.GetValueOrDefault(nodeId) is { HasIdentity: true, Subject: var subject } ? subject.Name : null;
+
+    /// <summary>Whether any node is in a maintenance window with an end time.</summary>
+    public bool HasActiveMaintenance { get; private set; }
+
+    /// <summary>Returns true if the node is expected to be off or is in a maintenance window.</summary>
+    public bool IsInMaintenance(string nodeId, ClockReading now) => _nodes.GetValueOrDefault(nodeId) is { } node
+        && (node.State is AvailabilityExpectedOff || node.MaintenanceUntilMs > now.WallMs);
+
+    public IReadOnlyList<ConditionResult> DrainResults()
+    {
+        var results = _results;
+        _results = [];
+        return results;
+    }
+
+    /// <summary>Replaces the rules. Rules that keep their name also keep their condition state.</summary>
+    public void SetRules(RuleSet rules, ClockReading now)
+    {
+        Rules = rules;
+        Revision++;
+        _schemaCache.Clear();
+        foreach (var node in _nodes.Values)
+        {
+            Recompile(node, now);
+            EvaluateStateRules(node, now); // Re-evaluate the state rules now, because node states are sent only when they change.
+        }
+    }
+
+    public void UpdateIdentity(string nodeId, NodeIdentity identity, ClockReading now) =>
+        UpdateSubject(new AlertSubject(nodeId, identity.Name, identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal)), now);
+
+    /// <summary>Applies a check status change. The return value is the same as for <see cref="UpdateStatus"/>.</summary>
+    public bool UpdateCheckStatus(CheckStatusChanged change, ClockReading now)
+    {
+        var id = AlertSubject.CheckPrefix + change.Name;
+        var labels = change.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal);
+        UpdateSubject(new AlertSubject(id, change.Name, labels) { HostNodeId = change.HostNodeId }, now);
+        GetOrAddNode(id).Warning = change.Warning;
+        return UpdateStatus(id, change.Status, now);
+    }
+
+    /// <summary>Applies a node status change. Returns true if the node entered or left maintenance.</summary>
+    public bool UpdateStatus(string nodeId, NodeStanding status, ClockReading now, bool leftBeforeUpgrade = false)
+    {
+        var node = GetOrAddNode(nodeId);
+        var wasInMaintenance = IsInMaintenance(nodeId, now);
+        node.State = status.State;
+        node.Reason = status.Reason;
+        node.LeftBeforeUpgrade = leftBeforeUpgrade;
+        node.FirstStatusAtMs ??= now.MonotonicMs;
+        node.MaintenanceUntilMs = status.MaintenanceUntilMs;
+        HasActiveMaintenance |= status.MaintenanceUntilMs > 0;
+        node.StateSinceMs = now.MonotonicMs - Math.Max(0, now.WallMs - status.SinceMs);
+        EvaluateStateRules(node, now);
+        if (status.State is AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft or AvailabilityExpectedOff
+            or AvailabilityUnknown)
+        {
+            foreach (var ruleInstance in node.RuleInstances)
+            {
+                RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
+            }
+        }
+
+        return wasInMaintenance != IsInMaintenance(nodeId, now);
+    }
+
+    public void EvaluateSample(NodeSampleReceived sampled, ClockReading now)
+    {
+        var node = GetOrAddNode(sampled.NodeId);
+        if (!node.HasIdentity)
+        {
+            // Rules cannot be matched until the node's name is known.
+            return;
+        }
+
+        node.FailedCollectors = sampled.FailedCollectors;
+        EvaluateSource(node, node.AgentMetricsEvaluator, sampled.Schema, sampled.Sample, now);
+        var derivedSample = SeedMetrics.CreateNodeSample(sampled.Sample.TimeMs, sampled.ClockSkewMs, node.FailedCollectors.Count);
+        EvaluateSource(node, node.DerivedMetricsEvaluator, SeedMetrics.NodeSchema, derivedSample, now);
+    }
+
+    public void EvaluateSeedSample(Sample sample, ClockReading now)
+    {
+        var node = GetOrAddNode(AlertKey.SeedNode);
+        node.Subject = AlertSubject.Seed;
+        node.HasIdentity = true;
+        EvaluateSource(node, node.DerivedMetricsEvaluator, SeedMetrics.SeedSchema, sample, now);
+    }
+
+    public void RemoveNode(string nodeId)
+    {
+        if (_nodes.Remove(nodeId, out var node))
+        {
+            Revision++;
+            foreach (var conditionState in node.RuleInstances.Select(s => s.State).Concat(node.StateConditions))
+            {
+                _scheduledConditions.Remove(conditionState.Key);
+            }
+        }
+    }
+
+    public void Tick(ClockReading now)
+    {
+        if (_scheduledConditions.Count == 0)
+        {
+            return;
+        }
+
+        foreach (var (node, ruleInstance, conditionState) in _scheduledConditions.Values.Where(w => w.State.DueMs <= now.MonotonicMs)
+            .ToList())
+        {
+            RecordTransition(node, ruleInstance, conditionState, conditionState.Advance(now.MonotonicMs));
+        }
+    }
+
+    /// <summary>Removes instances whose series have gone stale. Must be called periodically.</summary>
+    public void RemoveStaleInstances(ClockReading now)
+    {
+        HasActiveMaintenance = _nodes.Values.Any(n => n.MaintenanceUntilMs > now.WallMs);
+        foreach (var node in _nodes.Values.Where(
+            n => n.AgentMetricsEvaluator.HasMissingInstances || n.DerivedMetricsEvaluator.HasMissingInstances))
+        {
+            foreach (var source in (NodeSampleEvaluator[])[node.AgentMetricsEvaluator, node.DerivedMetricsEvaluator])
+            {
+                foreach (var ruleInstance in source.MissingInstances.Where(s => now.MonotonicMs - s.MissingSinceMs >= StaleTimeoutMs)
+                    .ToList())
+                {
+                    source.Remove(ruleInstance.State.Key);
+                    var displayName = ruleInstance.State.Key.Instance.Length > 0
+                        ? ruleInstance.State.Key.Instance
+                        : ruleInstance.State.Rule.Metric;
+                    _scheduledConditions.Remove(ruleInstance.State.Key);
+                    _results.Add(CreateResult(
+                        node, ruleInstance, ruleInstance.State, ConditionTransition.Removed, $"{displayName} is no longer reported"));
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the next backfill request, or null if there is none.</summary>
+    public BackfillRequest? DequeueBackfill() => _backfillQueue.Dequeue();
+
+    public void ApplyBackfill(string nodeId, MetricDescriptor metric, IReadOnlyList<(long TimeMs, double Value)> points)
+    {
+        foreach (var ruleInstance in _nodes.GetValueOrDefault(nodeId)?.AgentMetricsEvaluator.Instances ?? [])
+        {
+            if (ruleInstance is { Trend: { } trend, Target.Columns: [var columnIndex] } && ruleInstance.MissingSinceMs is null
+                && _nodes[nodeId].AgentMetricsEvaluator.CompiledSchema!.Schema.Descriptors[columnIndex].Equals(metric))
+            {
+                trend.Backfill(points);
+            }
+        }
+    }
+
+    private void EvaluateStateRules(NodeEvaluationState node, ClockReading now)
+    {
+        if (node is not { StateSinceMs: { } stateSinceMs, FirstStatusAtMs: { } firstStatusAtMs })
+        {
+            return;
+        }
+
+        foreach (var conditionState in node.StateConditions)
+        {
+            if (conditionState.Rule.Condition is ServiceWarningCondition warning)
+            {
+                RecordTransition(
+                    node, null, conditionState, conditionState.Observe(warning.EvaluateWarning(node.Warning), now.MonotonicMs));
+                continue;
+            }
+
+            var isTrue = ((StateCondition)conditionState.Rule.Condition).Evaluate(node.State, conditionState.IsFiring);
+            var sinceMs = stateSinceMs;
+            if (node.State is AvailabilityLeft && !conditionState.IsFiring)
+            {
+                isTrue &= !node.LeftBeforeUpgrade;
+                sinceMs = Math.Max(sinceMs, firstStatusAtMs - Math.Max(0, conditionState.Rule.ForMs - ReconnectGraceMs));
+            }
+
+            RecordTransition(node, null, conditionState, conditionState.Observe(isTrue, now.MonotonicMs, sinceMs));
+        }
+    }
+
+    private void UpdateSubject(AlertSubject subject, ClockReading now)
+    {
+        var node = GetOrAddNode(subject.Id);
+        var previous = node.Subject;
+        if (!node.HasIdentity || (subject.Name, subject.HostNodeId) != (previous.Name, previous.HostNodeId)
+            || !subject.Labels.SequenceEqual(previous.Labels))
+        {
+            node.Subject = subject;
+            node.HasIdentity = true;
+            Revision++;
+            Recompile(node, now);
+        }
+    }
+
+    private void EvaluateSource(NodeEvaluationState node, NodeSampleEvaluator source, MetricSchema schema, Sample sample, ClockReading now)
+    {
+        if (source.CompiledSchema is null || source.CompiledSchema.Schema.Hash != schema.Hash)
+        {
+            Compile(node, source, schema, now);
+        }
+
+        source.Evaluate(sample, now.MonotonicMs, (ruleInstance, step) => RecordTransition(node, ruleInstance, ruleInstance.State, step));
+    }
+
+    private void Recompile(NodeEvaluationState node, ClockReading now)
+    {
+        foreach (var source in (NodeSampleEvaluator[])[node.AgentMetricsEvaluator, node.DerivedMetricsEvaluator])
+        {
+            if (source.CompiledSchema is { } compiled)
+            {
+                Compile(node, source, compiled.Schema, now);
+            }
+        }
+
+        if (!node.HasIdentity)
+        {
+            return;
+        }
+
+        var previousStates = node.StateConditions.ToDictionary(w => w.Key);
+        node.StateConditions = [];
+        foreach (var rule in Rules.Rules
+            .Where(r => r.Condition is StateCondition state && state.AppliesToChecks == node.Subject.IsCheck)
+            .Select(r => r.ResolveFor(node.Subject.Name, node.Subject.Labels))
+            .OfType<Rule>())
+        {
+            var conditionState = previousStates.Remove(new AlertKey(rule.Name, node.Subject.Id, ""), out var existing)
+                ? existing
+                : CreateConditionState(node, rule, "", now);
+            conditionState.Rule = rule;
+            node.StateConditions.Add(conditionState);
+        }
+
+        foreach (var removed in previousStates.Values)
+        {
+            _scheduledConditions.Remove(removed.Key);
+        }
+    }
+
+    private void Compile(NodeEvaluationState node, NodeSampleEvaluator source, MetricSchema schema, ClockReading now)
+    {
+        if (!_schemaCache.TryGetValue((schema.Hash, source.IsDerived), out var compiled))
+        {
+            if (_schemaCache.Count >= MaxCompiledSchemas)
+            {
+                _schemaCache.Clear();
+            }
+
+            _schemaCache.Add((schema.Hash,
+                source.IsDerived), compiled = CompiledSchema.Compile(schema, Rules.Rules, includeAbsenceRules: !source.IsDerived));
+        }
+
+        source.SetSchema(
+            compiled.ForSubject(node.Subject),
+            (rule, instance) => CreateConditionState(node, rule, instance, now),
+            ruleInstance => _backfillQueue.Enqueue(node.Subject.Id, compiled.Schema, ruleInstance),
+            now.MonotonicMs);
+        foreach (var ruleInstance in source.MissingInstances.ToList())
+        {
+            // A pending condition must not fire after its series has disappeared.
+            RecordTransition(node, ruleInstance, ruleInstance.State, ruleInstance.State.MarkUnknown(now.MonotonicMs));
+            if (Rules.Find(ruleInstance.State.Key.Rule)?.ResolveFor(node.Subject.Name, node.Subject.Labels) is null)
+            {
+                // The alert is resolved when its rule stops applying. Discard the state so that the rule starts over if it is added again.
+                source.Remove(ruleInstance.State.Key);
+            }
+        }
+    }
+
+    private ConditionState CreateConditionState(NodeEvaluationState node, Rule rule, string instance, ClockReading now)
+    {
+        var conditionState = new ConditionState(rule, new AlertKey(rule.Name, node.Subject.Id, instance));
+        if (getOpenAlertState(conditionState.Key) is { } isKnown)
+        {
+            conditionState.RestoreFiring(isUnknown: !isKnown, now.MonotonicMs);
+        }
+
+        return conditionState;
+    }
+
+    private void RecordTransition(
+        NodeEvaluationState node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionTransition step)
+    {
+        if (conditionState.HasDeadline != conditionState.IsScheduled)
+        {
+            conditionState.IsScheduled = conditionState.HasDeadline;
+            if (conditionState.IsScheduled)
+            {
+                _scheduledConditions[conditionState.Key] = (node, ruleInstance, conditionState);
+            }
+            else
+            {
+                _scheduledConditions.Remove(conditionState.Key);
+            }
+        }
+
+        if (step != ConditionTransition.None)
+        {
+            _results.Add(CreateResult(node, ruleInstance, conditionState, step, step == ConditionTransition.Cleared ? "cleared" : ""));
+        }
+    }
+
+    private static ConditionResult CreateResult(
+        NodeEvaluationState node, RuleInstance? ruleInstance, ConditionState conditionState, ConditionTransition step, string reason)
+    {
+        var attributes = ruleInstance?.Target.Attributes ?? [];
+        var unit = ruleInstance?.Target.Unit ?? "";
+        var template = step switch
+        {
+            ConditionTransition.BecamePending or ConditionTransition.Fired or ConditionTransition.Confirmed => conditionState.Rule.Text,
+            ConditionTransition.Cleared => conditionState.Rule.ResolvedText,
+            _ => TextTemplate.Empty,
+        };
+        var text = template.Render(name => AlertTemplateValues.Resolve(name, node, ruleInstance, conditionState));
+        return new ConditionResult(conditionState, step, node.Subject, attributes, unit, text, conditionState.PhaseStartMs, reason);
+    }
+
+    private NodeEvaluationState GetOrAddNode(string nodeId)
+    {
+        if (!_nodes.TryGetValue(nodeId, out var node))
+        {
+            _nodes.Add(nodeId, node = new NodeEvaluationState(nodeId));
+        }
+
+        return node;
+    }
+}

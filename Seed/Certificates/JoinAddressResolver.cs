@@ -1,0 +1,29 @@
+namespace ClusterMonitor.Seed.Certificates;
+
+/// <summary>Determines the address at which other hosts can reach this seed.</summary>
+internal static class JoinAddressResolver
+{
+    /// <summary>Returns the address to use in a join command, and a warning if other hosts cannot reach it.</summary>
+    public static (HostPort Address, string? Warning) GetJoinAddress(MonitorSettings settings, HostPort? lastBoundAddress)
+    {
+        var hostKey = settings.GetOptionalString("monitor.seed.public-host") is null ? "monitor.seed.host" : "monitor.seed.public-host";
+        var configuredAddress = new HostPort(settings.GetHost(hostKey), settings.GetPort("monitor.seed.port"));
+
+        // Prefer the address recorded by the seed, because the settings of the current shell may differ from those of the seed.
+        var address = lastBoundAddress ?? configuredAddress;
+        if (!IsLoopback(address.Host) && !LocalAddressResolver.IsWildcard(address.Host))
+        {
+            return (address, null);
+        }
+
+        var localAddress = LocalAddressResolver.GetPrimaryAddress();
+        var warning = IsLoopback(address.Host)
+            ? $"this seed only listens on {address.Host} and is not reachable from other hosts; start it with --host 0.0.0.0 (or set "
+                + $"monitor.seed.host) and allow TCP port {address.Port} in the firewall"
+            : null;
+        return (new HostPort(localAddress ?? Environment.MachineName, address.Port), warning);
+    }
+
+    private static bool IsLoopback(string host) =>
+        host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip));
+}

@@ -1,0 +1,95 @@
+using ClusterMonitor.Seed.Certificates.Enrollment;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Certificates;
+
+// Certificates are replicated to all seeds so that a revocation on one seed applies to the whole cluster.
+internal sealed partial class SeedTrustManager : ICanTell
+{
+    private const int BatchSize = 2_000;
+
+    /// <summary>
+    /// Returns the certificates of the other seeds that are revoked. A seed is considered revoked when all of its certificates have been
+    /// revoked.
+    /// </summary>
+    public IReadOnlyList<CertificateEntry> GetRevokedSeedCertificates()
+    {
+        var registry = _registry;
+        var names = registry.RevokedSeedNames.Where(s => s != _seedName).ToList();
+        return names.Count == 0 ? [] : [.. registry.Certificates.Values.Where(c => c.Role == PeerRoles.Seed && names.Contains(c.Name))];
+    }
+
+    public void Tell(object message, IActorRef? sender)
+    {
+        switch (message)
+        {
+            case GetRevokedSeeds:
+                sender!.Tell(new RevokedSeeds([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
+                break;
+            case PeerConnected peer:
+                Tell(_registry.Certificates.Values, peer.Name);
+                break;
+            case PeerMessage { Message: CertificatesNoted update }:
+                _ = MergeFromPeerAsync(update);
+                break;
+        }
+    }
+
+    private async Task MergeFromPeerAsync(CertificatesNoted update)
+    {
+        try
+        {
+            // Most updates contain no changes, so check before acquiring the lock.
+            var entries = update.Certificates.Where(c => c.ExpiresMs > _time.GetUtcNow().ToUnixTimeMilliseconds()).Select(ToEntry).ToList();
+            if (!ReferenceEquals(_registry.Merge(entries), _registry))
+            {
+                await _store.UpdateAsync(registry => (registry.Merge(entries), true)).ConfigureAwait(false);
+            }
+        }
+        catch (UserError e)
+        {
+            _logger.LogInformation("failed to save certificates received from another seed: {Error}", e.Message);
+        }
+    }
+
+    private void PublishChanges(EnrollmentRegistry previous)
+    {
+        Tell(_registry.Certificates.Values.Where(c => previous.Certificates.GetValueOrDefault(c.Serial) != c), peerName: null);
+        if (!previous.RevokedSeedNames.SequenceEqual(_registry.RevokedSeedNames))
+        {
+            Peers.Tell(new RevokedSeeds([.. _registry.RevokedSeedNames.Where(s => s != _seedName)]), ActorRefs.NoSender);
+        }
+    }
+
+    private ICanTell Peers => _system.ActorSelection("/user/" + SeedPaths.Peers);
+
+    private void Tell(IEnumerable<CertificateEntry> entries, string? peerName)
+    {
+        foreach (var batch in entries.Chunk(BatchSize))
+        {
+            var update = new CertificatesNoted();
+            update.Certificates.Add(batch.Select(c => new CertificateNoted
+            {
+                Serial = c.Serial,
+                Name = c.Name,
+                Role = c.Role,
+                Token = c.Token,
+                NodeId = c.NodeId,
+                IssuedMs = c.Issued.ToUnixTimeMilliseconds(),
+                ExpiresMs = c.Expires.ToUnixTimeMilliseconds(),
+                RevokedMs = c.Revoked?.ToUnixTimeMilliseconds() ?? 0,
+            }));
+            Peers.Tell(new SendToPeers(update, peerName), ActorRefs.NoSender);
+        }
+    }
+
+    private static CertificateEntry ToEntry(CertificateNoted c) => new(
+        c.Serial,
+        c.Name,
+        c.Role,
+        c.Token.Length > 0 ? c.Token : "another seed",
+        DateTimeOffset.FromUnixTimeMilliseconds(c.IssuedMs),
+        DateTimeOffset.FromUnixTimeMilliseconds(c.ExpiresMs),
+        c.RevokedMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(c.RevokedMs),
+        c.NodeId);
+}

@@ -1,0 +1,156 @@
+using ClusterMonitor.Seed.Checks.Definitions;
+
+namespace ClusterMonitor.Seed.Checks.Placement;
+
+/// <summary>Tracks the known nodes and the checks that each node cannot run.</summary>
+/// <param name="localNodeName">The name of the node on the seed's host, or empty if there is none.</param>
+internal sealed class ProbeLocationRegistry(string localNodeName)
+{
+    /// <summary>The delay before a rejected check is offered to the agent again, since the agent's policy may have changed.</summary>
+    private const long RetryAfterMs = 3_600_000;
+
+    private readonly Dictionary<string, ProbeLocation> _locations = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ProbeLocation> _byName = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, ProbeLocation> _byHost = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Check, string NodeId), Rejection> _rejections = [];
+    private bool _areIndexesCurrent;
+
+    public IReadOnlyCollection<ProbeLocation> All => _locations.Values;
+
+    /// <summary>
+    /// The number of remote agents if all of them are unavailable; otherwise, 0. At least two agents are required, because the loss of a
+    /// single agent does not indicate that the seed is isolated.
+    /// </summary>
+    public int AgentCountIfAllUnavailable { get; private set; }
+
+    public ProbeLocation? Find(string nodeId) => _locations.GetValueOrDefault(nodeId);
+
+    /// <summary>
+    /// Applies a change to a node's identity or state. Returns true if the change can affect assignments or check states.
+    /// </summary>
+    public bool Apply(NodeStatusChanged changed)
+    {
+        var existing = Find(changed.NodeId);
+        var location = existing ?? new ProbeLocation(changed.NodeId, "", ImmutableSortedDictionary<string, string>.Empty, 0, "");
+        if (changed.Identity is { } identity)
+        {
+            location = location with
+            {
+                Name = identity.Name,
+                Labels = identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal),
+                Incarnation = identity.Incarnation,
+                Host = ParseHost(identity.Address),
+            };
+        }
+
+        location = changed.Status is { } status ? location with { Status = status } : location;
+        _locations[changed.NodeId] = location;
+        var hasChanged = existing is null || changed.Identity is not null || existing.Status.State != location.Status.State
+            || existing.Status.MaintenanceUntilMs != location.Status.MaintenanceUntilMs;
+        _areIndexesCurrent &= !hasChanged;
+        return hasChanged;
+    }
+
+    public bool Remove(string nodeId)
+    {
+        _areIndexesCurrent = false;
+        return _locations.Remove(nodeId);
+    }
+
+    /// <summary>Rebuilds the lookup indexes. Must be called after any change and before the indexes are queried.</summary>
+    public void RefreshIndexes()
+    {
+        if (_areIndexesCurrent)
+        {
+            return;
+        }
+
+        _areIndexesCurrent = true;
+        _byName.Clear();
+        _byHost.Clear();
+        foreach (var location in _locations.Values)
+        {
+            _byName[location.Name] = location;
+        }
+
+        // An address shared by several nodes, such as 127.0.0.1, cannot identify a node.
+        foreach (var hostGroup in _locations.Values.Where(p => p.Status.State != AvailabilityState.AvailabilityLeft).GroupBy(p => p.Host))
+        {
+            if (hostGroup.Take(2).ToList() is [var singleNode])
+            {
+                _byHost[hostGroup.Key] = singleNode;
+            }
+        }
+
+        var remoteNodes = _locations.Values
+            .Where(p => p.Name != localNodeName
+                && p.Status.State is not (AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff))
+            .ToList();
+        AgentCountIfAllUnavailable = remoteNodes.Count > 1 && remoteNodes.TrueForAll(p => p.IsUnavailable) ? remoteNodes.Count : 0;
+    }
+
+    /// <summary>
+    /// Returns the node that hosts the check's target, based on <c>runs-on</c> or the target's host name or address, or null if there is no
+    /// match.
+    /// </summary>
+    public ProbeLocation? FindHostNode(Check check)
+    {
+        if (check.HostNodeName.Length > 0)
+        {
+            return _byName.GetValueOrDefault(check.HostNodeName);
+        }
+
+        // Node names may omit the domain, so try each prefix of the host name.
+        for (var end = check.Host.Length; end > 0; end = check.Host.LastIndexOf('.', end - 1))
+        {
+            if (_byName.TryGetValue(check.Host[..end], out var location))
+            {
+                return location;
+            }
+        }
+
+        return _byHost.GetValueOrDefault(check.Host);
+    }
+
+    /// <summary>Records that an agent cannot or is not permitted to run a check, so that the check is reassigned.</summary>
+    public void RecordRejection(Check check, ProbeLocation location, PlaceSeen result, ClockReading now) =>
+        _rejections[(check.Name, location.NodeId)] = new Rejection(
+            check.Task.Revision, location.Incarnation, now.MonotonicMs + RetryAfterMs, result);
+
+    /// <summary>Clears the rejection after the agent has run the check. Returns true if there was a rejection to clear.</summary>
+    public bool ClearRejection(Check check, string nodeId) => _rejections.Remove((check.Name, nodeId));
+
+    /// <summary>Returns the available agents that match the check's selector but could not run the check.</summary>
+    public IEnumerable<ProbeLocation> GetRejectingLocations(Check check) => _locations.Values
+        .Where(p => p.CanProbe && FindRejection(check, p) is not null && check.LocationSelector.Matches(p.Name, p.Labels))
+        .OrderBy(p => p.NodeId, StringComparer.Ordinal);
+
+    public bool CanRun(Check check, ProbeLocation location, ClockReading now) =>
+        FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs;
+
+    public IEnumerable<PlaceSeen> GetRejectedResults(Check check) => _rejections
+        .Where(r => r.Key.Check == check.Name && Find(r.Key.NodeId) is { } location && FindRejection(check, location) is not null)
+        .Select(r => r.Value.Result);
+
+    public string GetNoLocationReason(Check check) =>
+        All.Count == 0 ? "no agent has reported yet"
+        : GetRejectedResults(check).FirstOrDefault() is { } rejected
+            ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
+        : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? "none of the selected agents is up"
+        : "no agent matches the \"from\" selector";
+
+    private Rejection? FindRejection(Check check, ProbeLocation location) =>
+        _rejections.TryGetValue((check.Name, location.NodeId), out var rejection) && rejection.Revision == check.Task.Revision
+            && rejection.Incarnation == location.Incarnation
+            ? rejection
+            : null;
+
+    private static string ParseHost(string address)
+    {
+        var start = address.LastIndexOf('@') + 1;
+        var end = address.LastIndexOf(':');
+        return end > start ? address[start..end].Trim('[', ']') : "";
+    }
+
+    private sealed record Rejection(ulong Revision, ulong Incarnation, long RetryAtMonotonicMs, PlaceSeen Result);
+}

@@ -1,0 +1,138 @@
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>
+/// Implements the default <c>Seed</c> command, which runs the service and shows the dashboard when attached to a terminal.
+/// </summary>
+internal static class SeedRunCommand
+{
+    private const string LogSource = "seed";
+
+    /// <summary>Runs the seed until it is stopped and returns the exit code.</summary>
+    public static async Task<int> RunAsync(CommandInvocation run)
+    {
+        if (EmbeddedDashboard.IsRequested(run.Context))
+        {
+            return await EmbeddedDashboard.RunAsync(run).ConfigureAwait(false);
+        }
+
+        var context = run.Context;
+        var folder = new DataFolder(run.Settings.GetString("monitor.data"));
+        var settings = JoinSeedCommand.ApplySavedSettings(folder, run.Settings);
+        var showDashboard = context.Terminals.IsInteractive && !settings.GetBoolean("monitor.seed.headless");
+        folder.CreateSubdirectory(folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(folder, out var runningAddress);
+        if (seedLock is null)
+        {
+            return showDashboard && runningAddress is { } other
+                ? await EmbeddedDashboard.AttachAsync(run, other).ConfigureAwait(false)
+                : throw CreateAlreadyRunningError(folder, runningAddress);
+        }
+
+        using var log = showDashboard
+            ? ProgramLog.CreateForFile(context, settings, folder.SeedLogFile)
+            : ProgramLog.CreateForStandardError(context, settings);
+        var options = SeedOptions.Load(context, settings, folder);
+        var stopRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // Terminal hangups are handled by the dashboard process.
+        var signalReceived = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        void OnSignal(string signal)
+        {
+            signalReceived.TrySetResult(signal);
+            stopRequested.TrySetResult(signal);
+        }
+
+        using var signals = new ProgramSignals(OnSignal, showDashboard ? () => { } : null);
+        using var dashboard = showDashboard ? new DashboardProcess(settings) : null;
+        using var systemd = new SystemdNotifier(context.Environment, context.Time);
+        systemd.NotifyStarting();
+        var events = new SeedHostEvents(seedLock.WriteAddress, address => systemd.NotifyReady($"listening on {address}"));
+        await using var host = await SeedHost.StartAsync(options, log, events).ConfigureAwait(false);
+        using var shutdownRegistration = ProgramShutdown.Get(host.System)
+            .ShutdownStarted.Register(() => stopRequested.TrySetResult("actor system terminated"));
+        var dashboardTask = dashboard is null ? Task.CompletedTask : RunDashboardAsync(dashboard, host, log, stopRequested);
+
+        var message = await stopRequested.Task.ConfigureAwait(false);
+
+        var reason = ProgramShutdown.Get(host.System).Reason;
+
+        // A drained seed must not exit, because a service manager would restart it immediately.
+        var idleAfterDrain = !showDashboard && reason is SeedDrainedShutdownReason;
+        if (!idleAfterDrain)
+        {
+            systemd.NotifyStopping();
+        }
+
+        log.Info(LogSource, $"Shutting down: {message}");
+        dashboard?.Stop();
+        await dashboardTask.ConfigureAwait(false);
+        if (await host.StopAsync().ConfigureAwait(false) is { } backupPath)
+        {
+            log.Error(
+                LogSource,
+                $"Database {folder.SeedDatabaseFile} was deleted or moved while the seed was running. A backup was saved to {backupPath}. "
+                    + $"To recover, "
+                    + $"{DatabaseFileWatcher.FormatRestoreHint(folder, backupPath)}");
+        }
+
+        if (idleAfterDrain)
+        {
+            const string DrainedStatus = "drained; this seed can be stopped or upgraded";
+            systemd.NotifyReady(DrainedStatus);
+            log.Info(LogSource, DrainedStatus);
+            log.Info(LogSource, $"Exiting: {await signalReceived.Task.ConfigureAwait(false)}");
+        }
+
+        return reason switch
+        {
+            SeedRejectedShutdownReason rejected => throw new UserError(rejected.Message) { ExitCode = rejected.ExitCode },
+            null or SeedDrainedShutdownReason => ExitCodes.Success,
+
+            // Return a failure code after an unexpected shutdown so that Restart=on-failure restarts the seed.
+            _ => signalReceived.Task.IsCompleted ? ExitCodes.Success : ExitCodes.Failure,
+        };
+    }
+
+    /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>
+    private static async Task RunDashboardAsync(
+        DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
+    {
+        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName)).ConfigureAwait(false))
+        {
+            stopRequested.TrySetResult("quit from dashboard");
+        }
+        else if (!stopRequested.Task.IsCompleted)
+        {
+            log.Info(LogSource, "Terminal closed; continuing without the dashboard");
+        }
+    }
+
+    /// <summary>Returns the prompt that asks the user to confirm quitting, or null if that user is the only connected peer.</summary>
+    private static async Task<string?> GetQuitPromptAsync(SeedHost host, string userName)
+    {
+        try
+        {
+            var peers = await host.GetConnectedPeersAsync().ConfigureAwait(false);
+            var otherViewers = peers.Viewers.ToList();
+            otherViewers.Remove(userName);
+            return QuitPromptBuilder.Create(peers with { Viewers = otherViewers });
+        }
+        catch (AskTimeoutException)
+        {
+            return "Stop the seed? The list of connected peers is unavailable.";
+        }
+    }
+
+    private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
+    {
+        var hint = runningAddress is { } address
+            ? $" at {address}; connect with `Tui --seed {address} {folder.CommandLineOption}`, stop it"
+            : "; stop it";
+        return new UserError($"a seed is already running with data directory {folder.Path}{hint}, or use a different --data directory");
+    }
+}

@@ -1,0 +1,297 @@
+using ClusterMonitor.Hosting.Seeds;
+
+namespace ClusterMonitor.Seed.Clustering.Replication;
+
+/// <summary>
+/// Tracks the liveness of peer seeds through heartbeats sent every second, and relays messages between the actors of different seeds. Idle
+/// in single-seed deployments.
+/// </summary>
+internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>
+    /// How long the leader must be unreachable before another seed takes over notifications. Prevents duplicate notifications during brief
+    /// link failures.
+    /// </summary>
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly SeedIdentity _self;
+    private readonly SeedRosterStore _seeds;
+    private readonly SeedPeersDependencies _dependencies;
+    private readonly TimeProvider _clock;
+    private readonly Dictionary<string, Peer> _activePeers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly long _startTimestamp;
+    private IReadOnlyList<string> _removedSeeds = [];
+    private string _leaderName = "";
+    private ulong? _checksHash;
+    private IReadOnlyList<string> _peersWithDifferentChecks = [];
+    private long _leaderLastSeenTimestamp;
+
+    /// <param name="seeds">The list of known seeds, which this actor updates as it discovers peers.</param>
+    public SeedPeersActor(SeedIdentity self, SeedRosterStore seeds, SeedPeersDependencies dependencies, TimeProvider clock)
+    {
+        _self = self;
+        _seeds = seeds;
+        _dependencies = dependencies;
+        _clock = clock;
+        _startTimestamp = clock.GetTimestamp();
+        Receive<Tick>(_ => OnTick());
+        Receive<SeedHello>(HandleHello);
+        Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "connection lost"));
+        Receive<RevokedSeeds>(removed =>
+        {
+            _removedSeeds = removed.Names;
+            _seeds.Update(seeds => seeds.Merge([], _removedSeeds));
+            RemovePeers(p => _removedSeeds.Contains(p.Name), "removed from the cluster");
+            PublishSeedList();
+        });
+        Receive<SendToPeers>(message =>
+        {
+            foreach (var peer in _activePeers.Values.Where(p => message.TargetSeed is null || message.TargetSeed == p.Name))
+            {
+                peer.Actor.Tell(message.Message, Self);
+            }
+        });
+        Receive<ChecksHashReported>(read => _checksHash = read.Hash);
+        ForwardFromPeers<NodesSeen>(dependencies.Replicated?.Membership);
+        ForwardFromPeers<OperatorsSaid>(dependencies.Replicated?.Membership);
+        ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
+        ForwardFromPeers<AlertsSaid>(dependencies.Replicated?.Alerts);
+        ForwardFromPeers<KeepRule>(dependencies.Setup);
+        ForwardFromPeers<KeepReceiver>(dependencies.Setup);
+        ForwardFromPeers<KeepMaintenance>(dependencies.Setup);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private IEnumerable<KnownSeed> OtherSeeds => _seeds.Current.Seeds.Where(s => s.Name != _self.Name);
+
+    protected override void PreStart()
+    {
+        Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
+        if (HostPort.TryParse(_self.Address, null, out var selfAddress, out _))
+        {
+            _seeds.Update(seeds => seeds.Merge([(_self.Name, selfAddress)], []));
+        }
+
+        _dependencies.Trust.Tell(new GetRevokedSeeds(), Self);
+        PublishSeedList();
+    }
+
+    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
+    /// <param name="target">The recipient, or null to drop the messages because the seeds share a database.</param>
+    private void ForwardFromPeers<T>(ICanTell? target)
+        where T : IMessage => Receive<T>(message =>
+    {
+        // Messages that arrive before the handshake can be dropped, because the peer resends its state afterward.
+        if (_activePeers.Values.FirstOrDefault(p => p.Actor.Path.Address.Equals(Sender.Path.Address)) is { } peer)
+        {
+            target?.Tell(new PeerMessage(peer.Name, message), Self);
+        }
+    });
+
+    private void OnTick()
+    {
+        var hello = CreateHello();
+        foreach (var address in OtherSeeds.SelectMany(s => s.Addresses))
+        {
+            Context.ActorSelection(SeedActorPaths.GetPath(Context.System, address, SeedPaths.Peers)).Tell(hello, Self);
+        }
+
+        RemovePeers(p => _clock.GetElapsedTime(p.LastSeenTimestamp) > PeerTimeout, "heartbeat timed out");
+        ElectLeader();
+        CompareChecks();
+        foreach (var (name, _) in _modeMismatchTimestamps.Where(p => _clock.GetElapsedTime(p.Value) > LeaderTimeout).ToList())
+        {
+            _modeMismatchTimestamps.Remove(name);
+            _dependencies.Fleet.Tell(new WarningRaised($"mode of {name}", ""), Self);
+        }
+    }
+
+    /// <summary>
+    /// Detects configuration drift between seeds. Each seed has its own checks file, which must be synchronized manually.
+    /// </summary>
+    private void CompareChecks()
+    {
+        List<string> mismatchedPeers = [.. _activePeers.Values
+            .Where(p => p.ChecksHash is { } peerHash && _checksHash is { } localHash && peerHash != localHash)
+            .Select(p => p.Name)
+            .Order(StringComparer.Ordinal)];
+        if (!mismatchedPeers.SequenceEqual(_peersWithDifferentChecks))
+        {
+            _peersWithDifferentChecks = mismatchedPeers;
+            _dependencies.Replicated?.Checks.Tell(new CheckConfigMismatchChanged(mismatchedPeers), Self);
+        }
+    }
+
+    /// <summary>
+    /// Elects the longest-running seed as the leader that sends notifications. An unreachable leader gets a grace period, and a newly
+    /// started seed first waits to discover older peers.
+    /// </summary>
+    private void ElectLeader()
+    {
+        var isFirstElection = _leaderName.Length == 0;
+        if (_activePeers.TryGetValue(_leaderName, out var leader))
+        {
+            _leaderLastSeenTimestamp = leader.LastSeenTimestamp;
+        }
+        else if (_leaderName != _self.Name
+            && !(isFirstElection && _activePeers.Count > 0)
+            && _clock.GetElapsedTime(
+                isFirstElection ? _startTimestamp : _leaderLastSeenTimestamp) < (isFirstElection ? PeerTimeout : LeaderTimeout))
+        {
+            return;
+        }
+
+        var oldest = _activePeers.Values.OrderBy(p => p.StartedAtMs).ThenBy(p => p.Name, StringComparer.Ordinal).FirstOrDefault();
+        var elected = oldest is not null && (oldest.StartedAtMs, oldest.Name).CompareTo((_self.StartedAtMs, _self.Name)) < 0
+            ? new LeaderElected(oldest.Name, oldest.Actor.Path.Address)
+            : new LeaderElected(_self.Name, null);
+        if (elected.Name != _leaderName)
+        {
+            _leaderName = elected.Name;
+            _leaderLastSeenTimestamp = _clock.GetTimestamp();
+            _dependencies.Replicated?.Alerts.Tell(elected, Self);
+        }
+    }
+
+    private SeedHello CreateHello()
+    {
+        var hello = new SeedHello
+        {
+            Name = _self.Name,
+            Address = _self.Address,
+            Incarnation = _self.Incarnation,
+            StartedMs = _self.StartedAtMs,
+            SharesDatabase = _dependencies.SharesDatabase,
+            HasAuthority = _dependencies.HasCaKey,
+        };
+        hello.Others.Add(OtherSeeds.Where(s => s.Name.Length > 0).Select(GetLatestEndpoint));
+        if (_checksHash is { } checksHash)
+        {
+            hello.Checks = checksHash;
+        }
+
+        return hello;
+    }
+
+    private void HandleHello(SeedHello hello)
+    {
+        if (hello.Name == _self.Name || _removedSeeds.Contains(hello.Name)
+            || !HostPort.TryParse(hello.Address, null, out var address, out _))
+        {
+            return;
+        }
+
+        // With a shared database, the addresses of other seeds come from the seeds table.
+        var others = SeedRoster.ParseAddresses(hello.Others.Where(o => o.Name != _self.Name && !_dependencies.SharesDatabase));
+        var previousSeeds = _seeds.Current;
+        _seeds.Update(seeds => seeds.Merge([(hello.Name, address), .. others], _removedSeeds));
+        if (!ReferenceEquals(previousSeeds, _seeds.Current) || !Timers.IsTimerActive(nameof(Tick)))
+        {
+            PublishSeedList();
+        }
+
+        if (hello.HasSharesDatabase && hello.SharesDatabase != _dependencies.SharesDatabase)
+        {
+            HandleModeMismatch(hello);
+            return;
+        }
+
+        var isNew = !_activePeers.TryGetValue(hello.Name, out var peer) || peer.Incarnation != hello.Incarnation
+            || !peer.Actor.Equals(Sender);
+        _activePeers[hello.Name] = new Peer(hello.Name, Sender, hello.Incarnation, hello.StartedMs, _clock.GetTimestamp())
+        {
+            ChecksHash = hello.HasChecks ? hello.Checks : null,
+        };
+        if (isNew)
+        {
+            _log.Info("Connected to seed {Seed} at {Address}", hello.Name, hello.Address);
+            ElectLeader();
+            NotifySubscribers(new PeerConnected(hello.Name));
+
+            // Reply immediately so that a newly started peer does not have to wait for the next heartbeat.
+            Sender.Tell(CreateHello(), Self);
+        }
+    }
+
+    /// <summary>
+    /// Handles a peer with a different database mode, which would cause duplicate notifications. The seed that holds the CA key takes
+    /// precedence.
+    /// </summary>
+    private void HandleModeMismatch(SeedHello hello)
+    {
+        var isNew = !_modeMismatchTimestamps.ContainsKey(hello.Name);
+        _modeMismatchTimestamps[hello.Name] = _clock.GetTimestamp();
+        if (!isNew)
+        {
+            return;
+        }
+
+        var (shared, standby) = hello.SharesDatabase ? (hello.Name, _self.Name) : (_self.Name, hello.Name);
+        var text = $"seed {shared} uses a shared database but seed {standby} does not, which would cause duplicate notifications; "
+            + $"configure the same "
+            + $"{SeedStorageOptions.StoreKey} on both, or remove one with Seed cert revoke";
+        _log.Warning("{Text}", text);
+        _dependencies.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
+        Sender.Tell(CreateHello(), Self);
+        if (hello.HasAuthority && !_dependencies.HasCaKey)
+        {
+            _ = CoordinatedShutdown.Get(Context.System).Run(new SeedRejectedShutdownReason(text));
+        }
+    }
+
+    private void RemovePeers(Func<Peer, bool> predicate, string reason)
+    {
+        foreach (var peer in _activePeers.Values.Where(predicate).ToList())
+        {
+            _activePeers.Remove(peer.Name);
+            _log.Warning("Disconnected from seed {Seed}: {Reason}", peer.Name, reason);
+            NotifySubscribers(new PeerDisconnected(peer.Name));
+        }
+    }
+
+    private void NotifySubscribers(object message)
+    {
+        _dependencies.Replicated?.Membership.Tell(message, Self);
+        _dependencies.Trust.Tell(message, Self);
+        _dependencies.Replicated?.Alerts.Tell(message, Self);
+        _dependencies.Setup.Tell(message, Self);
+    }
+
+    private void PublishSeedList()
+    {
+        if (!OtherSeeds.Any() && _removedSeeds.Count == 0)
+        {
+            return;
+        }
+
+        if (!Timers.IsTimerActive(nameof(Tick)))
+        {
+            Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TimeSpan.Zero, HeartbeatInterval);
+        }
+
+        var seedList = new SeedsKnown();
+        seedList.Others.Add(OtherSeeds.Where(s => s.Name.Length > 0).Select(GetLatestEndpoint));
+        seedList.Gone.Add(_removedSeeds);
+        _dependencies.Replicated?.Nodes.Tell(seedList, Self);
+        _dependencies.Replicated?.QueryRouter.Tell(seedList, Self);
+        _dependencies.Setup.Tell(seedList, Self);
+    }
+
+    private static SeedPlace GetLatestEndpoint(KnownSeed seed) => new() { Name = seed.Name, Address = seed.Addresses[^1].ToString() };
+
+    private sealed record Peer(string Name, IActorRef Actor, ulong Incarnation, long StartedAtMs, long LastSeenTimestamp)
+    {
+        /// <summary>The hash of the peer's check configuration, or null if unknown.</summary>
+        public ulong? ChecksHash { get; init; }
+    }
+
+    private sealed record Tick;
+}

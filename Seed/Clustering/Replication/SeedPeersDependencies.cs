@@ -1,0 +1,12 @@
+namespace ClusterMonitor.Seed.Clustering.Replication;
+
+/// <summary>The actors whose state is replicated between seeds that have separate databases.</summary>
+internal sealed record ReplicatedActors(ICanTell Membership, ICanTell Nodes, ICanTell QueryRouter, ICanTell Alerts, ICanTell Checks);
+
+/// <param name="Fleet">The actor that receives <see cref="WarningRaised"/> messages.</param>
+/// <param name="Replicated">Null if the seeds share a database, in which case only certificates and configuration are replicated.</param>
+/// <param name="HasCaKey">Whether this seed holds the private key of the CA.</param>
+internal sealed record SeedPeersDependencies(ICanTell Trust, ICanTell Setup, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey)
+{
+    public bool SharesDatabase => Replicated is null;
+}

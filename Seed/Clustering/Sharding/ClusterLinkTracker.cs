@@ -1,0 +1,273 @@
+using System.Collections.Concurrent;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Archive;
+
+namespace ClusterMonitor.Seed.Clustering.Sharding;
+
+/// <summary>
+/// Aggregates the agent link evidence reported by all seeds that share a database. Only the singleton writes to this type, and reads are
+/// safe from any thread.
+/// </summary>
+internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProvider
+{
+    /// <summary>Seeds report every 500 ms, so a report is considered late after one second.</summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan ReconnectGracePeriod = TimeSpan.FromMilliseconds(FailureDetectionTimeouts.FailoverGraceMs);
+
+    /// <summary>The time without a report after which a seed is removed, together with its links and cluster members.</summary>
+    private static readonly TimeSpan SeedExpiryTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly ConcurrentDictionary<Address, AgentLink> _links = [];
+    private readonly Dictionary<string, Address> _addressesByNodeId = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Address, SeedReportState> _seeds = [];
+    private readonly ConcurrentDictionary<Address, AgentMember> _members = [];
+
+    /// <summary>Gets the members of the agent clusters of all seeds, excluding the previous addresses of agents that have moved.</summary>
+    public IEnumerable<ClusterMember> Members =>
+        from pair in _members
+        where _links.TryGetValue(pair.Key, out var link) && !link.IsReplaced
+        select new ClusterMember
+        {
+            Address = pair.Key.ToString(),
+            Status = pair.Value.Status.ToString().ToLowerInvariant(),
+            Roles = { AkkaConfig.AgentRole },
+            Unreachable = !pair.Value.IsReachable,
+        };
+
+    /// <summary>Gets the warnings from all seeds, joined into a single line.</summary>
+    public string Warnings => string.Join(
+        "; ", _seeds.Values.SelectMany(s => s.Warnings.Select(text => $"seed {s.Endpoint}: {text}")).Order(StringComparer.Ordinal));
+
+    /// <summary>Gets the history size. Each seed measures the whole database but forecasts only for its own nodes.</summary>
+    public HistorySizeReport HistorySize => new(
+        _seeds.Values.Select(s => s.HistorySize.Bytes).DefaultIfEmpty().Max(), _seeds.Values.Sum(s => s.HistorySize.ExpectedBytes));
+
+    /// <summary>Gets the HOST:PORT of each live seed.</summary>
+    public IReadOnlyList<string> SeedAddresses => [.. _seeds.Values.Select(s => s.Endpoint).Order(StringComparer.Ordinal)];
+
+    /// <inheritdoc/>
+    public bool AreAgentReconnectsDelayed => _seeds.Any(s => s.Value.Gaps.Any(l => IsRecent(l.LastReportTimestamp)));
+
+    /// <summary>
+    /// Returns the configuration files that differ between the specified seed and any other seed. Each entry includes the address of a seed
+    /// that has a different version of the file.
+    /// </summary>
+    public IReadOnlyList<(string File, string SeedAddress)> GetConfigMismatches(string seedAddress)
+    {
+        var files = _seeds.Values.FirstOrDefault(s => s.Endpoint == seedAddress)?.FileHashes.ToList() ?? [];
+        var mismatches =
+            from file in files
+            from seed in _seeds.Values
+            where seed.FileHashes.TryGetValue(file.Key, out var hash) && hash != file.Value
+            select (file.Key, seed.Endpoint);
+        return [.. mismatches.Order()];
+    }
+
+    /// <summary>Returns the proxy manager on the seed that the agent is connected to, or null if that seed has expired.</summary>
+    public IActorRef? GetProxyManager(Address agent) => GetReportForAgent(agent)?.Reporter;
+
+    public void RecordLink(string nodeId, Address agent, Address seed)
+    {
+        if (_addressesByNodeId.GetValueOrDefault(nodeId) is { } previous && !previous.Equals(agent))
+        {
+            MarkAddressReplaced(nodeId, previous);
+        }
+
+        _addressesByNodeId[nodeId] = agent;
+        _links[agent] = new AgentLink(nodeId, seed, IsClosed: false);
+    }
+
+    /// <summary>Records a membership or reachability event from the agent clusters of a seed.</summary>
+    public void RecordMemberEvent(object memberEvent, Address seed)
+    {
+        switch (memberEvent)
+        {
+            case MemberStatusChanged { Status: MemberStatus.Removed } removed:
+                _members.TryRemove(removed.Address, out _);
+                break;
+            case MemberStatusChanged member:
+                var isReachable = _members.GetValueOrDefault(member.Address)?.IsReachable ?? true;
+                _members[member.Address] = new AgentMember(seed, member.Status, isReachable || member.Status == MemberStatus.Joining);
+                break;
+            case ReachabilityChanged reachability when _members.TryGetValue(reachability.Address, out var known):
+                _members[reachability.Address] = known with { IsReachable = reachability.IsReachable };
+                break;
+        }
+    }
+
+    /// <summary>Records that an agent link closed without a goodbye message.</summary>
+    /// <returns>
+    /// False if the failure is inconclusive. This is the case when the agent may have moved to another seed and its goodbye message may
+    /// have been lost.
+    /// </returns>
+    public bool RecordLinkFailure(Address agent)
+    {
+        DetectReportGaps();
+        MarkLinkClosed(agent);
+        return GetReportForAgent(agent) is not { } report || !IsInGracePeriod(agent, report);
+    }
+
+    /// <summary>Records the periodic report of a seed, which lists its silent agents.</summary>
+    public void RecordReport(IActorRef reporter, SeedSight report)
+    {
+        DetectReportGaps();
+        var seed = reporter.Path.Address;
+        var silentAgents = report.Silent.ToDictionary(s => Address.Parse(s.Address), s => s.Ms);
+        var previous = _seeds.GetValueOrDefault(seed);
+        if (previous is not null && !previous.Reporter.Equals(reporter))
+        {
+            // A restarted seed never reports the agents of its previous process as silent, so close their links here.
+            GetAgents(seed).ForEach(MarkLinkClosed);
+            RemoveMembers(seed);
+        }
+
+        _seeds[seed] = new SeedReportState(reporter, report.Address, clock.GetTimestamp(), silentAgents)
+        {
+            FileHashes = report.Files,
+            Warnings = report.Warnings,
+            HistorySize = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
+            Gaps = previous?.Gaps ?? [],
+        };
+        DetectReportGaps();
+        RemoveExpiredSeeds();
+    }
+
+    public void RemoveExpiredSeeds()
+    {
+        foreach (var (seed, _) in _seeds.Where(
+            s => clock.GetElapsedTime(s.Value.ReceivedAt) >= SeedExpiryTimeout && !s.Value.Gaps.Any(IsGapActive)))
+        {
+            _seeds.TryRemove(seed, out _);
+            GetAgents(seed).ForEach(agent => _links.TryRemove(agent, out _));
+            RemoveMembers(seed);
+        }
+    }
+
+    /// <inheritdoc/>
+    public long? GetIdleMs(Address address)
+    {
+        if (!_links.TryGetValue(address, out var link) || !_seeds.TryGetValue(link.Seed, out var report))
+        {
+            return null;
+        }
+
+        var reportedMs = link.IsClosed ? long.MaxValue : report.SilentAgents.GetValueOrDefault(address);
+        long? silenceMs = reportedMs < long.MaxValue ? reportedMs + GetEffectiveSilenceMs(clock.GetElapsedTime(report.ReceivedAt)) : null;
+        return IsInGracePeriod(address, report) ? Math.Min(silenceMs ?? long.MaxValue, (long)ReportTimeout.TotalMilliseconds) : silenceMs;
+    }
+
+    private SeedReportState? GetReportForAgent(Address agent) =>
+        _links.TryGetValue(agent, out var link) ? _seeds.GetValueOrDefault(link.Seed) : null;
+
+    private List<Address> GetAgents(Address seed) => [.. _links.Where(l => l.Value.Seed.Equals(seed)).Select(l => l.Key)];
+
+    private void RemoveMembers(Address seed)
+    {
+        foreach (var member in _members.Where(m => m.Value.Seed.Equals(seed)))
+        {
+            _members.TryRemove(member);
+        }
+    }
+
+    private void MarkLinkClosed(Address agent)
+    {
+        if (_links.TryGetValue(agent, out var link))
+        {
+            _links[agent] = link with { IsClosed = true };
+        }
+    }
+
+    /// <summary>Marks the previous address of a node as replaced, unless another node has already reused that address.</summary>
+    private void MarkAddressReplaced(string nodeId, Address agent)
+    {
+        if (_links.TryGetValue(agent, out var link) && link.NodeId == nodeId)
+        {
+            // Keep the entry because the seed has not yet removed the old member from its cluster.
+            _links[agent] = link with { IsClosed = true, IsReplaced = true };
+            ExtendGaps(link.Seed);
+        }
+    }
+
+    private void ExtendGaps(Address seed)
+    {
+        if (_seeds.TryGetValue(seed, out var report))
+        {
+            var now = clock.GetTimestamp();
+            _seeds[seed] = report with { Gaps = [.. report.Gaps.Where(IsGapActive).Select(l => l with { ExtendedTimestamp = now })] };
+        }
+    }
+
+    private bool IsInGracePeriod(Address agent, SeedReportState report) =>
+        report.Gaps.Any(l => IsGapActive(l) && !l.AlreadySilentAgents.Contains(agent));
+
+    private bool IsRecent(long timestamp) => clock.GetElapsedTime(timestamp) < ReportTimeout + ReconnectGracePeriod;
+
+    private bool IsGapActive(ReportGap gap) => IsRecent(gap.LastReportTimestamp) || FailureDetectionTimeouts.AreAgentsReconnecting(
+        clock.GetElapsedTime(gap.LastReportTimestamp).TotalMilliseconds, clock.GetElapsedTime(gap.ExtendedTimestamp).TotalMilliseconds);
+
+    /// <summary>
+    /// Records a gap for each seed whose report is late. If no remote seed is reporting, the local seed may be partitioned from the others,
+    /// so a gap is recorded for the local seed as well.
+    /// </summary>
+    private void DetectReportGaps()
+    {
+        var lastRemoteReportAt = _seeds.Where(s => s.Key.HasGlobalScope).Max(s => (long?)s.Value.ReceivedAt);
+        foreach (var (seed, report) in _seeds)
+        {
+            if ((seed.HasLocalScope ? lastRemoteReportAt : report.ReceivedAt) is { } lastReportAt && IsLate(lastReportAt)
+                && report.Gaps.All(l => l.LastReportTimestamp != lastReportAt))
+            {
+                var thresholdMs = (clock.GetElapsedTime(lastReportAt, report.ReceivedAt) + ReportTimeout).TotalMilliseconds;
+                var gap = new ReportGap(
+                    lastReportAt, lastReportAt, [.. report.SilentAgents.Where(a => a.Value > thresholdMs).Select(a => a.Key)]);
+                _seeds[seed] = report with { Gaps = [.. report.Gaps.Where(IsGapActive), gap] };
+            }
+
+            // This seed's agents may have moved to a seed whose report is late.
+            if (_seeds.Any(other => !other.Key.Equals(seed) && IsLate(other.Value.ReceivedAt)))
+            {
+                ExtendGaps(seed);
+            }
+        }
+    }
+
+    private bool IsLate(long lastReportAt) => clock.GetElapsedTime(lastReportAt) > ReportTimeout && IsRecent(lastReportAt);
+
+    /// <summary>
+    /// Returns the time since a seed's last report, excluding the grace period that its agents need to reconnect to another seed.
+    /// </summary>
+    private static long GetEffectiveSilenceMs(TimeSpan silence) =>
+        (long)(silence < ReportTimeout
+            ? silence
+            : silence < ReportTimeout + ReconnectGracePeriod ? ReportTimeout : silence - ReconnectGracePeriod).TotalMilliseconds;
+
+    /// <param name="IsReplaced">Whether the node has since connected from a different address.</param>
+    private sealed record AgentLink(string NodeId, Address Seed, bool IsClosed, bool IsReplaced = false);
+
+    private sealed record AgentMember(Address Seed, MemberStatus Status, bool IsReachable);
+
+    private sealed record SeedReportState(
+        IActorRef Reporter, string Endpoint, long ReceivedAt, IReadOnlyDictionary<Address, long> SilentAgents)
+    {
+        public required IReadOnlyDictionary<string, ulong> FileHashes { get; init; }
+
+        public required IReadOnlyList<string> Warnings { get; init; }
+
+        public required HistorySizeReport HistorySize { get; init; }
+
+        public required IReadOnlyList<ReportGap> Gaps { get; init; }
+    }
+
+    /// <summary>
+    /// A period without reports from a seed. The seed's agents may have moved to other seeds, but the seed cannot detect this until its
+    /// network recovers.
+    /// </summary>
+    /// <param name="LastReportTimestamp">The timestamp of the last report before the gap.</param>
+    /// <param name="ExtendedTimestamp">
+    /// The timestamp at which the gap was last extended. A gap is extended when one of the seed's agents connects from a new address or
+    /// when another seed's report is late.
+    /// </param>
+    /// <param name="AlreadySilentAgents">The agents that were already silent before the gap.</param>
+    private sealed record ReportGap(long LastReportTimestamp, long ExtendedTimestamp, HashSet<Address> AlreadySilentAgents);
+}

@@ -1,0 +1,127 @@
+using static ClusterMonitor.Messages.AvailabilityState;
+
+namespace ClusterMonitor.Seed.Membership;
+
+/// <summary>Derives the availability state of a node from its observations. The strongest evidence takes precedence.</summary>
+internal static class AvailabilityEvaluator
+{
+    public const string ShutdownReason = "agent shut down";
+
+    /// <summary>Returns the state and its reason, ignoring maintenance.</summary>
+    public static (AvailabilityState State, string Reason) Evaluate(
+        NodeObservations node, ClockReading now, FailureDetectionTimeouts timing)
+    {
+        if (node.HasLeft)
+        {
+            return (AvailabilityLeft, ShutdownReason);
+        }
+
+        var isAlive = node.IsAlive(now.MonotonicMs, timing);
+        if (isAlive && node.HasReceivedSample)
+        {
+            return (AvailabilityUp, GetUpReason(node, now));
+        }
+
+        if (node.ObservingSeed is { } seed)
+        {
+            return (AvailabilityUp, $"reporting to seed {seed}");
+        }
+
+        if (node.HasLeftPeerSeed)
+        {
+            return (AvailabilityLeft, ShutdownReason);
+        }
+
+        if (isAlive)
+        {
+            return node.IsReconnecting(now.MonotonicMs, timing) ? (node.EvaluatedState, node.EvaluatedReason)
+                : (AvailabilityJoining, node.HasRestarted ? "agent restarted" : "agent connected");
+        }
+
+        if (node.IsAwaitingContact && now.MonotonicMs - node.MonitoredSinceMonotonicMs is var elapsedMs)
+        {
+            return node.EvaluatedState != AvailabilityUnknown
+                ? elapsedMs < FailureDetectionTimeouts.FailoverGraceMs
+                    ? (node.EvaluatedState, node.EvaluatedReason)
+                    : EvaluateUnavailable(node, now, timing)
+                : elapsedMs < timing.ReturnGraceMs
+                    ? (AvailabilityUnknown, node.EvaluatedReason)
+                    : (AvailabilityDown, "not seen since the seed started");
+        }
+
+        // The link can close again after the handshake, because an agent restarts its actor system when its seed restarts.
+        return node.EvaluatedState == AvailabilityUnknown && node.IsReconnecting(now.MonotonicMs, timing)
+            ? (AvailabilityUnknown, node.EvaluatedReason)
+            : EvaluateUnavailable(node, now, timing);
+    }
+
+    /// <summary>Returns the state to display. An unavailable node is shown as <c>ExpectedOff</c> during maintenance.</summary>
+    public static (AvailabilityState State, string Reason) GetDisplayState(NodeObservations node, ClockReading now)
+    {
+        var isUnavailable = node.EvaluatedState is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft
+            || (node.EvaluatedState == AvailabilityUnknown && node.State == AvailabilityExpectedOff);
+        if (isUnavailable && node.IsInMaintenance(now.WallMs))
+        {
+            var reasonSuffix = node.MaintenanceReason.Length > 0 ? ": " + node.MaintenanceReason : "";
+            return (AvailabilityExpectedOff, $"maintenance until {TimestampFormat.Format(node.MaintenanceToMs)} UTC{reasonSuffix}");
+        }
+
+        return isUnavailable && node.State == AvailabilityExpectedOff
+            ? (node.EvaluatedState, "maintenance ended: " + GetCurrentReason(node, now))
+            : (node.EvaluatedState, node.EvaluatedReason);
+    }
+
+    /// <summary>
+    /// Returns an up-to-date reason. <see cref="NodeObservations.EvaluatedReason"/> is set at the transition and may be days old when
+    /// maintenance ends.
+    /// </summary>
+    private static string GetCurrentReason(NodeObservations node, ClockReading now) =>
+        node.EvaluatedState is AvailabilityUnreachable or AvailabilityDown && node.LastContactMonotonicMs != NodeObservations.UnsetTimestamp
+            ? $"no heartbeat for {Durations.Say(now.MonotonicMs - node.LastContactMonotonicMs)}"
+            : node.EvaluatedReason;
+
+    private static (AvailabilityState State, string Reason) EvaluateUnavailable(
+        NodeObservations node, ClockReading now, FailureDetectionTimeouts timing)
+    {
+        var inactiveMs = now.MonotonicMs - node.InactiveSinceMonotonicMs;
+        if (node.EvaluatedState == AvailabilityDown)
+        {
+            return (AvailabilityDown, node.EvaluatedReason);
+        }
+
+        if (node.EvaluatedState == AvailabilityUnreachable)
+        {
+            return now.MonotonicMs - node.EvaluatedSinceMonotonicMs >= timing.DownAfterMs
+                ? (AvailabilityDown, $"no heartbeat for {Durations.Say(inactiveMs)}")
+                : (AvailabilityUnreachable, node.EvaluatedReason);
+        }
+
+        var isUnreachable = inactiveMs >= timing.UnreachableAfterMs
+            || (node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
+                && now.MonotonicMs - node.DisconnectedMonotonicMs >= timing.ReconnectTimeoutMs);
+
+        // A node always passes through the suspect state before it becomes unreachable.
+        return isUnreachable && node.EvaluatedState == AvailabilitySuspect
+            ? (AvailabilityUnreachable, GetUnreachableReason(node, now, inactiveMs))
+            : (AvailabilitySuspect, GetSuspectReason(node, inactiveMs));
+    }
+
+    private static string GetUnreachableReason(NodeObservations node, ClockReading now, long inactiveMs) =>
+        node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
+            ? $"agent disconnected for {Durations.Say(now.MonotonicMs - node.DisconnectedMonotonicMs)}: {node.LinkCloseReason}"
+            : GetSuspectReason(node, inactiveMs);
+
+    private static string GetSuspectReason(NodeObservations node, long inactiveMs) =>
+        node.DisconnectedMonotonicMs != NodeObservations.UnsetTimestamp
+            ? node.LinkCloseReason
+            : $"no heartbeat for {Durations.Say(inactiveMs)}";
+
+    private static string GetUpReason(NodeObservations node, ClockReading now) => node.EvaluatedState switch
+    {
+        _ when node.HasRestarted => "agent restarted",
+        AvailabilitySuspect or AvailabilityUnreachable =>
+            $"recovered after {Durations.Say(now.MonotonicMs - node.SuspectSinceMonotonicMs)}",
+        AvailabilityDown or AvailabilityUnknown => "reporting resumed",
+        _ => "reporting",
+    };
+}

@@ -1,0 +1,51 @@
+namespace ClusterMonitor.Seed.Membership;
+
+/// <summary>Defines the failure detection timeouts in milliseconds.</summary>
+/// <param name="SuspectAfterMs">
+/// The time without a frame after which a node is suspect. Frames are expected every 500 ms, and a pause of 2 seconds is tolerated.
+/// </param>
+/// <param name="UnreachableAfterMs">
+/// The time without a frame after which a suspect node is unreachable. This is only slightly longer than <paramref name="SuspectAfterMs"/>
+/// because no other signal is available.
+/// </param>
+/// <param name="ReconnectTimeoutMs">
+/// The time after a link failure at which a suspect node is unreachable. A running agent reconnects immediately.
+/// </param>
+/// <param name="DownAfterMs">The time after which an unreachable node is marked down and removed from the cluster.</param>
+/// <param name="ReturnGraceMs">The time a node has to reconnect after a seed outage before it is marked down.</param>
+/// <param name="DownRetryIntervalMs">The retry interval for requests to remove a cluster member.</param>
+internal sealed record FailureDetectionTimeouts(
+    long SuspectAfterMs,
+    long UnreachableAfterMs,
+    long ReconnectTimeoutMs,
+    long DownAfterMs,
+    long ReturnGraceMs,
+    long DownRetryIntervalMs)
+{
+    /// <summary>The time an agent has to reconnect after a seed failure or leader change when multiple seeds share a database.</summary>
+    public const long FailoverGraceMs = 10_000;
+
+    /// <summary>
+    /// Determines whether to extend the grace period because agents are still reconnecting, which takes longer in large fleets.
+    /// </summary>
+    /// <param name="waitedMs">The time since the agents lost their seed.</param>
+    /// <param name="sinceArrivalMs">The time since the last agent reconnected.</param>
+    public static bool AreAgentsReconnecting(double waitedMs, double sinceArrivalMs) => sinceArrivalMs < 3_000 && waitedMs < 120_000;
+
+    /// <summary>
+    /// Creates the default timing, in which a node is suspect after 2.7 seconds without a frame and unreachable after 2.9 seconds.
+    /// </summary>
+    /// <param name="downAfterMs">The value of <c>monitor.cluster.down-after</c>.</param>
+    public static FailureDetectionTimeouts CreateDefault(long downAfterMs) =>
+        Create(suspectAfterMs: 2_700, downAfterMs, acceptablePauseMs: 1_700);
+
+    /// <summary>Derives the timeouts that must stay consistent with each other.</summary>
+    /// <param name="acceptablePauseMs">The pause that is tolerated in addition to the normal frame interval.</param>
+    public static FailureDetectionTimeouts Create(long suspectAfterMs, long downAfterMs, long acceptablePauseMs = 0) => new(
+        suspectAfterMs,
+        UnreachableAfterMs: Math.Max(200 + suspectAfterMs, 1_200 + acceptablePauseMs),
+        ReconnectTimeoutMs: 1_000,
+        downAfterMs,
+        ReturnGraceMs: 300 + suspectAfterMs + downAfterMs,
+        DownRetryIntervalMs: 5_000);
+}

@@ -1,0 +1,91 @@
+namespace ClusterMonitor.Seed.Metrics;
+
+/// <summary>A live sample together with its schema and agent incarnation.</summary>
+internal readonly record struct LiveSampleEntry(ulong Incarnation, MetricSchema Schema, Sample Sample);
+
+/// <summary>
+/// Holds the live samples that are not yet covered by a stored block. They form the most recent part of the history and are sealed into
+/// blocks when the agent disconnects.
+/// </summary>
+internal sealed class LiveSampleTail
+{
+    /// <summary>
+    /// The maximum number of buffered samples, which covers 10 minutes. Older samples are still available in the agent's outbox.
+    /// </summary>
+    public const int MaxEntries = 600;
+
+    private readonly List<LiveSampleEntry> _entries = [];
+    private (ulong Incarnation, long FirstMs, long LastMs) _storedRange;
+
+    /// <summary>The buffered samples, oldest first.</summary>
+    public IReadOnlyList<LiveSampleEntry> Entries => _entries;
+
+    /// <summary>Adds a sample unless it is a duplicate or is already stored in a block.</summary>
+    public void Add(LiveSampleEntry entry)
+    {
+        var time = entry.Sample.TimeMs;
+        if (entry.Incarnation == _storedRange.Incarnation && time >= _storedRange.FirstMs && time <= _storedRange.LastMs)
+        {
+            return;
+        }
+
+        for (var i = _entries.Count - 1; i >= 0 && i >= _entries.Count - 8; i--)
+        {
+            if (_entries[i].Sample.TimeMs == time && _entries[i].Incarnation == entry.Incarnation)
+            {
+                return;
+            }
+        }
+
+        if (_entries.Count == MaxEntries)
+        {
+            _entries.RemoveAt(0);
+        }
+
+        _entries.Add(entry);
+    }
+
+    /// <summary>Removes the samples in a time range that has been stored as a block.</summary>
+    public void MarkStored(ulong incarnation, long firstMs, long lastMs)
+    {
+        _storedRange = (incarnation, firstMs, lastMs);
+        _entries.RemoveAll(e => e.Incarnation == incarnation && e.Sample.TimeMs >= firstMs && e.Sample.TimeMs <= lastMs);
+    }
+
+    public void RemoveIncarnation(ulong incarnation) => _entries.RemoveAll(e => e.Incarnation == incarnation);
+
+    /// <summary>
+    /// Encodes the remaining samples of an incarnation as blocks. A schema change or a backward clock step starts a new block.
+    /// </summary>
+    public List<BlockOffered> SealIntoBlocks(string nodeId, ulong incarnation)
+    {
+        return [.. SplitIntoRuns(_entries.Where(e => e.Incarnation == incarnation)).Select(run => new BlockOffered
+        {
+            NodeId = nodeId,
+            Incarnation = incarnation,
+            FirstMs = run.Samples[0].TimeMs,
+            LastMs = run.Samples[^1].TimeMs,
+            Samples = run.Samples.Count,
+            SchemaHash = run.Schema.Hash,
+            Block = Google.Protobuf.UnsafeByteOperations.UnsafeWrap(SampleBlock.Encode(run.Schema, run.Samples)),
+        })];
+    }
+
+    /// <summary>Splits the samples wherever the incarnation or schema changes or the clock steps backward.</summary>
+    public static List<(ulong Incarnation, MetricSchema Schema, List<Sample> Samples)> SplitIntoRuns(IEnumerable<LiveSampleEntry> entries)
+    {
+        var runs = new List<(ulong Incarnation, MetricSchema Schema, List<Sample> Samples)>();
+        foreach (var (incarnation, schema, sample) in entries)
+        {
+            if (runs.Count == 0 || runs[^1] is var last
+                && (last.Incarnation != incarnation || last.Schema.Hash != schema.Hash || last.Samples[^1].TimeMs >= sample.TimeMs))
+            {
+                runs.Add((incarnation, schema, []));
+            }
+
+            runs[^1].Samples.Add(sample);
+        }
+
+        return runs;
+    }
+}

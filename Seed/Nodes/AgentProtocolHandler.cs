@@ -1,0 +1,298 @@
+using ClusterMonitor.Seed.Metrics.Archive;
+
+namespace ClusterMonitor.Seed.Nodes;
+
+/// <summary>
+/// Implements the agent protocol for one node: the handshake, live samples, blocks and acknowledgments. Must only be used from within
+/// <see cref="NodeAggregate"/>.
+/// </summary>
+/// <param name="context">The actor context of the owning aggregate.</param>
+/// <param name="timers">The timers of the owning aggregate.</param>
+internal sealed class AgentProtocolHandler(
+    string nodeId,
+    NodeRegistrySettings settings,
+    NodeAggregateDependencies dependencies,
+    NodeStore store,
+    IActorContext context,
+    IWithTimers timers)
+{
+    private const long HelloRequestIntervalMs = 1000;
+
+    private readonly LiveSampleBuffer _sampleBuffer = new();
+    private readonly ILoggingAdapter _log = context.GetLogger();
+    private AgentAdmitted? _admission;
+    private bool _isAgentDisconnected;
+    private (LiveSample Sample, IActorRef From)? _delayedSample;
+    private long? _lastHelloRequestMs;
+
+    public LiveSampleBuffer SampleBuffer => _sampleBuffer;
+
+    /// <summary>The handshake message of the admitted agent, or null if no agent has been admitted.</summary>
+    public NodeHello? Hello => _admission?.Hello;
+
+    public IActorRef? Agent => _isAgentDisconnected ? null : _admission?.Agent;
+
+    /// <summary>The number of live samples dropped by rate limiting.</summary>
+    public long DroppedCount => _sampleBuffer.DroppedCount;
+
+    /// <summary>The incarnation of the admitted agent, or 0 if no agent has been admitted.</summary>
+    private ulong Incarnation => _admission?.Hello.Incarnation ?? 0;
+
+    private long NowMs => dependencies.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public void Admit(AgentAdmitted admission)
+    {
+        var hello = admission.Hello;
+        if (hello.Incarnation != Incarnation)
+        {
+            SealTail(Incarnation);
+            _sampleBuffer.BeginIncarnation();
+        }
+
+        _admission = admission;
+        _isAgentDisconnected = false;
+        if (hello.Schema is not null)
+        {
+            store.AddSchema(hello.Schema);
+        }
+
+        if (store.State == NodeStoreState.Recovering)
+        {
+            // Wait briefly for recovery to find the last stored block, but do not block live samples for longer than the timeout.
+            timers.Timers.StartSingleTimer(nameof(HandshakeTimerElapsed), default(HandshakeTimerElapsed), settings.MaxHandshakeDelay);
+        }
+        else
+        {
+            SendHelloAccepted();
+        }
+    }
+
+    /// <summary>
+    /// Sends the acknowledged sequence numbers and the send window to the agent. Called in response to a handshake and whenever the window
+    /// changes.
+    /// </summary>
+    public void SendHelloAccepted()
+    {
+        timers.Timers.Cancel(nameof(HandshakeTimerElapsed));
+        if (_admission is not { } admission || _isAgentDisconnected)
+        {
+            return;
+        }
+
+        var hello = admission.Hello;
+        if (store.IsOpen && hello.OldestUnackedSequence > 1)
+        {
+            // The agent has already discarded all earlier blocks.
+            store.Watermarks.Abandon(hello.Incarnation, hello.OldestUnackedSequence - 1);
+        }
+
+        var accepted = new HelloAccepted
+        {
+            SeedIncarnation = settings.SeedIncarnation,
+            SeedName = settings.SeedName,
+            Window = store.IsOpen ? settings.MaxUnacknowledgedBlocks : 0,
+            ClockMs = NowMs,
+            JoinAfterMs = (int)admission.JoinDelay.TotalMilliseconds,
+        };
+        accepted.Acked.Add(store.Watermarks.All.Select(m => new AckedUpTo { Incarnation = m.Incarnation, Sequence = m.AckedSequence }));
+        context.Parent.Tell(new AgentHandshakeCompleted(admission.Agent), context.Self);
+        admission.Agent.Tell(accepted, context.Self);
+    }
+
+    /// <summary>Processes a live sample. If the agent exceeds the rate limit, only its most recent sample is published.</summary>
+    public void HandleLiveSample(LiveSample sample)
+    {
+        if (sample.Incarnation != Incarnation || store.Schemas.Find(sample.SchemaHash) is null)
+        {
+            RequestHello();
+            return;
+        }
+
+        if (!ArchiveIntervals.IsValidTimestamp(sample.TimeMs))
+        {
+            return;
+        }
+
+        if (_isAgentDisconnected)
+        {
+            // The agent was only temporarily unreachable and may have missed a window update.
+            _isAgentDisconnected = false;
+            SendHelloAccepted();
+        }
+
+        var now = NowMs;
+        if (_delayedSample is not null)
+        {
+            _sampleBuffer.RecordDropped();
+        }
+        else if (_sampleBuffer.TryAcquire(now))
+        {
+            PublishSample(sample, context.Sender);
+            return;
+        }
+        else
+        {
+            timers.Timers.StartSingleTimer(
+                nameof(DelayedSampleDue),
+                default(DelayedSampleDue),
+                TimeSpan.FromMilliseconds(Math.Max(1, _sampleBuffer.NextTokenAvailableAtMs - now)));
+        }
+
+        _delayedSample = (sample, context.Sender);
+    }
+
+    public void PublishDelayedSample()
+    {
+        if (_delayedSample is { } delayed)
+        {
+            _delayedSample = null;
+            PublishSample(delayed.Sample, delayed.From);
+        }
+    }
+
+    public void ForwardCheckResults(ChecksSeen results)
+    {
+        if (results.Incarnation == Incarnation)
+        {
+            dependencies.Checks.Tell(results, context.Self);
+        }
+    }
+
+    public void HandleBlock(BlockOffered block)
+    {
+        if (!store.IsOpen)
+        {
+            // The agent retains unacknowledged blocks and resends them when the window reopens.
+            return;
+        }
+
+        if (block.Incarnation != Incarnation || store.Schemas.Find(block.SchemaHash) is not { } schema)
+        {
+            RequestHello();
+        }
+        else if (store.Offer(block, schema) is BlockDecision.Acked or BlockDecision.OutOfOrder)
+        {
+            SendAck(block.Incarnation);
+        }
+    }
+
+    /// <summary>Advances the sequence past blocks that the agent has discarded.</summary>
+    public void HandleAbandonedBlocks(BlocksAbandoned abandoned)
+    {
+        if (abandoned.Incarnation != Incarnation || !store.IsOpen)
+        {
+            return;
+        }
+
+        if (abandoned.Samples > 0)
+        {
+            _log.Warning("Node {Node} dropped {Count} samples because its outbox was full", store.Name, abandoned.Samples);
+        }
+
+        if (!store.TrySkipAbandonedBlocks(abandoned))
+        {
+            // An earlier block is missing. The acknowledgment causes the agent to resend it.
+            SendAck(abandoned.Incarnation);
+        }
+    }
+
+    /// <summary>Acknowledges a committed block and removes its samples from the live tail.</summary>
+    public void OnEventWritten(object journalEvent)
+    {
+        switch (journalEvent)
+        {
+            case BlockStored stored:
+                _sampleBuffer.Tail.MarkStored(stored.Offered.Incarnation, stored.Offered.FirstMs, stored.Offered.LastMs);
+                if (!stored.SealedBySeed)
+                {
+                    SendAck(stored.Offered.Incarnation);
+                }
+
+                break;
+            case BlockOffered invalidBlock:
+                SendAck(invalidBlock.Incarnation);
+                break;
+            case BlocksAbandoned abandoned:
+                SendAck(abandoned.Incarnation);
+                break;
+            default:
+                break;
+        }
+    }
+
+    /// <summary>Removes the samples of recovered blocks from the live tail.</summary>
+    public void MarkBlocksStored(IReadOnlyList<BlockTimeRange> blocks)
+    {
+        if (_sampleBuffer.Tail.Entries.Count > 0)
+        {
+            foreach (var block in blocks)
+            {
+                _sampleBuffer.Tail.MarkStored(block.Incarnation, block.FirstTimestampMs, block.LastTimestampMs);
+            }
+        }
+    }
+
+    /// <summary>Handles an agent process that went down, shut down or was replaced.</summary>
+    public void OnAgentTerminated(ulong incarnation)
+    {
+        SealTail(incarnation);
+        _isAgentDisconnected |= incarnation == Incarnation;
+    }
+
+    /// <summary>
+    /// Stores the remaining live samples as blocks. These samples are the only record of the last seconds before a disconnect.
+    /// </summary>
+    public void SealTail(ulong incarnation)
+    {
+        store.StoreTailBlocks(_sampleBuffer.Tail.SealIntoBlocks(nodeId, incarnation));
+        _sampleBuffer.Tail.RemoveIncarnation(incarnation);
+    }
+
+    private void PublishSample(LiveSample sample, IActorRef sender)
+    {
+        if (sample.Incarnation != Incarnation || store.Schemas.Find(sample.SchemaHash) is not { } schema
+            || _sampleBuffer.Add(sample, schema, store.Schemas.GetSummaryReader(sample.SchemaHash)!) is not { } vitals)
+        {
+            return;
+        }
+
+        var now = NowMs;
+        vitals.TakenToSeedMs = now - sample.TimeMs;
+        var sampled = new NodeSampleReceived(nodeId, sample.Incarnation, schema, _sampleBuffer.LatestSample!, vitals)
+        {
+            ReceivedAtMs = now,
+            ClockSkewMs = sample.SentMs == 0 ? 0 : sample.SentMs - now,
+            FailedCollectors = sample.FailedCollectors,
+            DroppedSamples = DroppedCount,
+        };
+        foreach (var subscriber in dependencies.SampleSubscribers)
+        {
+            subscriber.Tell(sampled, sender);
+        }
+    }
+
+    private void SendAck(ulong incarnation)
+    {
+        if (_admission is { } admission && admission.Hello.Incarnation == incarnation)
+        {
+            admission.Agent.Tell(
+                new BlockAcked { Incarnation = incarnation, Sequence = store.Watermarks.GetAckedSequence(incarnation) }, context.Self);
+        }
+    }
+
+    /// <summary>Asks the agent to repeat the handshake, at most once per second.</summary>
+    private void RequestHello()
+    {
+        if (_lastHelloRequestMs is not { } lastRequestMs || NowMs - lastRequestMs is >= HelloRequestIntervalMs or < 0)
+        {
+            _lastHelloRequestMs = NowMs;
+            context.Sender.Tell(new HelloWanted { SeedIncarnation = settings.SeedIncarnation }, context.Self);
+        }
+    }
+
+    /// <summary>The timer message that completes the handshake even if journal recovery is still in progress.</summary>
+    internal readonly record struct HandshakeTimerElapsed;
+
+    /// <summary>The timer message that releases a rate-limited sample.</summary>
+    internal readonly record struct DelayedSampleDue;
+}

@@ -1,0 +1,77 @@
+using ClusterMonitor.Seed.Metrics.Query;
+
+namespace ClusterMonitor.Seed.Nodes;
+
+/// <summary>Configures node ingestion and storage.</summary>
+/// <param name="SeedName">The name that identifies this seed to agents.</param>
+/// <param name="SeedIncarnation">The ID of the current seed process.</param>
+internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnation)
+{
+    /// <summary>The maximum number of unacknowledged blocks that an agent may send.</summary>
+    public int MaxUnacknowledgedBlocks { get; init; } = 32;
+
+    /// <summary>The retention period for full-resolution samples.</summary>
+    public TimeSpan RawRetention { get; init; } = TimeSpan.FromHours(24);
+
+    /// <summary>Overrides <see cref="RawRetention"/> when the database is shared. The value can change at run time.</summary>
+    public Func<TimeSpan>? SharedRawRetentionProvider { get; init; }
+
+    /// <summary>
+    /// The grace period after which expired blocks are deleted even if they have not been archived. This prevents an archive failure from
+    /// filling the disk.
+    /// </summary>
+    public TimeSpan MaxArchiveLag { get; init; } = TimeSpan.Zero;
+
+    /// <summary>
+    /// The number of blocks between snapshots, which bounds the replay at startup. The default corresponds to ten minutes of data.
+    /// </summary>
+    public int BlocksPerSnapshot { get; init; } = 60;
+
+    /// <summary>The maximum time to delay the handshake response while waiting for journal recovery.</summary>
+    public TimeSpan MaxHandshakeDelay { get; init; } = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The initial delay before a failed journal is reopened.</summary>
+    public TimeSpan MinRetryDelay { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The maximum delay before a failed journal is reopened.</summary>
+    public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromSeconds(10);
+}
+
+/// <summary>The dependencies of the node registry.</summary>
+/// <param name="Membership">The actor that admits agents and tracks availability.</param>
+/// <param name="Fleet">The actor that publishes node summaries to dashboards.</param>
+/// <param name="Journal">Reads blocks and archive rows for history queries.</param>
+internal sealed record NodeRegistryDependencies(ICanTell Membership, ICanTell Fleet, INodeJournal Journal, TimeProvider Clock)
+{
+    /// <summary>The actor that maintains the archive, or null if archiving is not driven by this registry.</summary>
+    public required ICanTell? Archive { get; init; }
+
+    /// <summary>The actor that evaluates alert rules on each sample.</summary>
+    public required ICanTell Alerts { get; init; }
+
+    /// <summary>The actor that evaluates check results reported by agents.</summary>
+    public required ICanTell Checks { get; init; }
+
+    /// <summary>Creates a proxy for an aggregate that may run on another seed. Null if all aggregates run locally.</summary>
+    public required Func<string, Props>? ProxyFactory { get; init; }
+}
+
+/// <summary>The dependencies of a <see cref="NodeAggregate"/>.</summary>
+/// <param name="Fleet">The actor to notify when the node's history becomes readable.</param>
+/// <param name="SampleSubscribers">The actors that receive each live sample.</param>
+/// <param name="Checks">The actor that receives the check results reported by the agent.</param>
+internal sealed record NodeAggregateDependencies(
+    ICanTell Fleet, ImmutableArray<ICanTell> SampleSubscribers, ICanTell Checks, TimeProvider Clock);
+
+/// <summary>Sent by the registry to update the display name of a node.</summary>
+internal sealed record SetNodeName(string Name);
+
+/// <summary>Sent to the registry when a journal read or write fails. The aggregate retries automatically.</summary>
+/// <param name="IsWriteFailure">True if a write failed; false if a read failed.</param>
+/// <param name="Reason">A human-readable error message.</param>
+internal sealed record NodeStorageFailed(string NodeId, bool IsWriteFailure, string Reason);
+
+/// <summary>
+/// Sent to the registry after journal recovery, and again with <paramref name="HasWritten"/> set after the first successful write.
+/// </summary>
+internal sealed record NodeStorageReady(string NodeId, bool HasWritten);

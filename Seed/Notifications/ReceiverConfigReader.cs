@@ -1,0 +1,129 @@
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Notifications;
+
+/// <summary>Reads the configuration block of a receiver or output. Strings must be single lines, and secrets must be references.</summary>
+/// <param name="path">The configuration path of the block. Defaults to the path of the named receiver.</param>
+internal sealed class ReceiverConfigReader(string name, HoconObject block, string? path = null)
+    : ConfigBlock(block, path ?? $"receivers.{name}")
+{
+    private readonly SortedSet<string> _secretFiles = new(StringComparer.Ordinal);
+
+    public string Name => name;
+
+    /// <summary>The labels of secrets that have been entered but not yet saved. Each label is accepted as a secret reference.</summary>
+    public IReadOnlyCollection<string> UnsavedSecretLabels { get; init; } = [];
+
+    public ImmutableArray<string> SecretFiles => [.. _secretFiles];
+
+    /// <param name="validate">Returns an error fragment such as "must be ...", or null if the value is valid.</param>
+    public string GetValidatedString(string key, Func<string, string?> validate) =>
+        GetString(key) is var text && validate(text) is { } error ? throw CreateError(key, $"has invalid value \"{text}\": {error}") : text;
+
+    /// <summary>Reads a string or a non-empty list of strings, validates each item and removes duplicates.</summary>
+    public ImmutableArray<string> GetValidatedStrings(string key, Func<string, string?> validate)
+    {
+        foreach (var item in GetScalars(key))
+        {
+            if (validate(ReadString(key, item)) is { } error)
+            {
+                throw CreateError(key, item, $"has invalid value \"{item.Text}\": {error}");
+            }
+        }
+
+        return [.. GetRequiredStrings(key).Distinct(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Reads a string or a non-empty list of strings.</summary>
+    public ImmutableArray<string> GetRequiredStrings(string key) => !Contains(key) ? throw CreateMissingKeyError(key)
+        : GetStrings(key) is { IsEmpty: false } texts ? texts
+        : throw CreateInvalidValueError(key, "a non-empty list");
+
+    public Secret GetSecret(string key) => GetOptionalSecret(key) ?? throw CreateMissingKeyError(key, Outbound.Secret.FormatHint);
+
+    /// <summary>
+    /// Reads a secret reference, or returns null if the key is absent. A literal secret is rejected without being echoed in the error.
+    /// </summary>
+    public Secret? GetOptionalSecret(string key) => GetOptionalString(key) is not { } text ? null
+        : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Outbound.Secret.FormatHint}");
+
+    /// <summary>Reads a URL. Because URLs often contain secrets, <c>env:</c> and <c>file:</c> references are also accepted.</summary>
+    public EndpointUrl GetUrl(string key, string? defaultValue = null)
+    {
+        var text = GetOptionalString(key) ?? defaultValue ?? throw CreateMissingKeyError(key);
+        return ParseSecretReference(text) is { } secret ? new EndpointUrl(null, secret)
+            : EndpointUrl.TryParse(text) is { } uri ? new EndpointUrl(uri, null)
+            : throw CreateError(
+                key, $"has invalid value \"{RedactPath(text)}\": must be {EndpointUrl.FormatHint}; "
+                    + $"use env:NAME or file:/PATH if the URL contains a secret");
+    }
+
+    public string? GetOptionalPath(string key) => GetOptionalString(key) is not { } path ? null
+        : Path.IsPathFullyQualified(path) ? path
+        : throw CreateInvalidValueError(key, "an absolute path");
+
+    public TlsTrustOptions ReadTlsTrust() => new(GetOptionalPath("tls-ca"));
+
+    protected override string ReadString(string key, HoconValue value) =>
+        value is HoconScalar { IsNull: false, Text.Length: > 0 } scalar && !scalar.Text.Any(char.IsControl)
+            ? scalar.Text
+            : throw CreateError(key, value, $"must be a non-empty single-line string; got {value.Kind}");
+
+    /// <summary>Removes the path and query string from a URL. Even an invalid URL may contain a token.</summary>
+    private static string RedactPath(string url)
+    {
+        url = HiddenLogin.In(url);
+        var start = url.IndexOfAny(['/', '?'], url.IndexOf("//", StringComparison.Ordinal) is >= 0 and var slashes ? slashes + 2 : 0);
+        return start < 0 ? url : url[..(start + 1)] + "…";
+    }
+
+    private Secret? ParseSecretReference(string text)
+    {
+        var secret = UnsavedSecretLabels.Contains(text) ? new Secret(text) : Outbound.Secret.TryParse(text);
+        if (secret?.FilePath is { } file)
+        {
+            _secretFiles.Add(file);
+        }
+
+        return secret;
+    }
+}
+
+/// <summary>A URL, given either literally or as a secret reference.</summary>
+internal sealed record EndpointUrl(Uri? PlainUrl, Secret? SecretUrl)
+{
+    public const string FormatHint = "a URL without credentials, such as https://example.org/hook";
+
+    /// <summary>The minimum length at which a path or query segment of a literal URL is treated as a secret.</summary>
+    private const int MinSecretLength = 16;
+
+    /// <summary>The scheme and host of a literal URL, or the reference for a secret URL. Safe to display.</summary>
+    public string DisplayText => SecretUrl?.Reference ?? PlainUrl!.GetLeftPart(UriPartial.Authority);
+
+    /// <summary>Parses an absolute HTTP or HTTPS URL without user info. Returns null if the URL is invalid.</summary>
+    public static Uri? TryParse(string text) =>
+        HostNames.TryParseUrl(text, out var uri) && uri.UserInfo.Length == 0 ? uri : null;
+
+    /// <exception cref="SecretException">The secret is missing or is not a valid URL.</exception>
+    public Uri Resolve(SecretRedactor redactor)
+    {
+        var uri = PlainUrl
+            ?? TryParse(redactor.Resolve(SecretUrl!))
+            ?? throw new SecretException($"{SecretUrl!.Reference} must contain {FormatHint}");
+
+        // Servers may echo the secret segment in error messages and redirects.
+        var parts = uri.PathAndQuery.Split('/', '?', '&').SelectMany(part => new[] { part, part.Split('=', 2)[^1] });
+        foreach (var part in parts.Where(p => p.Length >= (SecretUrl is null ? MinSecretLength : 4)))
+        {
+            redactor.Register(part);
+            redactor.Register(Uri.UnescapeDataString(part));
+        }
+
+        return uri;
+    }
+
+    /// <summary>Resolves the base URL and appends a path.</summary>
+    /// <param name="path">The relative path, without a leading slash.</param>
+    public Uri Resolve(SecretRedactor redactor, string path) =>
+        new($"{Resolve(redactor).GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}");
+}

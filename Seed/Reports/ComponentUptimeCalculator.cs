@@ -1,0 +1,160 @@
+namespace ClusterMonitor.Seed.Reports;
+
+/// <summary>Calculates the uptime of a status page component from the availability history of its nodes or its check.</summary>
+internal static class ComponentUptimeCalculator
+{
+    /// <param name="nodes">The timelines of all nodes, including removed nodes with the names and labels they had at the time.</param>
+    public static ServicesPast Calculate(
+        ServicesQuery query, IReadOnlyList<StateTimeline> nodes, IReadOnlyList<StateTimeline> checks, long nowMs)
+    {
+        var rows = nodes.Select(n => (Row: FleetRow.From(new FleetNode { NodeId = n.Id, Identity = n.Identity }), n.Spans)).ToList();
+        var history = new ServicesPast { Services = { query.Services.Select(s => BuildHistory(GetIntervals(s), s.Needs, nowMs)) } };
+        var currentNodes = rows.Where(n => n.Spans is not [.., var last] || last.ToMs >= nowMs).Select(n => n.Row).ToList();
+        var currentChecks = checks
+            .Where(c => c.Spans is not [.., { State: AvailabilityState.AvailabilityLeft }])
+            .Select(c => c.Name)
+            .ToList();
+        foreach (var (index, component) in query.Services.Index())
+        {
+            if (GetUnmatchedWarning(component, currentNodes, currentChecks) is { } warning)
+            {
+                history.Unmatched[index] = warning;
+            }
+        }
+
+        return history;
+
+        IEnumerable<StateInterval> GetIntervals(ServiceParts component)
+        {
+            if (component.Check.Length > 0)
+            {
+                // Exclude periods during which the check was absent from the checks file. These periods are recorded with the
+                // AvailabilityLeft state.
+                return checks.Where(c => c.Name == component.Check).SelectMany(c => c.Spans)
+                    .Where(s => s.State != AvailabilityState.AvailabilityLeft);
+            }
+
+            var filter = NodeFilter.Parse(component.Nodes);
+            return rows
+                .Where(n => component.Node.Length > 0
+                    ? string.Equals(n.Row.Name, component.Node, StringComparison.OrdinalIgnoreCase)
+                    : filter.Matches(n.Row))
+                .SelectMany(n => n.Spans);
+        }
+    }
+
+    /// <param name="intervals">The state intervals of all nodes in the component.</param>
+    public static ServicePast BuildHistory(IEnumerable<StateInterval> intervals, int minUp, long nowMs)
+    {
+        var changes = intervals
+            .SelectMany<StateInterval, (long TimeMs, int Nodes, AvailabilityState State)>(
+                s => [(s.FromMs, 1, s.State), (s.ToMs, -1, s.State)])
+            .Where(c => c.TimeMs < nowMs)
+            .Order()
+            .ToList();
+
+        // Until the node count first reaches min-up, the component is considered up if all of its existing nodes are up.
+        var nodeCount = 0;
+        var minUpReachedMs = changes.Find(c => (nodeCount += c.Nodes) >= minUp).TimeMs;
+        ServicePast? history = null;
+        var stateCounts = new int[(int)AvailabilityState.AvailabilityUnknown + 1];
+        foreach (var changeGroup in changes.GroupBy(c => c.TimeMs))
+        {
+            foreach (var change in changeGroup)
+            {
+                stateCounts[(int)change.State] += change.Nodes;
+            }
+
+            var state = EvaluateState(stateCounts, changeGroup.Key < minUpReachedMs ? Math.Max(1, stateCounts.Sum()) : minUp);
+            if (history is not null || state != ServiceState.Unknown)
+            {
+                history ??= new ServicePast { SinceMs = changeGroup.Key };
+                history.RecordState(state, changeGroup.Key);
+            }
+        }
+
+        return history ?? CreateUnknownHistory(nowMs);
+    }
+
+    /// <summary>Creates the history of a component that has no monitoring data.</summary>
+    public static ServicePast CreateUnknownHistory(long nowMs) =>
+        new() { SinceMs = nowMs, Spells = { new ServiceSpell { State = ServiceState.Unknown, FromMs = nowMs } } };
+
+    public static ServiceState GetCurrentState(this ServicePast history) =>
+        history.Spells is [.., { ToMs: 0 } last] ? last.State : ServiceState.Works;
+
+    /// <summary>
+    /// Records a transition to <paramref name="state"/> at <paramref name="timeMs"/>. Does nothing if the state is unchanged.
+    /// </summary>
+    public static void RecordState(this ServicePast history, ServiceState state, long timeMs)
+    {
+        if (state == history.GetCurrentState())
+        {
+            return;
+        }
+
+        if (history.Spells is [.., { ToMs: 0 } last])
+        {
+            last.ToMs = timeMs;
+        }
+
+        if (history.Spells is [.., var previous] && previous.State == state && previous.ToMs == timeMs)
+        {
+            previous.ToMs = 0;
+        }
+        else if (state != ServiceState.Works)
+        {
+            history.Spells.Add(new ServiceSpell { State = state, FromMs = timeMs });
+        }
+    }
+
+    /// <summary>Returns the overlap between the period and the time range in milliseconds, or 0 if they do not overlap.</summary>
+    public static long GetOverlapMs(this ServiceSpell period, long fromMs, long toMs) =>
+        Math.Max(0, Math.Min(period.ToMs == 0 ? toMs : period.ToMs, toMs) - Math.Max(period.FromMs, fromMs));
+
+    /// <summary>
+    /// Returns the availability in the time range as a ratio from 0 to 1, excluding maintenance and periods without data. Returns NaN if
+    /// the range contains no monitored time.
+    /// </summary>
+    public static double GetAvailability(this ServicePast history, long fromMs, long toMs)
+    {
+        var startMs = Math.Max(fromMs, history.SinceMs);
+        var excludedMs = history.Spells.Where(s => s.State is ServiceState.Unknown or ServiceState.Maintenance)
+            .Sum(s => s.GetOverlapMs(startMs, toMs));
+        var downtimeMs = history.Spells.Where(s => s.State is ServiceState.Limited or ServiceState.Down)
+            .Sum(s => s.GetOverlapMs(startMs, toMs));
+        var monitoredMs = toMs - startMs - excludedMs;
+        return monitoredMs <= 0 ? double.NaN : (double)(monitoredMs - downtimeMs) / monitoredMs;
+    }
+
+    private static string? GetUnmatchedWarning(ServiceParts component, List<FleetRow> nodes, List<string> checks)
+    {
+        if (component.Check.Length + component.Node.Length == 0)
+        {
+            return nodes.Exists(NodeFilter.Parse(component.Nodes).Matches) ? null : $"no node matches \"{component.Nodes}\"";
+        }
+
+        var (noun, name, names, comparer) = component.Check.Length > 0
+            ? ("check", component.Check, checks, StringComparer.Ordinal)
+            : ("node", component.Node, nodes.ConvertAll(n => n.Name), StringComparer.OrdinalIgnoreCase);
+
+        // Checks are named after their host by default, so a common mistake is to omit the domain.
+        var qualifiedName = names.Find(n => n.StartsWith(name + ".", StringComparison.OrdinalIgnoreCase));
+        return names.Contains(name, comparer) ? null
+            : $"{noun} \"{name}\" not "
+                + $"found{(qualifiedName is null ? SpellingSuggester.FormatHint(name, names) : $"; did you mean {qualifiedName}?")}";
+    }
+
+    /// <param name="stateCounts">The number of nodes in each <see cref="AvailabilityState"/>.</param>
+    private static ServiceState EvaluateState(int[] stateCounts, int minUp)
+    {
+        var up = stateCounts[(int)AvailabilityState.AvailabilityUp] + stateCounts[(int)AvailabilityState.AvailabilitySuspect];
+        var inMaintenance = stateCounts[(int)AvailabilityState.AvailabilityExpectedOff];
+        var unknown = stateCounts[(int)AvailabilityState.AvailabilityUnknown];
+        return up >= minUp ? ServiceState.Works
+            : up + inMaintenance >= minUp ? ServiceState.Maintenance
+            : up + inMaintenance + unknown >= minUp || unknown == stateCounts.Sum() ? ServiceState.Unknown
+            : up > 0 ? ServiceState.Limited
+            : ServiceState.Down;
+    }
+}

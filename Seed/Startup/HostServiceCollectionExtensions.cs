@@ -1,0 +1,156 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Metrics.Archive;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.StatusPage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Registers the services that exist once per seed process.</summary>
+internal static class HostServiceCollectionExtensions
+{
+    private static readonly TimeSpan WebServerRetryDelay = TimeSpan.FromSeconds(10);
+
+    public static IServiceCollection AddProgramLog(this IServiceCollection services, ProgramLog log) => services
+        .AddSingleton(log)
+        .AddSingleton<ILoggerFactory>(_ => new LoggerFactory([new ProgramLoggerProvider(log)]));
+
+    public static IServiceCollection AddStorage(this IServiceCollection services) => services
+        .AddSingleton(provider =>
+        {
+            var logger = provider.GetLogger<SqlHistoryStore>();
+            var database = HistoryDatabase.FromConfig(provider.GetRequiredService<ActorSystem>().Settings.Config);
+            return new SqlHistoryStore(database, text => logger.LogWarning("{Text}", text));
+        })
+        .AddSingleton<INodeJournal>(provider => provider.GetRequiredService<SqlHistoryStore>());
+
+    public static IServiceCollection AddCertificates(this IServiceCollection services) => services.AddSingleton(provider =>
+    {
+        var options = provider.GetRequiredService<SeedOptions>();
+        var system = provider.GetRequiredService<ActorSystem>();
+        var trust = new SeedTrustManager(
+            system,
+            options.Folder,
+            options.Name,
+            options.Time,
+            system.SelectTopLevelActor(provider.GetRequiredService<ISeedTopology>().MembershipActorName),
+            provider.GetLogger<SeedTrustManager>(),
+            databaseAddress: options.Settings.GetString(SeedStorageOptions.StoreKey));
+
+        // A drained seed keeps running without its actor system, so the timers must stop before the host is disposed.
+        system.RegisterOnTermination(trust.Dispose);
+        return trust;
+    });
+
+    public static IServiceCollection AddConfigCommands(this IServiceCollection services) =>
+        services.AddKeyedSingleton(SeedPaths.Setup, (provider, _) =>
+        {
+            var options = provider.GetRequiredService<SeedOptions>();
+            var system = provider.GetRequiredService<ActorSystem>();
+            var dependencies = new ConfigCommandDependencies(
+                options.Folder,
+                options.Settings,
+                options.RulesFile,
+                options.GetEnvironmentVariable,
+                options.Time,
+                new Random(options.Random.Next()))
+            {
+                Peers = system.SelectTopLevelActor(SeedPaths.Peers),
+            };
+            return system.ActorOf(Props.Create(() => new ConfigCommandHandler(dependencies)), SeedPaths.Setup);
+        });
+
+    public static IServiceCollection AddTopology(this IServiceCollection services, SeedOptions options) =>
+        SeedStorageOptions.FromSettings(options.Settings).IsShared
+            ? services.AddSingleton<ISeedTopology>(
+                provider => new ShardedTopology(options, provider, provider.GetLogger<ShardedTopology>()))
+            : services.AddSingleton<ISeedTopology>(
+                provider => new StandaloneTopology(options, provider, provider.GetLogger<StandaloneTopology>()));
+
+    public static IServiceCollection AddActorSystem(this IServiceCollection services) => services
+        .AddSingleton(provider => ActorSystemFactory.Start(
+            provider.GetRequiredService<ISeedTopology>().CreateAkkaConfig(), provider.GetRequiredService<ProgramLog>()))
+        .AddSingleton(provider => new ActorSystemService(
+            provider.GetRequiredService<SeedOptions>(),
+            provider.GetRequiredService<ISeedTopology>(),
+            provider,
+            provider.GetLogger<ActorSystemService>()))
+        .AddSingleton<IHostedService>(provider => provider.GetRequiredService<ActorSystemService>());
+
+    /// <summary>Invokes a callback with the seed's address after the hosted services registered so far have started.</summary>
+    public static IServiceCollection AddStartupCallback(this IServiceCollection services, Action<HostPort> callback) =>
+        services.AddStartupStep(provider => callback(provider.GetRequiredService<ActorSystemService>().Address));
+
+    public static IServiceCollection AddListeningMessage(this IServiceCollection services) => services.AddStartupStep(provider =>
+        provider.GetLogger<SeedHost>().LogInformation(
+            "Listening on {Address}, data in {DataDirectory}",
+            provider.GetRequiredService<ActorSystemService>().Address,
+            provider.GetRequiredService<SeedOptions>().Folder.Path));
+
+    public static IServiceCollection AddEmbeddedAgent(this IServiceCollection services, SeedOptions options) =>
+        options.IsEmbeddedAgentEnabled
+            ? services.AddSingleton<IHostedService>(provider => new EmbeddedAgent(
+                options, provider.GetRequiredService<ISeedTopology>(), provider, provider.GetLogger<EmbeddedAgent>()))
+            : services;
+
+    public static IServiceCollection AddStatusPage(this IServiceCollection services, SeedOptions options) =>
+        options is { Web: not null, StatusPage: { } settings }
+            ? services.AddDeferredHostedService(provider => new StatusPageService(
+                settings,
+                provider.GetRequiredService<ActorSystemService>().RequestRouter,
+                options.Folder,
+                options.Time,
+                provider.GetLogger<StatusPageService>()))
+            : services;
+
+    public static IServiceCollection AddWebServer(this IServiceCollection services, SeedOptions options) =>
+        options.Web is not { } settings ? services : services.AddDeferredHostedService(provider =>
+        {
+            var router = provider.GetRequiredService<ActorSystemService>().RequestRouter;
+            var statusPage = options.StatusPage is null ? null : provider.GetRequiredService<StatusPageService>();
+            var logger = provider.GetLogger<WebServer>();
+            return new WebServerStarter(
+                () => WebServer.StartAsync(
+                    settings, router, new WebUserStore(options.Folder, options.Time), options.Time, statusPage, logger),
+                options.Folder,
+                options.Time,
+                WebServerRetryDelay,
+                provider.GetLogger<WebServerStarter>());
+        });
+
+    private static IServiceCollection AddStartupStep(this IServiceCollection services, Action<IServiceProvider> step) =>
+        services.AddSingleton<IHostedService>(provider => new StartupStep(() => step(provider)));
+
+    /// <summary>
+    /// Registers a hosted service that is created when its turn to start comes. The host creates all other hosted services before it starts
+    /// the first one, which is too early for a service that needs a running actor.
+    /// </summary>
+    private static IServiceCollection AddDeferredHostedService<T>(this IServiceCollection services, Func<IServiceProvider, T> factory)
+        where T : class, IHostedService => services
+        .AddSingleton(factory)
+        .AddSingleton<IHostedService>(provider => new DeferredHostedService(provider.GetRequiredService<T>));
+
+    private sealed class StartupStep(Action step) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            step();
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    private sealed class DeferredHostedService(Func<IHostedService> resolve) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => resolve().StartAsync(cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => resolve().StopAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,230 @@
+using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Checks;
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Fleet;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Nodes;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Notifications.Delivery;
+using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Reports;
+using ClusterMonitor.Seed.Storage.Journal;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>
+/// Registers the features that run in a <see cref="MonitoringScope"/>. Each actor is a scoped service that is keyed by its name. The
+/// simulation uses the same registrations and replaces the settings and files.
+/// </summary>
+internal static class MonitoringServiceCollectionExtensions
+{
+    public static IServiceCollection AddMonitoring(this IServiceCollection services) => MonitoringScope.AddContext(services)
+        .AddScoped(_ => new JournalHealth())
+        .AddFleet()
+        .AddNotifications()
+        .AddAlerts()
+        .AddNodes()
+        .AddMembership()
+        .AddChecks()
+        .AddReports()
+        .AddRequestRouter()
+        .AddOutputs();
+
+    private static IServiceCollection AddFleet(this IServiceCollection services) =>
+        services.AddActor(SeedPaths.Fleet, (_, options, context) =>
+        {
+            var membership = context.SelectActor(SeedPaths.Membership);
+            var identity = context.Identity;
+            var clock = options.Time;
+            var history = context.History;
+            var getMembers = context.GetClusterMembers;
+            return Props.Create(() => new FleetProjection(identity, membership, clock, history, getMembers));
+        });
+
+    private static IServiceCollection AddNotifications(this IServiceCollection services) => services
+        .AddScoped((_, options, _) => new ChannelDependencies(options.Time, options.GetEnvironmentVariable).WithSettings(options.Settings))
+        .AddActor(SeedPaths.Notifications, (provider, options, context) =>
+        {
+            var queue = new NotificationQueue(RetryPolicy.Default);
+            var dependencies = new NotificationSenderDependencies(
+                context.SelectActor(SeedPaths.Alerts),
+                provider.GetRequiredService<ChannelDependencies>(),
+                new Random(options.Random.Next()));
+            return Props.Create(() => new NotificationSender(queue, dependencies));
+        });
+
+    private static IServiceCollection AddAlerts(this IServiceCollection services) => services
+        .AddScoped<IRulesFile>((provider, options, _) =>
+            new RulesFile(options.RulesFile, options.GetEnvironmentVariable, provider.GetRequiredService<ChannelDependencies>()))
+        .AddActor(SeedPaths.Alerts, (provider, options, context) =>
+        {
+            var dependencies = new AlertDependencies(
+                context.SelectActor(SeedPaths.Membership),
+                context.SelectActor(SeedPaths.Nodes),
+                provider.GetActor(SeedPaths.Fleet),
+                provider.GetActor(SeedPaths.Notifications),
+                context.History,
+                provider.GetRequiredService<IRulesFile>(),
+                options.GetDiskUsage,
+                options.Time)
+            {
+                Peers = context.Peers,
+                Journal = provider.GetRequiredService<JournalHealth>(),
+                Checks = context.SelectActor(SeedPaths.Checks),
+                Reports = context.SelectActor(SeedPaths.Reports),
+                Actions = context.SelectActor(SeedPaths.Dashboards),
+            };
+            var settings = new AlertSettings(context.Identity.Incarnation)
+            {
+                RequiresLeaderElection = context.RequiresLeaderElection,
+                ExternalUrl = AlertSettings.GetExternalUrl(options.Settings),
+            };
+            var pendingEvents = new PendingEventBuffer(settings.Persistence.MaxPendingEvents);
+            return Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents));
+        });
+
+    private static IServiceCollection AddNodes(this IServiceCollection services) => services
+        .AddScoped((_, options, context) => new NodeRegistrySettings(options.Name, context.Identity.Incarnation)
+        {
+            RawRetention = options.RawRetention,
+            MaxArchiveLag = TimeSpan.FromHours(6),
+        })
+        .AddActor(SeedPaths.Nodes, (provider, options, context) =>
+        {
+            var consumers = new SampleConsumers(
+                provider.GetActor(SeedPaths.Fleet),
+                context.SelectActor(SeedPaths.Membership),
+                provider.WithOutputForwarding(provider.GetActor(SeedPaths.Alerts)),
+                context.SelectActor(SeedPaths.Checks));
+            var journal = provider.GetRequiredService<INodeJournal>();
+            var dependencies = new NodeRegistryDependencies(consumers.Membership, consumers.Fleet, journal, options.Time)
+            {
+                Archive = context.Archive,
+                Alerts = consumers.Alerts,
+                Checks = consumers.Checks,
+                ProxyFactory = context.CreateNodeProxyFactory?.Invoke(consumers),
+            };
+            var settings = provider.GetRequiredService<NodeRegistrySettings>();
+            return Props.Create(() => new NodeRegistry(settings, dependencies));
+        });
+
+    private static IServiceCollection AddMembership(this IServiceCollection services) => services
+        .AddScoped((_, options, context) => new MembershipSettings(options.Name, context.Identity.Incarnation, options.AvailabilityTiming)
+        {
+            SharedDatabaseSinceMs = context.SharedDatabaseSinceMs,
+        })
+        .AddActor(SeedPaths.Membership, (provider, options, context) =>
+        {
+            var statusSubscribers = new BroadcastTarget(
+                provider.GetActor(SeedPaths.Fleet),
+                new BroadcastTarget(provider.GetActor(SeedPaths.Alerts), context.SelectActor(SeedPaths.Checks)));
+            var dependencies = new MembershipDependencies(
+                provider.GetActor(SeedPaths.Nodes),
+                provider.WithOutputForwarding(statusSubscribers),
+                context.PeerActivity,
+                context.DownAgent,
+                context.ClusterListenerProps,
+                options.Time)
+            {
+                Peers = context.Peers,
+            };
+            var settings = provider.GetRequiredService<MembershipSettings>();
+            Action<string?> onJournalStatus = provider.GetRequiredService<JournalHealth>().Report;
+            return Props.Create(() => new MembershipActor(settings, dependencies, onJournalStatus));
+        });
+
+    private static IServiceCollection AddChecks(this IServiceCollection services) => services
+        .AddScoped((_, options, context) => new ChecksSettings(options.Name, context.Identity.Incarnation, options.LocalNodeName)
+        {
+            IsMeshEnabled = options.IsMeshEnabled,
+        })
+        .AddScoped((_, options, _) => new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable))
+        .AddActor(SeedPaths.Checks, (provider, options, context) =>
+        {
+            var dependencies = new ChecksDependencies(
+                provider.GetActor(SeedPaths.Membership),
+                provider.GetActor(SeedPaths.Nodes),
+                provider.WithOutputForwarding(provider.GetActor(SeedPaths.Alerts)),
+                provider.GetActor(SeedPaths.Fleet),
+                provider.GetRequiredService<ChecksFile>(),
+                options.Time)
+            {
+                Peers = context.Peers,
+            };
+            var settings = provider.GetRequiredService<ChecksSettings>();
+            return Props.Create(() => new ChecksActor(settings, dependencies));
+        });
+
+    private static IServiceCollection AddReports(this IServiceCollection services) =>
+        services.AddActor(SeedPaths.Reports, (provider, options, context) =>
+        {
+            var sources = new ReportSources(
+                provider.GetActor(SeedPaths.Membership),
+                provider.GetActor(SeedPaths.Checks),
+                provider.GetActor(SeedPaths.Alerts),
+                context.History ?? throw new InvalidOperationException("Reports require the node history."),
+                options.Time);
+            return Props.Create(() => new ReportGenerator(sources));
+        });
+
+    private static IServiceCollection AddRequestRouter(this IServiceCollection services) =>
+        services.AddActor(SeedPaths.Dashboards, (provider, options, context) =>
+        {
+            var dependencies = new RequestRouterDependencies(
+                provider.GetActor(SeedPaths.Nodes),
+                provider.GetActor(SeedPaths.Membership),
+                provider.GetActor(SeedPaths.Fleet),
+                context.Identity,
+                options.LocalNodeName,
+                options.Time)
+            {
+                Alerts = provider.GetActor(SeedPaths.Alerts),
+                Checks = provider.GetActor(SeedPaths.Checks),
+                History = context.History ?? throw new InvalidOperationException("The request router requires the node history."),
+                SetupHandler = provider.GetActor(SeedPaths.Setup),
+                Reports = provider.GetActor(SeedPaths.Reports),
+            };
+            return Props.Create(() => new RequestRouter(dependencies));
+        });
+
+    private static IServiceCollection AddOutputs(this IServiceCollection services) => services
+        .AddScoped(_ => new OutputStateCache())
+        .AddScoped((provider, options, context) => new OutputsService(
+            options.Outputs,
+            new OutputDependencies(
+                provider.GetRequiredService<OutputStateCache>(),
+                new OutputEventSources(
+                    provider.GetActor(SeedPaths.Membership), provider.GetActor(SeedPaths.Checks), provider.GetActor(SeedPaths.Alerts)),
+                provider.GetActor(SeedPaths.Dashboards),
+                provider.GetActor(SeedPaths.Fleet),
+                context.CreateOutputCheckpointStore(),
+                new ChannelDependencies(options.Time, options.GetEnvironmentVariable))
+            {
+                Logger = provider.GetLogger<OutputRunner>(),
+            },
+            options.Time));
+
+    /// <summary>Wraps <paramref name="target"/> so that each message is also sent to the outputs, if any are configured.</summary>
+    private static ICanTell WithOutputForwarding(this IServiceProvider provider, ICanTell target) =>
+        provider.GetRequiredService<SeedOptions>().Outputs.IsEmpty
+            ? target
+            : new BroadcastTarget(target, provider.GetRequiredService<OutputStateCache>());
+
+    private static IServiceCollection AddScoped<T>(
+        this IServiceCollection services, Func<IServiceProvider, SeedOptions, MonitoringContext, T> factory)
+        where T : class => services.AddScoped(
+        provider => factory(provider, provider.GetRequiredService<SeedOptions>(), provider.GetRequiredService<MonitoringContext>()));
+
+    private static IServiceCollection AddActor(
+        this IServiceCollection services, string name, Func<IServiceProvider, SeedOptions, MonitoringContext, Props> createProps) =>
+        services.AddKeyedScoped(name, (provider, _) =>
+        {
+            var context = provider.GetRequiredService<MonitoringContext>();
+            return context.StartActor(createProps(provider, provider.GetRequiredService<SeedOptions>(), context), name);
+        });
+}

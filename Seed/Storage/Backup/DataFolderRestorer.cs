@@ -1,0 +1,177 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace ClusterMonitor.Seed.Storage.Backup;
+
+/// <summary>Restores the files of a backup to a data directory without mixing files from two installations.</summary>
+/// <remarks>
+/// If the directory has no CA or the same CA as the backup, existing files are kept. They are newer than the backup, and a restore must not
+/// undo a revocation. If the directory has a different CA, for example after a fresh installation, all files created by the seed are moved
+/// aside and replaced with those from the backup.
+/// </remarks>
+internal sealed partial class DataFolderRestorer
+{
+    private readonly DataFolder _folder;
+    private readonly string _preRestoreDirectory;
+    private readonly Dictionary<string, BackupEntry> _files;
+    private readonly string[] _identityFiles;
+    private readonly List<string> _messages = [];
+
+    /// <param name="timestamp">The name suffix of the directory that receives replaced files.</param>
+    /// <exception cref="IOException">A path in the backup is outside the data directory.</exception>
+    public DataFolderRestorer(DataFolder folder, IEnumerable<BackupEntry> files, string timestamp)
+    {
+        _folder = folder;
+        _preRestoreDirectory = Path.Combine(folder.Path, BackupFileSet.PreRestorePrefix + timestamp);
+
+        // Backups from earlier versions contain lock files.
+        _files = files.Where(f => BackupFileSet.ShouldInclude(GetFullPath(f))).ToDictionary(GetFullPath, StringComparer.Ordinal);
+        _identityFiles =
+        [
+            Path.Combine(folder.CaDirectory, "ca.key"),
+            Path.Combine(folder.CaDirectory, "ca.crt"),
+            folder.SeedCertificate.CaCertificate,
+        ];
+        var comparable = _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path)).ToList();
+        IsDifferentInstallation = comparable.Count > 0 && comparable.TrueForAll(DiffersFromBackup);
+    }
+
+    /// <summary>Gets a value indicating whether the directory has a different CA than the backup.</summary>
+    public bool IsDifferentInstallation { get; }
+
+    /// <summary>
+    /// Restores the files and returns the messages to display. An interrupted restore can be completed by running it again.
+    /// </summary>
+    /// <param name="database">The database path. The database, its log and earlier copies are not modified.</param>
+    public IReadOnlyList<string> Run(string database)
+    {
+        MoveAside(IsDifferentInstallation ? GetOtherInstallationFiles(database) : GetCorruptCaFiles());
+        foreach (var (path, file) in _files)
+        {
+            if (!File.Exists(path))
+            {
+                _folder.CreateSubdirectory(Path.GetDirectoryName(path)!);
+                FileModes.WriteAtomically(
+                    path, IsConfigFile(path) ? RelocateSecretPaths(path, file.Data) : file.Data, (UnixFileMode)file.Mode);
+            }
+            else if (DiffersFromBackup(path))
+            {
+                _messages.Add($"Kept existing file {path}, which differs from the backup");
+            }
+        }
+
+        return _messages;
+    }
+
+    private static bool IsConfigFile(string path) => path.EndsWith(".conf", StringComparison.Ordinal);
+
+    // Matches a file reference in a quoted HOCON string. Only quotes and backslashes are escaped in paths.
+    [GeneratedRegex("""
+        "file:(?<path>(?:[^"\\\n]|\\["\\])+)"
+        """)]
+    private static partial Regex SecretReferenceRegex();
+
+    private string GetFullPath(BackupEntry file)
+    {
+        var path = Path.GetFullPath(Path.Combine(_folder.Path, file.Path));
+        return BackupFileSet.IsInside(_folder.Path, path)
+            ? path
+            : throw new IOException($"backup entry {file.Path} is outside the data directory");
+    }
+
+    private bool DiffersFromBackup(string path) => !BackupFileSet.ReadBytes(path).AsSpan().SequenceEqual(_files[path].Data);
+
+    // CA files are immutable, so a difference within the same installation indicates corruption.
+    private List<string> GetCorruptCaFiles() =>
+        [.. _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path) && DiffersFromBackup(path))];
+
+    private List<string> GetOtherInstallationFiles(string database)
+    {
+        var created = new[] { _folder.CaDirectory, _folder.SeedDirectory, _folder.AgentsDirectory, _folder.DashboardDirectory }
+            .Where(Directory.Exists)
+            .SelectMany(folder => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
+            .Where(path => !path.StartsWith(database, StringComparison.Ordinal))
+            .Where(path => Path.GetFileName(path) is not ("lock" or DiskReserve.FileName));
+        var replaced = _files.Keys.Where(path => File.Exists(path) && DiffersFromBackup(path));
+
+        // Move the identity files last so that the other installation is still detected after an interrupted restore.
+        return [.. created.Union(replaced).Where(path => !BelongsToJoinedAgent(path)).OrderBy(_identityFiles.Contains)];
+    }
+
+    // The host may run an agent that joined another seed with a token. That agent trusts a different CA, so its files must be kept.
+    private bool BelongsToJoinedAgent(string path) =>
+        BackupFileSet.IsInside(_folder.AgentsDirectory, path)
+        && Path.Combine(Path.GetDirectoryName(path)!, "ca.crt") is var agentCaPath && File.Exists(agentCaPath)
+        && File.Exists(_folder.SeedCertificate.CaCertificate)
+        && !File.ReadAllBytes(agentCaPath).AsSpan().SequenceEqual(File.ReadAllBytes(_folder.SeedCertificate.CaCertificate));
+
+    private void MoveAside(List<string> paths)
+    {
+        if (paths.Count == 0)
+        {
+            return;
+        }
+
+        _folder.CreateSubdirectory(_preRestoreDirectory);
+        foreach (var path in paths)
+        {
+            var target = Path.Combine(_preRestoreDirectory, Path.GetRelativePath(_folder.Path, path));
+            _folder.CreateSubdirectory(Path.GetDirectoryName(target)!);
+            File.Move(path, target);
+        }
+
+        // A joined seed must not have a CA directory.
+        if (Directory.Exists(_folder.CaDirectory) && !Directory.EnumerateFileSystemEntries(_folder.CaDirectory).Any())
+        {
+            Directory.Delete(_folder.CaDirectory);
+        }
+
+        _messages.Add(IsDifferentInstallation
+            ? $"{_folder.Path} had a different CA than the backup. Moved its keys and settings to {_preRestoreDirectory}"
+            : $"Moved CA files that differ from the backup to {_preRestoreDirectory}");
+    }
+
+    /// <summary>Rewrites secret references that point into the original data directory to use the restored files.</summary>
+    private byte[] RelocateSecretPaths(string configPath, byte[] data)
+    {
+        var text = Encoding.UTF8.GetString(data);
+        var relocated = SecretReferenceRegex().Replace(text, match =>
+        {
+            var original = Regex.Unescape(match.Groups["path"].Value);
+            var restored = _files
+                .Where(f => original.EndsWith(Path.DirectorySeparatorChar + f.Value.Path, StringComparison.Ordinal))
+                .OrderByDescending(f => f.Key.Length)
+                .FirstOrDefault();
+            if (restored.Key is null || restored.Key == original || IsStillValid(original, restored.Key, configPath))
+            {
+                return match.Value;
+            }
+
+            _messages.Add($"Changed file:{original} to file:{restored.Key} in {configPath}");
+
+            // HOCON strings use JSON escaping.
+            return $"\"file:{JsonEncodedText.Encode(restored.Key, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
+        });
+
+        // Return the original bytes for unchanged files to preserve their encoding.
+        return relocated == text ? data : Encoding.UTF8.GetBytes(relocated);
+    }
+
+    // Paths that still exist are kept, except for secrets that `Seed notify add` stored next to the rules file. The backup does not record
+    // its source directory, so those secrets are identified by content.
+    private bool IsStillValid(string original, string restored, string configPath)
+    {
+        try
+        {
+            return File.Exists(original)
+                && (Path.GetDirectoryName(restored) != Path.GetDirectoryName(configPath)
+                    || !BackupFileSet.ReadBytes(original).AsSpan().SequenceEqual(_files[restored].Data));
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // The seed would not be able to read the file either.
+            return false;
+        }
+    }
+}

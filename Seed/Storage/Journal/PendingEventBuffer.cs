@@ -1,0 +1,79 @@
+namespace ClusterMonitor.Seed.Storage.Journal;
+
+/// <summary>
+/// Buffers the events that have not been confirmed by the journal. A failed write may have stored some of them, so the journal's last
+/// sequence number determines which events remain.
+/// </summary>
+/// <param name="capacity">The maximum number of buffered events. Beyond this limit, a full snapshot must be written instead.</param>
+internal sealed class PendingEventBuffer(int capacity)
+{
+    private readonly List<IMessage> _events = [];
+    private readonly List<(long SequenceNr, Action OnCommitted)> _callbacks = [];
+    private long _committedSequenceNr;
+
+    /// <summary>
+    /// Gets a value indicating whether events were dropped. If true, the state can no longer be rebuilt from the journal and this buffer.
+    /// </summary>
+    public bool HasOverflowed { get; private set; }
+
+    public bool IsEmpty => _events.Count == 0;
+
+    /// <summary>The sequence number of the first event in <see cref="All"/>.</summary>
+    public long FirstSequenceNr => _committedSequenceNr + 1;
+
+    public IReadOnlyList<IMessage> All => [.. _events];
+
+    /// <param name="events">The events in chronological order.</param>
+    /// <param name="onCommitted">An optional callback that is invoked when the events have been committed.</param>
+    /// <returns>The sequence number of the first event.</returns>
+    public long Add(IReadOnlyList<IMessage> events, Action? onCommitted)
+    {
+        var firstSequenceNr = _committedSequenceNr + _events.Count + 1;
+        if (HasOverflowed || _events.Count + events.Count > capacity)
+        {
+            MarkOverflowed();
+            return firstSequenceNr;
+        }
+
+        _events.AddRange(events);
+        if (onCommitted is not null)
+        {
+            _callbacks.Add((firstSequenceNr + events.Count - 1, onCommitted));
+        }
+
+        return firstSequenceNr;
+    }
+
+    public void MarkCommitted(long sequenceNr)
+    {
+        var count = (int)Math.Clamp(sequenceNr - _committedSequenceNr, 0, _events.Count);
+        _events.RemoveRange(0, count);
+        _committedSequenceNr = Math.Max(_committedSequenceNr, sequenceNr);
+        while (_callbacks.Count > 0 && _callbacks[0].SequenceNr <= _committedSequenceNr)
+        {
+            var onCommitted = _callbacks[0].OnCommitted;
+            _callbacks.RemoveAt(0);
+            onCommitted();
+        }
+    }
+
+    /// <summary>Discards the buffered events and callbacks. A full snapshot is required afterward.</summary>
+    public void MarkOverflowed()
+    {
+        HasOverflowed = true;
+        _events.Clear();
+        _callbacks.Clear();
+    }
+
+    /// <summary>
+    /// Clears the callbacks and the overflow flag after the owning actor restarts. Any overflowed events were lost with the actor's state.
+    /// </summary>
+    public void ResetAfterRestart()
+    {
+        HasOverflowed = false;
+        _callbacks.Clear();
+    }
+
+    /// <summary>Resumes buffering after a full snapshot has been submitted to the journal.</summary>
+    public void ClearOverflow() => HasOverflowed = false;
+}

@@ -1,0 +1,212 @@
+using System.Text.Json;
+
+namespace ClusterMonitor.Seed.Web.Live;
+
+/// <summary>
+/// Serializes the fleet for web clients in a columnar format. The payload is about one third the size of a format with one object per node.
+/// Clients receive only the values that changed.
+/// </summary>
+internal sealed class ColumnarFleetSerializer
+{
+    /// <summary>Written in place of a value that the client already has.</summary>
+    private const int UnchangedMarker = -1;
+
+    private readonly IColumn[] _columns =
+    [
+        CreateTextColumn("name", r => r.Name),
+        CreateTextColumn("rack", r => r.Identity.Labels.GetValueOrDefault("rack") ?? ""),
+        new Column<NodeIdentity>(
+            "labels", r => r.Identity, (writer, node) => writer.WriteStringValue(MetricSelectors.FormatPairs(node.Labels))),
+        new Column<NodeIdentity>(
+            "label_map",
+            r => r.Identity,
+            (writer, node) =>
+                JsonSerializer.Serialize(writer, Json.ToSortedMap(node.Labels), Json.GetTypeInfo<SortedList<string, string>>())),
+        CreateTextColumn("address", r => r.Identity.Address),
+        CreateTextColumn("os", r => r.Identity.Os),
+        CreateTextColumn("state", r => r.State.Word()),
+        new Column<long>("since", r => r.Status.SinceMs, (writer, time) => writer.WriteNumberValue(time)),
+        CreateTextColumn("reason", r => r.State == AvailabilityState.AvailabilityUp ? "" : r.Status.Reason),
+        new Column<double>("day", r => Math.Floor(r.Status.Availability24H * 10_000) / 10_000, WriteNumber),
+        .. SummaryColumn.All.Where(IsInTable).Select(CreateNumericColumn),
+    ];
+
+    /// <summary>Numeric columns that are used only by filters.</summary>
+    private readonly IColumn[] _extraColumns = [.. SummaryColumn.All.Where(c => !IsInTable(c)).Select(CreateNumericColumn)];
+
+    private FleetState _fleet = new();
+    private AlertListState? _alerts;
+    private List<FleetRow> _rows = [];
+    private int _structureVersion = -1;
+    private long _rowsChangedFrame;
+
+    /// <summary>Gets the number of the latest frame.</summary>
+    public long FrameNumber { get; private set; }
+
+    /// <param name="alerts">The current alerts, or null for a historical snapshot, for which alerts are unavailable.</param>
+    public void Update(FleetState fleet, AlertListState? alerts = null)
+    {
+        FrameNumber++;
+        _alerts = alerts;
+        if (_fleet != fleet || _structureVersion != fleet.StructureVersion)
+        {
+            _fleet = fleet;
+            _structureVersion = fleet.StructureVersion;
+            _rows = [.. fleet.Rows];
+            _rowsChangedFrame = FrameNumber;
+        }
+
+        foreach (var column in _columns.Concat(_extraColumns))
+        {
+            column.Update(_rows, FrameNumber, reset: _rowsChangedFrame == FrameNumber);
+        }
+    }
+
+    /// <summary>Writes the changes since the specified frame.</summary>
+    /// <param name="sinceFrame">
+    /// The last frame that the client received, or 0 for a full snapshot that includes the last minute of CPU usage.
+    /// </param>
+    /// <param name="includeExtraColumns">Whether to include the numeric columns that the table does not display.</param>
+    public void Write(Utf8JsonWriter writer, long sinceFrame = 0, bool includeExtraColumns = false)
+    {
+        writer.WriteStartObject();
+        WriteHeader(writer, _fleet, _alerts);
+        writer.WriteNumber("frame", FrameNumber);
+        WriteSummary(writer, StatusSummary.From(_fleet, _alerts));
+        writer.WriteString("warning", _fleet.Seed.Warning);
+        foreach (var column in includeExtraColumns ? _columns.Concat(_extraColumns) : _columns)
+        {
+            // A change to the node list invalidates all row indexes.
+            column.Write(writer, sinceFrame < _rowsChangedFrame || sinceFrame > FrameNumber ? 0 : sinceFrame);
+
+            // Flush after each column to keep the uncompressed buffer small.
+            writer.Flush();
+        }
+
+        if (sinceFrame == 0)
+        {
+            writer.WriteStartArray("trail");
+            _rows.ForEach(r => writer.WriteBase64StringValue(r.CpuHistory.ToArray().AsSpan(^CpuTrail.Minute..)));
+            writer.WriteEndArray();
+        }
+
+        writer.WriteEndObject();
+    }
+
+    /// <summary>
+    /// Writes the header data shown on every page: the seed name and time, the container count and the number of firing alerts.
+    /// </summary>
+    public static void WriteHeader(Utf8JsonWriter writer, FleetState fleet, AlertListState? alerts)
+    {
+        writer.WriteString("seed", fleet.Seed.Name);
+        writer.WriteNumber("time", fleet.TimeMs);
+        writer.WriteNumber("containers", fleet.Seed.Containers);
+        if (alerts is { IsLoaded: true })
+        {
+            writer.WriteNumber("firing", AlertFormatter.CountFiring(alerts.Counts));
+        }
+    }
+
+    /// <summary>Writes the status summary in parts so that the browser can format the timestamp in its local time zone.</summary>
+    private static void WriteSummary(Utf8JsonWriter writer, StatusSummary summary)
+    {
+        writer.WriteStartObject("answer");
+        writer.WriteString("level", summary.Level switch { StatusLevel.Ok => "good", StatusLevel.Warning => "warn", _ => "bad" });
+        writer.WriteString("text", summary.Text);
+        writer.WriteNumber("since", summary.SinceMs);
+        writer.WriteString("rest", summary.Suffix);
+        writer.WriteEndObject();
+    }
+
+    private static bool IsInTable(SummaryColumn column) =>
+        column.JsonName is "cpu" or "mem" or "disk" or "rx_bytes_per_s" or "tx_bytes_per_s" or "load1";
+
+    private static IColumn CreateTextColumn(string key, Func<FleetRow, string> getValue) =>
+        new Column<string>(key, getValue, (writer, text) => writer.WriteStringValue(text));
+
+    private static IColumn CreateNumericColumn(SummaryColumn column) =>
+        new Column<double>(column.JsonName, r => RoundForDisplay(r.GetValue(column), column.Unit), WriteNumber);
+
+    /// <summary>
+    /// Rounds a value to display precision (whole percentages, three significant digits for rates). Extra digits would dominate the payload
+    /// size.
+    /// </summary>
+    private static double RoundForDisplay(double value, string unit) => unit switch
+    {
+        "1" => Math.Round(value * 100),
+        "By/s" when value >= 1_000 && Math.Pow(10, Math.Floor(Math.Log10(value)) - 2) is var precision =>
+            Math.Round(value / precision) * precision,
+        "By/s" => Math.Round(value),
+        _ => Math.Round(value, 1),
+    };
+
+    private static void WriteNumber(Utf8JsonWriter writer, double value)
+    {
+        if (double.IsFinite(value))
+        {
+            writer.WriteNumberValue(value);
+        }
+        else
+        {
+            writer.WriteNullValue();
+        }
+    }
+
+    private interface IColumn
+    {
+        void Update(List<FleetRow> rows, long frame, bool reset);
+
+        void Write(Utf8JsonWriter writer, long sinceFrame);
+    }
+
+    private sealed class Column<T>(string key, Func<FleetRow, T> getValue, Action<Utf8JsonWriter, T> writeValue) : IColumn
+    {
+        private T[] _values = [];
+        private long[] _changedFrames = [];
+        private long _lastChangedFrame;
+
+        public void Update(List<FleetRow> rows, long frame, bool reset)
+        {
+            if (reset)
+            {
+                _values = new T[rows.Count];
+                _changedFrames = new long[rows.Count];
+                _lastChangedFrame = frame;
+            }
+
+            for (var i = 0; i < rows.Count; i++)
+            {
+                var value = getValue(rows[i]);
+                if (reset || !EqualityComparer<T>.Default.Equals(value, _values[i]))
+                {
+                    _values[i] = value;
+                    _changedFrames[i] = frame;
+                    _lastChangedFrame = frame;
+                }
+            }
+        }
+
+        public void Write(Utf8JsonWriter writer, long sinceFrame)
+        {
+            if (_lastChangedFrame <= sinceFrame)
+            {
+                return;
+            }
+
+            writer.WriteStartArray(key);
+            for (var i = 0; i < _values.Length; i++)
+            {
+                if (_changedFrames[i] > sinceFrame)
+                {
+                    writeValue(writer, _values[i]);
+                }
+                else
+                {
+                    writer.WriteNumberValue(UnchangedMarker);
+                }
+            }
+
+            writer.WriteEndArray();
+        }
+    }
+}

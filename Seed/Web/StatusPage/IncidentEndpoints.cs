@@ -1,0 +1,58 @@
+using ClusterMonitor.Seed.Web.Endpoints;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+/// <summary>Handles the API requests that create, update and resolve status page incidents.</summary>
+/// <param name="statusPage">The status page, or null if it is disabled.</param>
+internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvider time)
+{
+    private StatusPageService RequiredStatusPage => statusPage ?? throw new BadHttpRequestException(
+        "the status page is disabled; set monitor.seed.web.status-page.enabled = on to enable it", StatusCodes.Status404NotFound);
+
+    /// <summary>Returns all incidents, newest first.</summary>
+    public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request) =>
+        Task.FromResult(RequiredStatusPage.Incidents.Read().Incidents.Reverse().Select(i => StatusPageMapper.ToDto(i, time.GetUtcNow())));
+
+    /// <summary>
+    /// Creates an incident from a body such as <c>{"title": "Orders are slow", "text": "…", "services": ["Orders"], "alert": "a17"}</c>.
+    /// Scheduled maintenance also specifies <c>from</c> and <c>for</c>.
+    /// </summary>
+    public Task<IncidentDto> CreateAsync(ApiRequest request, IncidentRequest body)
+    {
+        var now = time.GetUtcNow();
+        var start = now;
+        if (body.From is { Length: > 0 } from && !TimeParser.TryParse(from, time, out start))
+        {
+            throw new UserError($"\"from\" must be {TimeParser.ExpectedFormat}");
+        }
+
+        var incident = new Incident(
+            0,
+            body.Title ?? "",
+            StatusPageSettings.ValidateComponentNames(
+                (body.Services ?? []).Select(s => s ?? ""), RequiredStatusPage.Settings.ComponentNames),
+            body.Alert ?? "",
+            start,
+            body.For is { Length: > 0 } duration ? start.AddMilliseconds(ApiRequest.ParseDurationMs(duration)) : null,
+            null,
+            [CreateUpdate(request, body.Text)]);
+        return ApplyAsync(incidents => incidents.Open(incident, now));
+    }
+
+    /// <summary>Adds an update from a body such as <c>{"text": "A disk was full."}</c>.</summary>
+    public Task<IncidentDto> UpdateAsync(ApiRequest request, TextRequest body) =>
+        ApplyAsync(incidents => incidents.AddUpdate(GetIncidentId(request), CreateUpdate(request, body.Text)));
+
+    /// <summary>Resolves an incident. The final update text is optional.</summary>
+    public Task<IncidentDto> ResolveAsync(ApiRequest request, TextRequest body) =>
+        ApplyAsync(incidents => incidents.Resolve(GetIncidentId(request), CreateUpdate(request, body.Text)));
+
+    private static int GetIncidentId(ApiRequest request) =>
+        int.TryParse(request.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0;
+
+    private IncidentUpdate CreateUpdate(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.User.Name);
+
+    private Task<IncidentDto> ApplyAsync(Func<IncidentsDocument, (IncidentsDocument Document, Incident Incident)> update) =>
+        Task.FromResult(StatusPageMapper.ToDto(RequiredStatusPage.Incidents.Update(update), time.GetUtcNow()));
+}

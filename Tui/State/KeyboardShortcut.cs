@@ -1,0 +1,72 @@
+using Terminal.Gui.Input;
+using Terminal.Gui.ViewBase;
+
+namespace ClusterMonitor.Tui.State;
+
+/// <summary>
+/// Describes one key, or several keys with the same function. This is the single definition used by the footer, the help view, mouse
+/// handling and the command line.
+/// </summary>
+/// <param name="Name">The displayed key name, such as <c>s</c>, <c>Enter</c> or <c>+ -</c>.</param>
+/// <param name="Label">The footer label, which is also the command name. Empty if the key has no label.</param>
+/// <param name="Position">The sort position in the footer, lowest first, or 0 to hide the key.</param>
+/// <param name="Bindings">
+/// The keys and their handlers. Shared keys that are handled elsewhere, such as history navigation, have no handler.
+/// </param>
+internal sealed record KeyboardShortcut(string Name, string Label, int Position, params (Key Key, Action<AppState>? Handler)[] Bindings)
+{
+    public KeyboardShortcut(Key key, string label, int position, Action<AppState>? handler = null)
+        : this(key.TypedRune is { Value: > ' ' } typed ? typed.ToString() : key.ToString(), label, position, (key, handler))
+    {
+    }
+
+    /// <summary>Gets whether the key is hidden and disabled for viewers.</summary>
+    public bool RequiresOperator { get; init; }
+
+    /// <summary>The key that is sent when the hint is clicked, or null if the hint covers several keys.</summary>
+    public Key? ClickKey => Bindings is [var (key, _)] ? key : null;
+
+    public KeyboardShortcut WithPosition(int position) => this with { Position = position };
+
+    /// <param name="getList">Returns the Terminal.Gui view that handles the navigation commands.</param>
+    public static KeyboardShortcut ForRowSelection(Func<AppState, View> getList, int position = 0) =>
+        new("↑↓", "select", position, CreateNavigationBindings(command => state => getList(state).InvokeCommand(command)));
+
+    /// <summary>Creates the navigation keys for a view that scrolls without a selection.</summary>
+    /// <param name="scroll">Scrolls by the given number of lines, clamping at either end.</param>
+    /// <param name="getPageSize">Returns the number of lines that PageUp and PageDown scroll.</param>
+    public static KeyboardShortcut ForScrolling(Action<int> scroll, Func<int> getPageSize, int position) =>
+        new("↑↓", "scroll", position, CreateNavigationBindings(command => _ => scroll(command switch
+        {
+            Command.Up => -1,
+            Command.Down => 1,
+            Command.PageUp => -getPageSize(),
+            Command.PageDown => getPageSize(),
+            Command.Start => -1 << 20,
+            _ => 1 << 20,
+        })));
+
+    /// <param name="zoom">Called with -1 to zoom in and 1 to zoom out.</param>
+    public static KeyboardShortcut ForZoom(Action<AppState, int> zoom, int position = 0, string label = "zoom") => new(
+        "+ -",
+        label,
+        position,
+        ('+', state => zoom(state, -1)),
+        ('=', state => zoom(state, -1)),
+        ('-', state => zoom(state, 1)),
+        ('_', state => zoom(state, 1)));
+
+    private static (Key Key, Action<AppState>? Handler)[] CreateNavigationBindings(Func<Command, Action<AppState>> createHandler) =>
+    [
+        (Key.CursorUp, createHandler(Command.Up)),
+        ('k', createHandler(Command.Up)),
+        (Key.CursorDown, createHandler(Command.Down)),
+        ('j', createHandler(Command.Down)),
+        (Key.PageUp, createHandler(Command.PageUp)),
+        (Key.PageDown, createHandler(Command.PageDown)),
+        (Key.Home, createHandler(Command.Start)),
+        ('g', createHandler(Command.Start)),
+        (Key.End, createHandler(Command.End)),
+        ('G', createHandler(Command.End)),
+    ];
+}

@@ -1,0 +1,240 @@
+namespace ClusterMonitor.Tui.State;
+
+/// <summary>Provides the current metric values of a node by name and attributes. Unknown metrics are ignored.</summary>
+internal sealed class NodeDetailMetrics
+{
+    private readonly List<(MetricDescriptorProto Metric, double Value)> _values = [];
+
+    public NodeDetailMetrics(NodeDetail detail)
+    {
+        for (var i = 0; i < detail.Metrics.Count && i < detail.Current.Count; i++)
+        {
+            _values.Add((detail.Metrics[i], detail.Current[i]));
+        }
+
+        Filesystems = [.. GetAttributeValues("system.filesystem.utilization", "mountpoint").Select(GetFilesystemUsage)
+            .OrderByDescending(f => f.Utilization)];
+        Disks = [.. GetAttributeValues("system.disk.io", "device").Select(GetDiskActivity).OrderByDescending(d => d.Utilization)];
+        Interfaces = [.. GetAttributeValues("system.network.io", "device").Select(GetInterfaceActivity)
+            .OrderByDescending(i => i.ReceiveRate + i.TransmitRate)];
+        Temperatures = [.. GetSensors()];
+        Hardware = HardwareComponent.FromMetrics(_values);
+        CustomMetrics = [.. _values.Where(m => !m.Metric.Name.Contains('.', StringComparison.Ordinal)).Select(CreateCustomMetric)];
+        UpdateStatus = FormatUpdateStatus();
+        Containers = GetWorkloads("container", "container");
+        Units = GetWorkloads("systemd.unit", "unit");
+        CoreUtilization = [.. GetAttributeValues("system.cpu.utilization", "cpu")
+            .OrderBy(c => int.TryParse(c, NumberStyles.None, CultureInfo.InvariantCulture, out var n) ? n : int.MaxValue)
+            .Select(GetCoreUtilization)];
+    }
+
+    public IReadOnlyList<double> CoreUtilization { get; }
+    public IReadOnlyList<FilesystemUsage> Filesystems { get; }
+    public IReadOnlyList<DiskActivity> Disks { get; }
+    public IReadOnlyList<InterfaceActivity> Interfaces { get; }
+    public IReadOnlyList<TemperatureReading> Temperatures { get; }
+    public IReadOnlyList<WorkloadUsage> Containers { get; }
+
+    /// <summary>The resource usage of the systemd units that are referenced by rules.</summary>
+    public IReadOnlyList<WorkloadUsage> Units { get; }
+    public IReadOnlyList<HardwareComponent> Hardware { get; }
+
+    /// <summary>The user-defined metrics. A metric is user-defined if its name contains no dot.</summary>
+    public IReadOnlyList<CustomMetric> CustomMetrics { get; }
+
+    /// <summary>A summary of pending updates and required reboots, or an empty string if there are none.</summary>
+    public string UpdateStatus { get; }
+
+    /// <summary>Returns the value of the first metric with the given name and attributes, or NaN if there is none.</summary>
+    public double Find(string name, params ReadOnlySpan<(string Key, string Value)> attributes)
+    {
+        foreach (var (metric, value) in _values)
+        {
+            if (metric.Name == name && HasAttributes(metric, attributes))
+            {
+                return value;
+            }
+        }
+
+        return double.NaN;
+    }
+
+    /// <summary>Returns the sum of all metrics with the given name and attributes, or NaN if there are none.</summary>
+    public double Sum(string name, params ReadOnlySpan<(string Key, string Value)> attributes)
+    {
+        var sum = double.NaN;
+        foreach (var (metric, value) in _values)
+        {
+            if (metric.Name == name && HasAttributes(metric, attributes) && !double.IsNaN(value))
+            {
+                sum = double.IsNaN(sum) ? value : sum + value;
+            }
+        }
+
+        return sum;
+    }
+
+    private static CustomMetric CreateCustomMetric((MetricDescriptorProto Metric, double Value) entry)
+    {
+        var (metric, value) = entry;
+        var labels = string.Join(' ', metric.Attributes.Select(a => $"{a.Key}={a.Value}"));
+        var rateSuffix = metric.Kind == MetricKindProto.MetricKindCounter ? "/s" : "";
+        return new CustomMetric(
+            $"{metric.Name} {labels}".TrimEnd(), double.IsNaN(value) ? "-" : Quantity.Say(value, metric.Unit + rateSuffix));
+    }
+
+    private string FormatUpdateStatus()
+    {
+        var pending = Find("system.updates.waiting");
+        var security = Find("system.updates.security");
+        var parts = new List<string>();
+        if (pending > 0)
+        {
+            parts.Add(Quantity.Say(pending, "{update}") + " pending");
+        }
+
+        if (security > 0)
+        {
+            parts.Add(Quantity.Say(security, "") + " security");
+        }
+
+        if (Find("system.updates.age") is > 7 * 86_400 and var age)
+        {
+            parts.Add($"index {Durations.Say((long)(age * 1000))} old");
+        }
+
+        if (Find("system.reboot.required") > 0)
+        {
+            parts.Add("reboot required");
+        }
+
+        return string.Join(", ", parts);
+    }
+
+    private static string? GetAttribute(MetricDescriptorProto metric, string key)
+    {
+        foreach (var attribute in metric.Attributes)
+        {
+            if (attribute.Key == key)
+            {
+                return attribute.Value;
+            }
+        }
+
+        return null;
+    }
+
+    private static bool HasAttributes(MetricDescriptorProto metric, ReadOnlySpan<(string Key, string Value)> attributes)
+    {
+        foreach (var (key, value) in attributes)
+        {
+            if (GetAttribute(metric, key) != value)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private IEnumerable<string> GetAttributeValues(string name, string key) => _values
+        .Where(m => m.Metric.Name == name)
+        .Select(m => GetAttribute(m.Metric, key))
+        .OfType<string>()
+        .Distinct(StringComparer.Ordinal);
+
+    /// <summary>Returns the utilization of a core, excluding idle and iowait time.</summary>
+    private double GetCoreUtilization(string cpu)
+    {
+        double busy = 0, total = double.NaN, idle = double.NaN;
+        foreach (var (metric, value) in _values)
+        {
+            if (metric.Name != "system.cpu.utilization" || GetAttribute(metric, "cpu") != cpu || double.IsNaN(value))
+            {
+                continue;
+            }
+
+            switch (GetAttribute(metric, "state"))
+            {
+                case null:
+                    total = value;
+                    break;
+                case "idle" or "iowait":
+                    idle = value;
+                    break;
+                default:
+                    busy += value;
+                    break;
+            }
+        }
+
+        return !double.IsNaN(total) ? total : busy > 0 || !double.IsNaN(idle) ? busy : double.NaN;
+    }
+
+    private FilesystemUsage GetFilesystemUsage(string mount)
+    {
+        var used = Find("system.filesystem.usage", ("mountpoint", mount), ("state", "used"));
+        var limit = Find("system.filesystem.limit", ("mountpoint", mount));
+        if (double.IsNaN(limit))
+        {
+            limit = Sum("system.filesystem.usage", ("mountpoint", mount));
+        }
+
+        return new FilesystemUsage(mount, Find("system.filesystem.utilization", ("mountpoint", mount)), used, limit);
+    }
+
+    private DiskActivity GetDiskActivity(string device) => new(
+        device,
+        Find("system.disk.io", ("device", device), ("direction", "read")),
+        Find("system.disk.io", ("device", device), ("direction", "write")),
+        Find("system.disk.io_time", ("device", device)));
+
+    private InterfaceActivity GetInterfaceActivity(string device) => new(
+        device,
+        Find("system.network.io", ("device", device), ("direction", "receive")),
+        Find("system.network.io", ("device", device), ("direction", "transmit")),
+        Sum("system.network.errors", ("device", device)),
+        Sum("system.network.dropped", ("device", device)));
+
+    /// <summary>Returns the running workloads in descending order of CPU usage.</summary>
+    /// <param name="metricPrefix">The prefix of the workload metric names.</param>
+    private List<WorkloadUsage> GetWorkloads(string metricPrefix, string attribute) =>
+    [
+        .. GetAttributeValues($"{metricPrefix}.cpu.time", attribute)
+            .Select(name => new WorkloadUsage(
+                name,
+                Find($"{metricPrefix}.cpu.time", (attribute, name)),
+                Find($"{metricPrefix}.memory.working_set", (attribute, name)),
+                Find($"{metricPrefix}.memory.limit", (attribute, name))))
+            .Where(w => !double.IsNaN(w.CpuCores))
+            .OrderByDescending(w => w.CpuCores),
+    ];
+
+    private IEnumerable<TemperatureReading> GetSensors()
+    {
+        foreach (var (metric, value) in _values)
+        {
+            if (metric.Name == "hw.temperature" && !double.IsNaN(value))
+            {
+                var name = string.Join(' ', metric.Attributes.Select(a => a.Value));
+                yield return new TemperatureReading(name, value);
+            }
+        }
+    }
+}
+
+internal sealed record FilesystemUsage(string Mount, double Utilization, double UsedBytes, double LimitBytes);
+
+/// <summary>Disk throughput in bytes per second and the fraction of time for which the disk was busy.</summary>
+internal sealed record DiskActivity(string Device, double ReadRate, double WriteRate, double Utilization);
+
+/// <summary>Network throughput in bytes per second, and errors and drops per second.</summary>
+internal sealed record InterfaceActivity(string Device, double ReceiveRate, double TransmitRate, double ErrorRate, double DropRate);
+
+/// <summary>CPU usage in cores and memory usage in bytes. The limit is NaN if none is set.</summary>
+internal sealed record WorkloadUsage(string Name, double CpuCores, double MemoryBytes, double MemoryLimitBytes);
+
+internal readonly record struct TemperatureReading(string Name, double Celsius);
+
+/// <param name="Name">The metric name, including its labels.</param>
+internal sealed record CustomMetric(string Name, string Value);

@@ -1,0 +1,77 @@
+namespace ClusterMonitor.Tui.Views.Alerts;
+
+internal static class AlertDetailPanel
+{
+    public static void Draw(Screen screen, Rect area, AlertInfo alert, AppState state, Theme theme)
+    {
+        for (var x = area.X; x < area.Right; x++)
+        {
+            screen.Put(x, area.Y, theme.BoxGlyphs[4], new Style(theme.Faint));
+        }
+
+        area = AlertMetricChart.Draw(screen, area.SplitTop(1).Below, alert, state, theme);
+        var y = area.Y;
+        DrawLine(alert.Text, new Style(theme.Text).Bold);
+        DrawLine(FormatStatus(alert, state), new Style(theme.Text));
+        DrawLine(FormatNotificationStatus(alert, state), new Style(theme.Text));
+        if (alert.Actions is [.., var action])
+        {
+            DrawLine(ActionWords.Sentence(action), new Style(action.ExitCode == 0 ? theme.Text : theme.Error));
+        }
+
+        DrawLine(FormatLabels(alert), new Style(theme.Muted));
+
+        void DrawLine(string text, Style style)
+        {
+            if (text.Length > 0 && y < area.Bottom)
+            {
+                screen.DrawField(area.X + 1, y++, text, area.Width - 2, style);
+            }
+        }
+    }
+
+    private static string FormatStatus(AlertInfo alert, AppState state)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var text =
+            $"{alert.Severity.Word()}, {alert.State.Word()}{(alert.Id.Length > 0 ? " " + alert.Id : "")}: started "
+                + $"{state.Clock.FormatLongTime(alert.SinceMs, buffer)}";
+        text += alert.FiredMs > 0 ? $", fired {state.Clock.FormatLongTime(alert.FiredMs, buffer)}" : "";
+        text += alert.ResolvedMs > 0 ? $", resolved {state.Clock.FormatLongTime(alert.ResolvedMs, buffer)} ({alert.Ended})" : "";
+        return text + (alert.Flapping ? ", flapping" : "");
+    }
+
+    private static string FormatNotificationStatus(AlertInfo alert, AppState state)
+    {
+        Span<char> buffer = stackalloc char[Quantity.BufferSize];
+        var parts = new List<string>();
+        if (alert.Acknowledged is { } acknowledgment)
+        {
+            parts.Add(
+                $"acknowledged by {acknowledgment.Who} at {state.Clock.FormatLongTime(acknowledgment.TimeMs, buffer)}"
+                    + $"{(acknowledgment.Why.Length > 0 ? $": {acknowledgment.Why}" : "")}");
+        }
+
+        if (state.Alerts.Silences.FirstOrDefault(s => s.Id == alert.SilenceId) is { } silence)
+        {
+            parts.Add(
+                $"silenced ({silence.Id}) until {state.Clock.FormatShortTime(silence.UntilMs, buffer)} by "
+                    + $"{silence.Set?.Who}{(silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "")}");
+        }
+        else if (AlertFormatter.FormatMuteReason(alert) is { Length: > 0 } suppression)
+        {
+            parts.Add(suppression);
+        }
+
+        parts.Add(alert.Told.Count > 0 ? $"notified {string.Join(", ", alert.Told)}" : "no notifications sent");
+        return string.Join("; ", parts);
+    }
+
+    private static string FormatLabels(AlertInfo alert) => string.Join(
+        "  ",
+        alert.Attributes
+            .OrderBy(a => a.Key, StringComparer.Ordinal)
+            .Concat(alert.Labels.OrderBy(a => a.Key, StringComparer.Ordinal))
+            .Select(p => $"{p.Key}={p.Value}")
+            .Prepend($"rule {alert.Rule}"));
+}

@@ -1,0 +1,32 @@
+namespace ClusterMonitor.Tui.Views.NodeDetails;
+
+/// <summary>Draws the identity, charts and tables of the open node. Used by the node view and by the preview in the nodes view.</summary>
+internal sealed class NodeDetailRenderer
+{
+    private const int MinWidthForTwoColumns = 72;
+
+    private readonly NodePanes _panes = new();
+    private readonly NodeCharts _charts = new();
+
+    public static bool IsReady(AppState state) => state.Node.Detail is not null && state.Node.AreChartsLoaded
+        && !state.TimeTravel.IsLoading && state.TimeTravel.IsActive == state.Node.HistoricalMetrics is not null;
+
+    public void Scroll(int offset) => _panes.Scroll(offset);
+
+    public void Draw(Screen screen, Rect area, FleetRow row, AppState state, Theme theme)
+    {
+        var body = NodeHeaderRenderer.Draw(screen, area, row, state, theme);
+        if (body.Width >= MinWidthForTwoColumns)
+        {
+            var (left, right) = body.SplitLeft(body.Width >= 150 ? body.Width * 58 / 100 : body.Width * 54 / 100);
+            _charts.Draw(screen, left, row, state, theme);
+            _panes.Draw(screen, right, row, state, theme);
+        }
+        else
+        {
+            var (top, rest) = body.SplitTop(body.Height >= 14 ? 8 : body.Height >= 9 ? 5 : body.Height);
+            _charts.DrawFirstRow(screen, top, row, state, theme);
+            _panes.Draw(screen, rest, row, state, theme);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+namespace ClusterMonitor.Tui.Views.Workloads;
+
+internal enum WorkloadOrder
+{
+    Cpu,
+    Memory,
+    Read,
+    Write,
+    Age,
+    Name,
+    Node,
+    State,
+}
+
+/// <summary>A sorted, selectable list of the workloads that match the filter.</summary>
+internal sealed class WorkloadRowList : RowList<WorkloadLine>
+{
+    private WorkloadList? _list;
+
+    public WorkloadRowList()
+        : base(static (a, b) => (a.Node, a.Name, a.Id) == (b.Node, b.Name, b.Id)) => PinsFirstRow = true;
+
+    public WorkloadOrder Order { get; private set; }
+    public bool IsReversed { get; private set; }
+    public string Filter { get; private set; } = "";
+
+    /// <summary>Returns the state text used for display, filtering and sorting. Only jobs have the state <c>good</c>.</summary>
+    public static string FormatState(WorkloadLine workload) => workload.State == "good" ? "succeeded" : workload.State;
+
+    public void Update(WorkloadList? list)
+    {
+        _list = list;
+        UpdateRows();
+    }
+
+    public void SortBy(WorkloadOrder order)
+    {
+        IsReversed = order == Order && !IsReversed;
+        Order = order;
+        UpdateRows();
+    }
+
+    public void CycleSortOrder(int offset)
+    {
+        var count = Enum.GetValues<WorkloadOrder>().Length;
+        Order = (WorkloadOrder)(((int)Order + offset + count) % count);
+        IsReversed = false;
+        UpdateRows();
+    }
+
+    public void Reverse() => SortBy(Order);
+
+    public void SetFilter(string text)
+    {
+        Filter = text;
+        UpdateRows();
+    }
+
+    private void UpdateRows()
+    {
+        var workloads = (_list?.Workloads ?? []).Where(MatchesFilter).ToList();
+        workloads.Sort(Compare);
+        SetRows(workloads);
+    }
+
+    private bool MatchesFilter(WorkloadLine workload) =>
+        new[] { workload.Name, workload.Node, workload.Image, FormatState(workload), workload.Health, workload.Engine }
+            .Any(text => text.Contains(Filter, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>By default, usage columns sort in descending order, and the age and text columns sort in ascending order.</summary>
+    private int Compare(WorkloadLine a, WorkloadLine b)
+    {
+        var order = Order switch
+        {
+            WorkloadOrder.Cpu => b.CpuPermyriad.CompareTo(a.CpuPermyriad),
+            WorkloadOrder.Memory => b.MemoryBytes.CompareTo(a.MemoryBytes),
+            WorkloadOrder.Read => b.ReadBytesPerS.CompareTo(a.ReadBytesPerS),
+            WorkloadOrder.Write => b.WriteBytesPerS.CompareTo(a.WriteBytesPerS),
+            WorkloadOrder.Age => b.StartedMs.CompareTo(a.StartedMs),
+            WorkloadOrder.Name => NaturalOrder.Comparer.Compare(a.Name, b.Name),
+            WorkloadOrder.Node => NaturalOrder.Comparer.Compare(a.Node, b.Node),
+            _ => string.CompareOrdinal(FormatState(a), FormatState(b)),
+        };
+        order = IsReversed ? -order : order;
+        return order != 0 ? order
+            : a.InTrouble != b.InTrouble ? b.InTrouble.CompareTo(a.InTrouble)
+            : a.Name != b.Name ? NaturalOrder.Comparer.Compare(a.Name, b.Name)
+            : string.CompareOrdinal(a.Node + a.Id, b.Node + b.Id);
+    }
+}

@@ -1,0 +1,70 @@
+using System.Text.Json;
+using ClusterMonitor.Hosting;
+using ClusterMonitor.Hosting.CommandLine;
+
+namespace ClusterMonitor.Client.Tests.Tables;
+
+public sealed class ReportTableWriterTests
+{
+    [Fact]
+    public void Piped_status_output_is_plain_text_without_escape_sequences()
+    {
+        using var output = new StringWriter();
+        var context = CreateContext(output);
+        var fleet = new FleetState();
+        fleet.Apply(SampleFleet.CreateFrame(26));
+        ReportTableWriter.WriteStatus(context, fleet, new Clock(context.Time));
+
+        var lines = output.ToString().Split(Environment.NewLine);
+        Assert.StartsWith("NODE ", lines[0]);
+        Assert.Contains(
+            lines,
+            l => l.StartsWith("gpu-a005.hall1", StringComparison.Ordinal) && l.Contains("no heartbeat for 20 s", StringComparison.Ordinal));
+        Assert.DoesNotContain(output.ToString(), c => c == '\u001b');
+        Assert.StartsWith("seed seed-1: 1 joining, 19 up", lines[^2]);
+    }
+
+    [Fact]
+    public void Status_includes_the_cluster_membership_state_of_each_member()
+    {
+        using var output = new StringWriter();
+        var context = CreateContext(output);
+        var (fleet, frame) = (new FleetState(), SampleFleet.CreateFrame(2));
+        frame.Nodes[0].Identity.Address = "akka.ssl.tcp://clustermonitor@10.0.0.5:4053";
+        frame.Members.Add(new ClusterMember
+        {
+            Address = frame.Nodes[0].Identity.Address,
+            Status = "up",
+            Roles = { "agent" },
+            Unreachable = true,
+        });
+        frame.Members.Add(new ClusterMember
+        {
+            Address = "akka.ssl.tcp://clustermonitor@10.0.0.9:1",
+            Status = "joining",
+            Roles = { "agent" },
+        });
+        fleet.Apply(frame);
+
+        ReportTableWriter.WriteStatus(context, fleet, new Clock(context.Time));
+        Assert.Contains("up agent, unreachable", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "cluster member without a node: akka.ssl.tcp://clustermonitor@10.0.0.9:1 joining agent",
+            output.ToString(),
+            StringComparison.Ordinal);
+
+        using var json = JsonDocument.Parse(Json.Serialize(new FleetDto(fleet)));
+        Assert.Equal(
+            "{\"address\":\"10.0.0.5:4053\",\"status\":\"up\",\"roles\":[\"agent\"],\"reachable\":false}",
+            json.RootElement.GetProperty("members")[0].GetRawText());
+    }
+
+    private static ProgramContext CreateContext(TextWriter output) => new(
+        "Tui",
+        output,
+        output,
+        new ManualTimeProvider(SampleFleet.Now),
+        new Random(1),
+        new Dictionary<string, string>(),
+        TerminalStatus.None);
+}

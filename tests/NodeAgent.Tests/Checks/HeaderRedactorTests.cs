@@ -1,0 +1,20 @@
+namespace ClusterMonitor.NodeAgent.Tests.Checks;
+
+public sealed class HeaderRedactorTests
+{
+    private const string Token = "0123456789abcdefghijklmnopqrstuvwxyz0123456789";
+
+    [Theory]
+    [InlineData($"401 Unknown token {Token}", "status 401 Unknown token ***")]
+    [InlineData(
+        $"302 Found\r\nLocation: app://sign-in/again?token={Token}", "invalid redirect location \"app://sign-in/again?token=***…\"")]
+    [InlineData("406 No application/json", "status 406 No application/json")]
+    public async Task Credentials_echoed_by_the_server_are_redacted(string status, string reason)
+    {
+        await using var server = LoopbackServer.RespondWith(_ => $"HTTP/1.1 {status}\r\nContent-Length: 0\r\n\r\n");
+
+        await ProbeHelpers
+            .ProbeHttpAsync(server.Url, e => (e.Headers["Authorization"], e.Headers["Accept"]) = ($"Bearer {Token}", "application/json"))
+            .AssertFailedAsync(reason);
+    }
+}

@@ -1,0 +1,245 @@
+using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Membership;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+public sealed class ClusterLinkTrackerTests : IDisposable
+{
+    private static readonly Address LocalSeedAddress = Address.Parse("akka://clustermonitor");
+    private static readonly Address AgentAddress = Address.Parse("akka.ssl.tcp://clustermonitor@10.0.0.7:40001");
+
+    private readonly ManualTimeProvider _clock = new(DateTimeOffset.UnixEpoch, uptime: TimeSpan.FromHours(1));
+    private readonly ActorSystem _system = ActorSystem.Create("clustermonitor", "akka.loglevel = OFF\nakka.stdout-loglevel = OFF");
+    private readonly ClusterLinkTracker _evidence;
+    private readonly IActorRef _localReporter;
+
+    public ClusterLinkTrackerTests()
+    {
+        _evidence = new ClusterLinkTracker(_clock);
+        _localReporter = _system.ActorOf(Props.Create(() => new NoOpActor()));
+    }
+
+    public void Dispose() => _system.Dispose();
+
+    [Fact]
+    public void Agent_silence_is_the_reported_silence_plus_the_age_of_the_report()
+    {
+        Assert.Null(_evidence.GetIdleMs(AgentAddress));
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        ReceiveLocalReport();
+        _clock.Advance(TimeSpan.FromMilliseconds(400));
+        Assert.Equal(400, _evidence.GetIdleMs(AgentAddress));
+        ReceiveLocalReport(new AgentSilence { Address = AgentAddress.ToString(), Ms = 2_000 });
+        _clock.Advance(TimeSpan.FromMilliseconds(500));
+        Assert.Equal(2_500, _evidence.GetIdleMs(AgentAddress));
+        ReceiveLocalReport(new AgentSilence { Address = AgentAddress.ToString(), Ms = long.MaxValue });
+        Assert.Null(_evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Fact]
+    public void Seed_silence_counts_against_its_agents_only_after_the_failover_grace_period()
+    {
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        ReceiveLocalReport();
+        _clock.Advance(TimeSpan.FromSeconds(9));
+        Assert.Equal(1_000, _evidence.GetIdleMs(AgentAddress));
+        _clock.Advance(TimeSpan.FromSeconds(5));
+        Assert.Equal(4_000, _evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Fact]
+    public void Grants_local_agents_a_grace_period_when_all_other_seeds_are_silent()
+    {
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        _evidence.RecordReport(new RemoteActorRefStub(), new SeedSight { Address = "b:4053" });
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        ReceiveLocalReport(new AgentSilence { Address = AgentAddress.ToString(), Ms = 6_000 });
+        Assert.Equal(1_000, _evidence.GetIdleMs(AgentAddress));
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        ReceiveLocalReport(new AgentSilence { Address = AgentAddress.ToString(), Ms = 12_000 });
+        Assert.Equal(12_000, _evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Theory]
+    [InlineData(6_000)]
+    [InlineData(long.MaxValue)]
+    public void Keeps_the_grace_period_when_a_recovered_seed_reports_an_agent_as_silent(long silentMs)
+    {
+        var (other, dead) = (new RemoteActorRefStub(), AgentAddress.WithPort(40002));
+        _evidence.RecordLink("web", AgentAddress, other.Path.Address);
+        _evidence.RecordLink("db", dead, other.Path.Address);
+        _evidence.RecordReport(other, CreateReport((dead, 4_000)));
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        _evidence.RecordReport(other, CreateReport((AgentAddress, silentMs), (dead, 10_000)));
+        Assert.Equal((1_000, 10_000), (_evidence.GetIdleMs(AgentAddress), _evidence.GetIdleMs(dead)));
+
+        // Further missed reports neither shorten nor extend the agent's grace period.
+        _clock.Advance(TimeSpan.FromSeconds(2));
+        _evidence.RecordReport(other, CreateReport((AgentAddress, 8_000)));
+        Assert.Equal(1_000, _evidence.GetIdleMs(AgentAddress));
+        _clock.Advance(TimeSpan.FromSeconds(4));
+        _evidence.RecordReport(other, CreateReport((AgentAddress, 12_000)));
+        Assert.Equal(12_000, _evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Fact]
+    public void Local_agents_keep_their_grace_period_when_other_seeds_report_again()
+    {
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        ReceiveLocalReport();
+        _evidence.RecordReport(new RemoteActorRefStub(), CreateReport());
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        _evidence.RecordReport(new RemoteActorRefStub(), CreateReport());
+        ReceiveLocalReport(new AgentSilence { Address = AgentAddress.ToString(), Ms = long.MaxValue });
+        Assert.Equal((1_000, false), (_evidence.GetIdleMs(AgentAddress), _evidence.RecordLinkFailure(AgentAddress)));
+    }
+
+    [Fact]
+    public void Ignores_a_broken_link_during_a_seed_outage_and_discards_stale_link_evidence()
+    {
+        var (other, crashed) = (new RemoteActorRefStub(), AgentAddress.WithPort(40002));
+        _evidence.RecordLink("web", AgentAddress, other.Path.Address);
+        _evidence.RecordLink("db", crashed, other.Path.Address);
+        _evidence.RecordReport(other, CreateReport());
+        Assert.True(_evidence.RecordLinkFailure(crashed));
+
+        // A link failure can be reported before the seed's next periodic report.
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        Assert.False(_evidence.RecordLinkFailure(AgentAddress));
+        _clock.Advance(TimeSpan.FromSeconds(6));
+        _evidence.RecordReport(other, CreateReport());
+        Assert.Null(_evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Fact]
+    public void Discards_link_evidence_from_before_a_seed_restart()
+    {
+        var (first, second) = (new RemoteActorRefStub(1), new RemoteActorRefStub(2));
+        _evidence.RecordLink("web", AgentAddress, first.Path.Address);
+        _evidence.RecordReport(first, CreateReport());
+        _clock.Advance(TimeSpan.FromSeconds(12));
+        _evidence.RecordReport(second, CreateReport());
+        Assert.Null(_evidence.GetIdleMs(AgentAddress));
+        _evidence.RecordLink("web", AgentAddress, second.Path.Address);
+        Assert.Equal(0, _evidence.GetIdleMs(AgentAddress));
+    }
+
+    [Fact]
+    public void Extends_the_grace_period_while_agents_of_a_silent_seed_keep_reconnecting()
+    {
+        var (other, ports) = (new RemoteActorRefStub(), Enumerable.Range(50_000, 15).ToList());
+        _evidence.RecordLink("web", AgentAddress, other.Path.Address);
+        ports.ForEach(port => _evidence.RecordLink($"n{port}", AgentAddress.WithPort(port), other.Path.Address));
+        _evidence.RecordReport(other, CreateReport());
+        foreach (var port in ports)
+        {
+            _clock.Advance(TimeSpan.FromSeconds(2));
+            ReceiveLocalReport();
+            _evidence.RecordLink($"n{port}", AgentAddress.WithPort(port + 100), LocalSeedAddress);
+            Assert.Equal(1_000, _evidence.GetIdleMs(AgentAddress));
+        }
+
+        _clock.Advance(TimeSpan.FromSeconds(3));
+        Assert.Equal(23_000, _evidence.GetIdleMs(AgentAddress));
+        Assert.Equal(other, _evidence.GetProxyManager(AgentAddress.WithPort(ports[0])));
+    }
+
+    [Fact]
+    public void Extends_the_grace_period_while_a_possible_failover_seed_is_silent()
+    {
+        var (killed, partitioned) = (new RemoteActorRefStub(), new RemoteActorRefStub(host: 3));
+        _evidence.RecordLink("web", AgentAddress, killed.Path.Address);
+        _evidence.RecordReport(killed, CreateReport());
+        Assert.False(_evidence.AreAgentReconnectsDelayed);
+        for (var second = 1; second <= 18; second++)
+        {
+            _clock.Advance(TimeSpan.FromSeconds(1));
+            ReceiveLocalReport();
+            if (second <= 8)
+            {
+                _evidence.RecordReport(partitioned, CreateReport());
+            }
+        }
+
+        Assert.Equal((1_000, true), (_evidence.GetIdleMs(AgentAddress), _evidence.AreAgentReconnectsDelayed));
+        _clock.Advance(TimeSpan.FromSeconds(3));
+        Assert.Equal((11_000, false), (_evidence.GetIdleMs(AgentAddress), _evidence.AreAgentReconnectsDelayed));
+    }
+
+    [Fact]
+    public void Removes_the_agents_and_address_of_an_expired_seed()
+    {
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        ReceiveLocalReport();
+        Assert.Equal(_localReporter, _evidence.GetProxyManager(AgentAddress));
+        Assert.Equal("a:4053", Assert.Single(_evidence.SeedAddresses));
+        _clock.Advance(TimeSpan.FromMinutes(1));
+        _evidence.RemoveExpiredSeeds();
+        Assert.Null(_evidence.GetProxyManager(AgentAddress));
+        Assert.Empty(_evidence.SeedAddresses);
+    }
+
+    [Fact]
+    public void Reports_config_files_that_differ_from_the_reference_seed()
+    {
+        ReceiveLocalReport();
+        var other = new SeedSight { Address = "b:4053" };
+        other.Files.Add("rules.conf", 8);
+        other.Files.Add("checks.conf", 1);
+        _evidence.RecordReport(new RemoteActorRefStub(), other);
+        Assert.Equal([("rules.conf", "b:4053")], _evidence.GetConfigMismatches("a:4053"));
+        Assert.Equal([("rules.conf", "a:4053")], _evidence.GetConfigMismatches("b:4053"));
+        Assert.Empty(_evidence.GetConfigMismatches("c:4053"));
+    }
+
+    [Fact]
+    public void Lists_members_of_all_seeds_without_the_previous_address_of_a_moved_agent()
+    {
+        var (other, moved) = (new RemoteActorRefStub().Path.Address, AgentAddress.WithPort(40002));
+        _evidence.RecordMemberEvent(new MemberStatusChanged(AgentAddress, MemberStatus.Up, IsSeed: false), LocalSeedAddress);
+        _evidence.RecordLink("web", AgentAddress, LocalSeedAddress);
+        _evidence.RecordMemberEvent(new ReachabilityChanged(AgentAddress, IsReachable: false), LocalSeedAddress);
+        Assert.True(Assert.Single(_evidence.Members).Unreachable);
+
+        _evidence.RecordLink("web", moved, other);
+        _evidence.RecordMemberEvent(new MemberStatusChanged(moved, MemberStatus.Up, IsSeed: false), other);
+        Assert.Equal(
+            new ClusterMember { Address = moved.ToString(), Status = "up", Roles = { "agent" } }, Assert.Single(_evidence.Members));
+    }
+
+    [Fact]
+    public void Combines_warnings_and_history_sizes_of_all_seeds()
+    {
+        _evidence.RecordReport(_localReporter, new SeedSight { Address = "a:1", HistoryBytes = 100, HistoryExpectedBytes = 300 });
+        _evidence.RecordReport(new RemoteActorRefStub(), new SeedSight
+        {
+            Address = "b:1",
+            HistoryBytes = 101,
+            HistoryExpectedBytes = 200,
+            Warnings = { "x" },
+        });
+        Assert.Equal((101, 500, "seed b:1: x"), (_evidence.HistorySize.Bytes, _evidence.HistorySize.ExpectedBytes, _evidence.Warnings));
+    }
+
+    private static SeedSight CreateReport(params (Address Agent, long Ms)[] silentAgents) =>
+        new() { Address = "b:4053", Silent = { silentAgents.Select(s => new AgentSilence { Address = s.Agent.ToString(), Ms = s.Ms }) } };
+
+    private void ReceiveLocalReport(params AgentSilence[] silentAgents)
+    {
+        var report = new SeedSight { Address = "a:4053" };
+        report.Silent.Add(silentAgents);
+        report.Files.Add("rules.conf", 7);
+        report.Files.Add("checks.conf", 1);
+        _evidence.RecordReport(_localReporter, report);
+    }
+
+    private sealed class NoOpActor : ReceiveActor;
+
+    private sealed class RemoteActorRefStub(int uid = 1, int host = 2) : MinimalActorRef
+    {
+        public override ActorPath Path { get; } =
+            ActorPath.Parse($"akka.ssl.tcp://clustermonitor@10.0.0.{host}:4053/user/nodes").WithUid(uid);
+
+        public override IActorRefProvider Provider => throw new NotSupportedException();
+    }
+}

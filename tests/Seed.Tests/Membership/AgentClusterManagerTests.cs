@@ -1,0 +1,39 @@
+using ClusterMonitor.NodeAgent.Host;
+using ClusterMonitor.Seed.Membership;
+using ClusterMonitor.Seed.Tests.Certificates;
+
+namespace ClusterMonitor.Seed.Tests.Membership;
+
+public sealed class AgentClusterManagerTests
+{
+    [Fact]
+    public async Task Limits_agents_per_cluster_and_notifies_a_removed_agent_of_its_quarantine()
+    {
+        await using var seed = await TlsTestSeed.StartAsync();
+        var (address, clusters) = (Cluster.Get(seed.System).SelfAddress, AgentClusterManager.Get(seed.System));
+        clusters.MaxAgentsPerCluster = 2;
+        seed.System.ActorOf(Props.Create(() => new ClusterListener(AkkaConfig.SeedRole)));
+        var agents = Enumerable.Range(0, 5).Select(_ => seed.StartPeer(seed.Folder.LocalAgentCertificate, PeerRoles.Agent)).ToList();
+        agents.ForEach(a => Cluster.Get(a).JoinSeedNodes([address]));
+        await TlsTestSeed.WaitAsync(() => new[] { CountAgentsPerCluster() }.Where(a => a.Sum() == agents.Count));
+        Assert.Equal([2, 2, 1], CountAgentsPerCluster());
+        Assert.Equal("akka.ssl.tcp", address.Protocol);
+
+        var lastAgent = agents.Single(a => clusters.All.Last().State.Members.Any(m => m.Address == Cluster.Get(a).SelfAddress));
+        var terminationReason = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Action<string> onTerminated = reason => terminationReason.TrySetResult(reason);
+        lastAgent.ActorOf(Props.Create(() => new QuarantineWatcher(address, onTerminated)));
+        clusters.TryMarkDown(Cluster.Get(lastAgent).SelfAddress);
+        await TlsTestSeed.WaitAsync(() =>
+        {
+            // Simulates the hello messages that the agent sends periodically.
+            lastAgent.ActorSelection(seed.GetActorPath("nodes")).Tell(new NodeHello { NodeId = "n" });
+            return new[] { terminationReason.Task }.Where(e => e.IsCompleted);
+        });
+        Assert.Contains("quarantined", await terminationReason.Task, StringComparison.Ordinal);
+        Assert.Equal([2, 2, 0], CountAgentsPerCluster());
+
+        IEnumerable<int> CountAgentsPerCluster() =>
+            clusters.All.Select(c => c.State.Members.Count(m => m.HasRole(AkkaConfig.AgentRole))).ToList();
+    }
+}

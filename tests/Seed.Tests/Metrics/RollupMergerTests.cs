@@ -1,0 +1,76 @@
+using ClusterMonitor.Seed.Tests.Nodes;
+
+namespace ClusterMonitor.Seed.Tests.Metrics;
+
+public sealed class RollupMergerTests
+{
+    private const long HourMs = ArchiveIntervals.HourMs;
+
+    private static readonly RollupLayout Layout = new(NodeTestData.Schema);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Replacing_hours_in_any_order_keeps_each_bucket_once(int seed)
+    {
+        var random = new Random(seed);
+        var expected = new SortedDictionary<long, long>();
+        RollupRow? row = null;
+        for (var round = 0; round < 30; round++)
+        {
+            var hour = random.Next(24) * HourMs;
+            long[] minutes = [.. Enumerable.Range(0, 60).Where(_ => random.Next(3) > 0)
+                .Select(m => hour + (m * ArchiveIntervals.MinuteMs))];
+            foreach (var replaced in expected.Keys.Where(t => ArchiveIntervals.Floor(t, HourMs) == hour).ToList())
+            {
+                expected.Remove(replaced);
+            }
+
+            Array.ForEach(minutes, m => expected[m] = round);
+            row = RollupMerger.Replace(RoundTrip(row), hour, [CreateSeries(minutes, round)], _ => NodeTestData.Schema);
+            Assert.Equal(expected, ReadFirstSeries(row));
+        }
+    }
+
+    [Fact]
+    public void Merges_consecutive_hours_into_at_most_three_runs()
+    {
+        RollupRow? row = null;
+        for (var hour = 0; hour < 24; hour++)
+        {
+            row = RollupMerger.Replace(RoundTrip(row), hour * HourMs, [CreateSeries([hour * HourMs], hour)], _ => NodeTestData.Schema);
+            Assert.InRange(row.Runs.Count, 1, 3);
+        }
+
+        Assert.Equal(Enumerable.Range(0, 24).Select(h => (long)h), ReadFirstSeries(row!).Values);
+    }
+
+    private static RollupRow? RoundTrip(RollupRow? row) => row is null ? null : RollupRow.Parser.ParseFrom(row.ToByteArray());
+
+    /// <summary>Creates rollups in which every bucket of every series holds a single sample with the given value.</summary>
+    private static RollupSeries CreateSeries(long[] times, long value) =>
+        new(
+            Layout,
+            times,
+            [.. Enumerable.Range(0, Layout.Count)
+                .Select(_ => times.Select(_ => new Rollup { Count = 1, Min = value, Max = value, Sum = value, Last = value }).ToArray())]);
+
+    /// <summary>Returns the bucket values of the first series, keyed by timestamp.</summary>
+    private static SortedDictionary<long, long> ReadFirstSeries(RollupRow row)
+    {
+        var values = new SortedDictionary<long, long>();
+        foreach (var run in row.Runs)
+        {
+            var reader = new RollupRunReader(run, NodeTestData.Schema);
+            var buckets = reader.Read(0);
+            for (var i = 0; i < buckets.Length; i++)
+            {
+                values.Add(reader.Times[i], buckets[i].Min);
+            }
+        }
+
+        return values;
+    }
+}

@@ -1,0 +1,34 @@
+namespace ClusterMonitor.Tui.Tests.Widgets;
+
+public sealed class StateTimelineChartTests
+{
+    [Fact]
+    public void Shows_the_worst_state_per_interval_and_none_before_the_known_history()
+    {
+        var detail = new NodeDetail { FirstSeenMs = 1000 };
+        detail.Transitions.Add(new StateChanged
+        {
+            TimeMs = 5000,
+            From = AvailabilityDown,
+            To = AvailabilityUp,
+        });
+        detail.Transitions.Add(new StateChanged
+        {
+            TimeMs = 4500,
+            From = AvailabilityUp,
+            To = AvailabilityDown,
+        });
+
+        Assert.Equal(AvailabilityUp, GetWorstState(6000, 7000));
+        Assert.Equal(AvailabilityDown, GetWorstState(4000, 6000));
+        Assert.Equal(AvailabilityDown, GetWorstState(4600, 4700));
+        Assert.Equal(AvailabilityUp, GetWorstState(2000, 3000));
+        Assert.Equal(AvailabilityUnspecified, GetWorstState(0, 900));
+
+        // The seed returns at most 100 transitions, so the state before the oldest one is unknown.
+        detail.Transitions.Add(Enumerable.Repeat(detail.Transitions[1], 98));
+        Assert.Equal(AvailabilityUnspecified, GetWorstState(2000, 3000));
+
+        AvailabilityState GetWorstState(long fromMs, long toMs) => StateTimelineChart.GetWorstState(detail, AvailabilityUp, fromMs, toMs);
+    }
+}
