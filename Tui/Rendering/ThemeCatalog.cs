@@ -97,7 +97,8 @@ internal sealed class ThemeCatalog
                     set(colors, ParseColor(value, $"{name}.{role}")),
                 _ => throw new UserError(
                     $"{value.Origin}: unknown theme key "
-                        + $"\"{role}\"{SpellingSuggester.FormatHint(role, [.. ColorRoles.Select(r => r.Name), "heat", "tiles", "extends"])}")
+                        + $"\"{role}\""
+                        + SpellingSuggester.FormatHint(role, [.. ColorRoles.Select(r => r.Name), "heat", "tiles", "extends"]))
                 {
                     ExitCode = ExitCodes.Usage,
                 },

@@ -35,7 +35,8 @@ internal static class EmailMessageBuilder
             MessageId = $"{Hash(notification.Key)}@{domain}",
             Body = CreateBody(
                 notification,
-                $"{NotificationTextFormatter.FormatSubject(notification)}\n{NotificationTextFormatter.FormatTime(notification.Timestamp)}\n\n"
+                $"{NotificationTextFormatter.FormatSubject(notification)}\n"
+                    + $"{NotificationTextFormatter.FormatTime(notification.Timestamp)}\n\n"
                     + NotificationTextFormatter.FormatBody(notification, MaxListedAlerts),
                 NotificationHtmlRenderer.Render(notification, MaxListedAlerts)),
         };
