@@ -14,7 +14,7 @@ internal static class HardwareCommand
         hardware.SetHandler(run => PrintAsync(run, "", QueryInventories(run, inventory => inventory.GetAll())));
 
         var forget = hardware.AddCommand("forget", "Remove a part from the inventory and resolve its alert");
-        var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by NodeAgent hardware" };
+        var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by `NodeAgent hardware`" };
         forget.Add(partArgument);
         forget.SetHandler(run =>
         {
@@ -23,7 +23,7 @@ internal static class HardwareCommand
             return removed.Count > 0
                 ? PrintAsync(run, "Removed ", removed)
                 : throw new UserError(
-                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run NodeAgent hardware to list the parts");
+                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run `NodeAgent hardware` to list the parts");
         });
     }
 

@@ -32,7 +32,7 @@ internal static class HelperCommand
         catch (Exception e) when (e is SocketException or IOException)
         {
             throw new UserError(
-                "this command must be started by systemd socket activation; run systemctl start clustermonitor-helper.socket");
+                "this command must be started by systemd socket activation; run `systemctl start clustermonitor-helper.socket`");
         }
     }
 }

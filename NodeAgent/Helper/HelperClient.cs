@@ -65,7 +65,7 @@ internal sealed class HelperClient(string root, TimeProvider time)
             yield return responseLine.StartsWith(' ') ? responseLine[1..] : throw new HelperException(responseLine);
         }
 
-        throw new IOException("the helper response was truncated; run journalctl -u 'clustermonitor-helper@*' on the node for details");
+        throw new IOException("the helper response was truncated; run `journalctl -u 'clustermonitor-helper@*'` on the node for details");
     }
 }
 

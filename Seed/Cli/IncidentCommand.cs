@@ -67,7 +67,7 @@ internal static class IncidentCommand
 
     private static void ConfigureUpdateCommand(ProgramCommand command, bool resolves)
     {
-        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by Seed web incident list" };
+        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by `Seed web incident list`" };
         var text = new Argument<string>("TEXT")
         {
             Description = "Public update text",

@@ -19,7 +19,7 @@ internal static class MaintenanceCommand
         };
         var duration = new Option<string?>(
             "--for")
-        { HelpName = "TIME", Description = "Duration, such as 30m, 2h or 1d; 0s ends the maintenance" };
+        { HelpName = "TIME", Description = "Duration, such as 30m, 2h or 1d; 0s ends the maintenance window" };
         duration.Validators.Add(result =>
         {
             if (result.Tokens is [var token]
@@ -136,9 +136,10 @@ internal static class MaintenanceCommand
                 .ConfigureAwait(false);
         }
 
-        return active.Count > 0 ? await run.PrintAsync("To end maintenance early, run Seed maintenance NODE --for 0s").ConfigureAwait(false)
+        return active.Count > 0
+            ? await run.PrintAsync("To end maintenance early, run `Seed maintenance NODE --for 0s`").ConfigureAwait(false)
             : response.Plans.Count > 0 ? ExitCodes.Success
-            : await run.PrintAsync("No active or scheduled maintenance; see Seed maintenance --help").ConfigureAwait(false);
+            : await run.PrintAsync("No active or scheduled maintenance; see `Seed maintenance --help`").ConfigureAwait(false);
     }
 
     /// <summary>

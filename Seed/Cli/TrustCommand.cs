@@ -20,14 +20,14 @@ internal static class TrustCommand
         ConfigureRevokeCommand(
             token.AddCommand("revoke", "Revoke a join token"),
             "ID",
-            "Token ID, as shown by Seed token list",
+            "Token ID, as shown by `Seed token list`",
             RevokeTokenAsync);
         var cert = root.AddCommand("cert", "Manage issued certificates");
         cert.AddCommand("list", "List certificates").SetHandler(ListCertificatesAsync);
         ConfigureRevokeCommand(
             cert.AddCommand("revoke", "Revoke a certificate immediately"),
             "NAME|SERIAL",
-            "Name or serial number, as shown by Seed cert list",
+            "Name or serial number, as shown by `Seed cert list`",
             RevokeCertificateAsync);
     }
 
@@ -126,10 +126,10 @@ internal static class TrustCommand
             .ConfigureAwait(false);
         if (!found)
         {
-            throw new UserError($"token {id} not found; see Seed token list");
+            throw new UserError($"token {id} not found; see `Seed token list`");
         }
 
-        await run.Context.Out.WriteLineAsync($"revoked token {id}; certificates already issued with it remain valid (see Seed cert list)")
+        await run.Context.Out.WriteLineAsync($"revoked token {id}; certificates already issued with it remain valid (see `Seed cert list`)")
             .ConfigureAwait(false);
         return ExitCodes.Success;
     }
@@ -140,7 +140,7 @@ internal static class TrustCommand
             .ConfigureAwait(false);
         if (revoked.Count == 0)
         {
-            throw new UserError($"no active certificate matches name or serial number {nameOrSerial}; see Seed cert list");
+            throw new UserError($"no active certificate matches name or serial number {nameOrSerial}; see `Seed cert list`");
         }
 
         foreach (var c in revoked)

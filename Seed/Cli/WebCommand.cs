@@ -17,7 +17,7 @@ internal static class WebCommand
         ConfigureCredentialCommand(web.AddCommand("token", "Create an API token for use as Authorization: Bearer TOKEN"), isApiToken: true);
         web.AddCommand("list", "List users and API tokens").SetHandler(ListAsync);
         var revoke = web.AddCommand("revoke", "Revoke a user or API token immediately");
-        var name = new Argument<string>("NAME") { Description = "Name, as shown by Seed web list" };
+        var name = new Argument<string>("NAME") { Description = "Name, as shown by `Seed web list`" };
         revoke.Add(name);
         revoke.SetHandler(run => RevokeAsync(run, run.Arguments.GetValue(name)!));
         IncidentCommand.AddTo(web);
@@ -91,7 +91,7 @@ internal static class WebCommand
             .Update(users =>
                 users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
         {
-            throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see Seed web list");
+            throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see `Seed web list`");
         }
 
         return await run.PrintAsync($"Revoked access for {name}").ConfigureAwait(false);

@@ -161,7 +161,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         if (role is not (PeerRoles.Agent or PeerRoles.Dashboard))
         {
             throw new UserError(
-                "only agent and dashboard tokens can be created remotely; for other roles, run Seed token create on the seed host");
+                "only agent and dashboard tokens can be created remotely; for other roles, run `Seed token create` on the seed host");
         }
 
         var lifetime = TimeSpan.FromMilliseconds(request.ForMs);

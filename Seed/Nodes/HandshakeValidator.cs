@@ -27,7 +27,7 @@ internal static partial class HandshakeValidator
 
         if (hello.Incarnation == 0)
         {
-            return "missing incarnation; the agent version may be incompatible";
+            return "the handshake has no incarnation number; the agent version may be incompatible";
         }
 
         if (LabelParser.Validate(hello.Labels) is { } error)

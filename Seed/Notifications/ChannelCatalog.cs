@@ -75,7 +75,7 @@ internal static class ChannelCatalog
             CreateSecretField("token", "Application API token"),
             CreateSecretField("user", "User or group key"),
             CreateAdvancedField("url", "Custom API URL"),
-            CreateAdvancedField("emergency", "Set to on to repeat critical alerts until acknowledged")),
+            CreateAdvancedField("emergency", "Repeat critical alerts until acknowledged (on or off)")),
         ["pagerduty"] = new(
             "PagerDuty",
             PagerDutyChannel.Read,

@@ -21,7 +21,7 @@ internal static class TuiCommand
         JoinDashboardCommand.Register(runner);
 
         runner.AddExample("Tui", "Open the dashboard for the local seed");
-        runner.AddExample("Tui --seed seed.example:4053", "Open the dashboard for a remote seed (requires Tui join)");
+        runner.AddExample("Tui --seed seed.example:4053", "Open the dashboard for a remote seed (requires `Tui join`)");
         runner.AddExample("Tui status --json", "Print the status of all nodes as JSON");
         runner.AddExample("Tui status --at 20:15", "Show the status at a past time");
         runner.AddExample("Tui history web-1 system.cpu.utilization --since 1h --step 10s", "Show the history of a metric on one node");

@@ -77,7 +77,7 @@ internal sealed class SeedTable(HistoryDatabase database)
         {
             throw new UserError(
                 $"the certificate of seed {seed.Name} has been revoked; to use this host as a seed again, "
-                    + $"run Seed join with a new token and "
+                    + $"run `Seed join` with a new token and "
                     + "an empty data directory")
             {
                 ExitCode = ExitCodes.Usage,
