@@ -21,7 +21,7 @@ internal sealed partial class AlertsActor
         var self = Self;
         var membership = dependencies.Membership;
         var fleet = dependencies.Fleet;
-        return Context.ActorOf(Props.Create(() => new DeadMansSwitch(self, membership, fleet)), "sign-of-life");
+        return Context.ActorOf(Props.Create(() => new DeadMansSwitch(self, membership, fleet)), "heartbeat");
     }
 
     private void UpdateDeadMansSwitch() =>

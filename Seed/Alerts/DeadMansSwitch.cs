@@ -122,7 +122,7 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
 
     private void ScheduleNext(TimeSpan delay) => Timers.StartSingleTimer(nameof(HeartbeatTick), new HeartbeatTick(), delay);
 
-    private void SetWarning(string text) => _fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-sign-of-life", text), Self);
+    private void SetWarning(string text) => _fleet.Tell(new WarningRaised(SeedPaths.Alerts + "-heartbeat", text), Self);
 
     private sealed record HeartbeatTick;
 

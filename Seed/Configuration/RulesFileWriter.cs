@@ -17,7 +17,9 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         string BuildText()
         {
             EnsureNameAvailable(section, name);
-            var fields = FormatIndented(LegacyKeyMap.RulesFile.Upgrade(block, [section, name]));
+
+            // Legacy keys are not upgraded: after a downgrade, the previous release would reject the whole file.
+            var fields = FormatIndented(block);
             return $"\n# {ToSingleLine(comment)}\n{HoconPath.Render([section, name])} {{\n{fields}}}\n";
         }
     }

@@ -39,7 +39,7 @@ internal sealed class ErrorMiddleware(ILogger logger)
             };
             if (statusCode == StatusCodes.Status500InternalServerError)
             {
-                logger.LogWarning(e, "{Method} {Path} failed", context.Request.Method, context.Request.Path);
+                logger.LogError(e, "{Method} {Path} failed", context.Request.Method, context.Request.Path);
             }
 
             context.Response.Headers.ETag = default;

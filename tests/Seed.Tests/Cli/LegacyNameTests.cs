@@ -124,7 +124,7 @@ public sealed class LegacyNameTests : IDisposable
     }
 
     [Fact]
-    public void Maintenance_is_sent_with_the_legacy_key_and_saved_with_the_current_key()
+    public void Maintenance_is_sent_and_saved_with_the_key_that_the_previous_release_reads()
     {
         var command = new MaintenanceDraft("web-*", "sunday", "02:00", "2h", "UTC", "updates").ToCommand("weekly", "ann", out _)!;
         var sent = HoconReader.Read(command.Maintenance, command.Name);
@@ -132,7 +132,7 @@ public sealed class LegacyNameTests : IDisposable
 
         new RulesFileWriter(RulesPath, _ => null, NotificationTestData.CreateDependencies()).Add("maintenance", command.Name, sent, "");
         var saved = Assert.IsType<HoconObject>(HoconFile.Read(RulesPath, _ => null).Find("maintenance.weekly"));
-        Assert.Equal(["nodes", "days", "from", "to", "zone", "reason"], saved.Fields.Select(f => f.Key));
+        Assert.Equal(["nodes", "days", "from", "to", "zone", "why"], saved.Fields.Select(f => f.Key));
     }
 
     [Theory]

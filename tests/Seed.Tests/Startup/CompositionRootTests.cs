@@ -28,7 +28,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
 
         Assert.Equal(HttpStatusCode.InternalServerError, await GetStatusAsync(http, "api/v1/me"));
         var line = await _log.WaitForLineAsync("/api/v1/me");
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT[\d:.]{12}Z WARN  seed  GET /api/v1/me failed: ", line);
+        Assert.Matches(@"^\d{4}-\d\d-\d\dT[\d:.]{12}Z ERROR seed  GET /api/v1/me failed: ", line);
         Assert.Contains(usersFile, line, StringComparison.Ordinal);
         await seed.StopAsync();
     }
