@@ -11,7 +11,7 @@ internal enum StatusLevel
 
 /// <summary>
 /// A one-line summary of fleet health, shared by the dashboard, <c>Tui frame</c> and the web UI. The least important part comes last, after
-/// a comma or semicolon.
+/// a comma, a semicolon or the word "since".
 /// </summary>
 /// <param name="Text">The text before the timestamp, or the entire text if there is no timestamp.</param>
 /// <param name="SinceMs">The Unix time in milliseconds to display in the viewer's time zone, or 0 for none.</param>
@@ -34,12 +34,12 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
             var subject = input.UnavailableNodeName.Length > 0
                 ? $"{input.UnavailableNodeName} {singular} down"
                 : $"{input.Unavailable} of {input.Total} nodes {plural} down";
-            var labelText = input.CommonLabel.Key is { } key ? $", all in {key} {input.CommonLabel.Value}" : "";
+            var labelText = input.CommonLabel.Key is { } key ? $", all in {key} {input.CommonLabel.Value}," : "";
             var acknowledgment = !input.AreAlertsLoaded
                 ? ""
                 : input.AcknowledgedBy.Length > 0 ? $"; acknowledged by {input.AcknowledgedBy}" : "; unacknowledged";
             var others = FormatCount(input.FiringCount, "more alert firing", "more alerts firing");
-            return new(StatusLevel.Critical, $"{subject}{labelText}, since ", input.UnavailableSinceMs, acknowledgment + others);
+            return new(StatusLevel.Critical, $"{subject}{labelText} since ", input.UnavailableSinceMs, acknowledgment + others);
         }
 
         if (input.FiringCount > 0)

@@ -69,7 +69,7 @@ public sealed class ProgramRunner
         var parseResult = Parse(args);
         if (GetParseError(parseResult) is { } error)
         {
-            return ReportUsageError(error);
+            return ReportUsageError(parseResult, error);
         }
 
         try
@@ -89,7 +89,7 @@ public sealed class ProgramRunner
         }
         catch (UsageError e)
         {
-            return ReportUsageError(e.Message);
+            return ReportUsageError(parseResult, e.Message);
         }
         catch (Exception e) when (e is UserError or HoconException or ConfigurationException)
         {
@@ -114,11 +114,14 @@ public sealed class ProgramRunner
         return _root.Parse(LegacyCommandLine.ReplaceLegacyNames(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
     }
 
-    private int ReportUsageError(string error)
+    private int ReportUsageError(ParseResult parseResult, string error)
     {
-        _context.WriteError($"{error.TrimEnd('.')} (see {_context.Name} --help)");
+        _context.WriteError($"{error.TrimEnd('.')} (see {GetCommandPath(parseResult.CommandResult)} --help)");
         return ExitCodes.Usage;
     }
+
+    private string GetCommandPath(CommandResult result) =>
+        result.Parent is CommandResult parent ? $"{GetCommandPath(parent)} {result.Command.Name}" : _context.Name;
 
     private string? GetParseError(ParseResult parseResult)
     {
@@ -134,7 +137,10 @@ public sealed class ProgramRunner
 
         if ((misplacedOption ?? parseResult.UnmatchedTokens.FirstOrDefault()) is not { } unknownToken)
         {
-            return parseResult.Errors[0].Message;
+            var error = parseResult.Errors[0];
+            return error.SymbolResult is ArgumentResult { Parent: CommandResult, Tokens.Count: 0 } missing
+                ? $"missing argument {missing.Argument.Name}"
+                : error.Message;
         }
 
         var command = parseResult.CommandResult.Command;

@@ -20,21 +20,28 @@ public static class SpellingSuggester
     public static string FormatHint(string input, IEnumerable<string> candidates) =>
         FindClosest(input, candidates) is { } suggestion ? $"; did you mean {suggestion}?" : "";
 
+    /// <summary>Returns the optimal string alignment distance, in which swapping two adjacent characters counts as one edit.</summary>
     private static int GetEditDistance(string a, string b)
     {
-        var row = Enumerable.Range(0, b.Length + 1).ToArray();
+        var beforePrevious = new int[b.Length + 1];
+        var previous = Enumerable.Range(0, b.Length + 1).ToArray();
+        var current = new int[b.Length + 1];
         for (var i = 1; i <= a.Length; i++)
         {
-            var diagonal = row[0];
-            row[0] = i;
+            current[0] = i;
             for (var j = 1; j <= b.Length; j++)
             {
-                var substitutionCost = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.Min(substitutionCost, 1 + Math.Min(row[j], row[j - 1]));
+                var substitutionCost = previous[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
+                current[j] = Math.Min(substitutionCost, 1 + Math.Min(previous[j], current[j - 1]));
+                if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
+                {
+                    current[j] = Math.Min(current[j], beforePrevious[j - 2] + 1);
+                }
             }
+
+            (beforePrevious, previous, current) = (previous, current, beforePrevious);
         }
 
-        return row[b.Length];
+        return previous[b.Length];
     }
 }

@@ -5,8 +5,11 @@ namespace ClusterMonitor.Hosting.CommandLine;
 /// <summary>Parses absolute and relative times entered by users.</summary>
 public static partial class TimeParser
 {
+    /// <summary>Examples of the accepted formats, for use in help text.</summary>
+    public const string Examples = "2026-11-21T20:15:00Z, 2026-11-21 20:15, 20:15, now, or 1h (ago)";
+
     /// <summary>A description of the accepted formats, for use in error messages.</summary>
-    public const string ExpectedFormat = "a time such as 2026-11-21T20:15:00Z, 2026-11-21 20:15, 20:15, now, or 1h (ago)";
+    public const string ExpectedFormat = $"a time such as {Examples}";
 
     private static readonly string[] Formats =
     [

@@ -66,11 +66,13 @@ internal static class ManPageRenderer
     private static void AppendLine(StringBuilder page, string text) => page.Append(text).Append('\n');
 
     /// <summary>
-    /// Escapes text for troff, which would otherwise render a dash as a hyphen and treat a leading dot or apostrophe as a request.
+    /// Escapes text for troff, which would otherwise render a dash as a hyphen and a backtick as an opening quote, and treat a leading dot
+    /// or apostrophe as a request.
     /// </summary>
     private static string Escape(string text)
     {
-        var escaped = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal);
+        var escaped = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)
+            .Replace("`", "\\(ga", StringComparison.Ordinal);
         return escaped is ['.' or '\'', ..] ? "\\&" + escaped : escaped;
     }
 }

@@ -13,7 +13,9 @@ public readonly partial record struct HostPort(string Host, int Port)
     /// <param name="text">The text to parse. IPv6 addresses must be enclosed in brackets.</param>
     /// <param name="defaultPort">The default port, or null if the port is required.</param>
     /// <param name="error">An error fragment that starts with "must", or null on success.</param>
-    public static bool TryParse(string text, int? defaultPort, out HostPort value, [NotNullWhen(false)] out string? error)
+    /// <param name="expectedFormat">The description of valid values to include in the error.</param>
+    public static bool TryParse(
+        string text, int? defaultPort, out HostPort value, [NotNullWhen(false)] out string? error, string expectedFormat = ExpectedFormat)
     {
         value = default;
         var (host, port) = Split(text);
@@ -21,15 +23,15 @@ public readonly partial record struct HostPort(string Host, int Port)
         {
             error = IPAddress.TryParse(text, out _)
                 ? $"must enclose the IPv6 address in brackets: [{text}]:{defaultPort ?? 4053}"
-                : $"must be {ExpectedFormat}";
+                : $"must be {expectedFormat}";
             return false;
         }
 
         if (HostNames.ToAscii(host) is not { } ascii)
         {
             error = host.Length == 0
-                ? $"must include a host; expected {ExpectedFormat}"
-                : $"must have a valid host; expected {ExpectedFormat}";
+                ? $"must include a host; expected {expectedFormat}"
+                : $"must have a valid host; expected {expectedFormat}";
             return false;
         }
 

@@ -91,12 +91,12 @@ public class ConfigBlock(HoconObject block, string path)
         GetPairs(key).ToImmutableSortedDictionary(p => p.Key, p => p.Value, StringComparer.Ordinal);
 
     /// <summary>Returns a <c>HOST:PORT</c> value. The port is required if there is no default port.</summary>
-    public HostPort GetEndpoint(string key, int? defaultPort) =>
-        ParseEndpoint(key, Find(key) as HoconScalar ?? throw CreateInvalidValueError(key, HostPort.ExpectedFormat), defaultPort);
+    public HostPort GetEndpoint(string key, int? defaultPort, string expectedFormat = HostPort.ExpectedFormat) =>
+        ParseEndpoint(key, Find(key) as HoconScalar ?? throw CreateInvalidValueError(key, expectedFormat), defaultPort, expectedFormat);
 
     /// <summary>Returns a list of <c>HOST:PORT</c> values, which is empty if the key is not set.</summary>
-    public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort) =>
-        [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort))];
+    public ImmutableArray<HostPort> GetEndpoints(string key, int? defaultPort, string expectedFormat = HostPort.ExpectedFormat) =>
+        [.. GetScalars(key).Select(s => ParseEndpoint(key, s, defaultPort, expectedFormat))];
 
     /// <summary>Returns a nested block, or null if the key is not set.</summary>
     public ConfigBlock? GetSection(string key) => FindObject(key) is { } inner ? new ConfigBlock(inner, GetFullPath(key)) : null;
@@ -182,8 +182,8 @@ public class ConfigBlock(HoconObject block, string path)
     private HoconException CreateInvalidValueError(string key, HoconValue value, string expected) =>
         CreateError(key, value, $"must be {expected}, got {(value is HoconScalar { IsNull: false } s ? $"\"{s.Text}\"" : value.Kind)}");
 
-    private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort) =>
-        HostPort.TryParse(value.Text, defaultPort, out var endpoint, out var message)
+    private HostPort ParseEndpoint(string key, HoconScalar value, int? defaultPort, string expectedFormat) =>
+        HostPort.TryParse(value.Text, defaultPort, out var endpoint, out var message, expectedFormat)
             ? endpoint
             : throw CreateError(key, value, $"has invalid value \"{value.Text}\": {message}");
 

@@ -61,7 +61,7 @@ internal sealed class NodeActionRunner(HelperClient helper, TimeProvider timePro
         var allowed = new ActionsAllowed { Ticket = _tickets.Issue() };
         if (!helper.IsAvailable)
         {
-            allowed.Problem = "actions are unavailable on this node: they require the helper from the agent's Linux package";
+            allowed.Problem = "actions are unavailable; install the helper from the agent's Linux package";
             return allowed;
         }
 

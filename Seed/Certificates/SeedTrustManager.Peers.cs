@@ -48,7 +48,7 @@ internal sealed partial class SeedTrustManager : ICanTell
         }
         catch (UserError e)
         {
-            _logger.LogInformation("failed to save certificates received from another seed: {Error}", e.Message);
+            _logger.LogInformation("Failed to save certificates received from another seed: {Error}", e.Message);
         }
     }
 

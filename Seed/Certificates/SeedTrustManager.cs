@@ -178,12 +178,12 @@ internal sealed partial class SeedTrustManager : IDisposable
             if (wasRenewed)
             {
                 PeerLinkManager.Get(_system).ReloadCertificate();
-                _logger.LogInformation("renewed and reloaded the local certificates");
+                _logger.LogInformation("Renewed and reloaded the local certificates");
             }
         }
         catch (UserError e)
         {
-            _logger.LogInformation("failed to renew the local certificates; retrying later: {Error}", e.Message);
+            _logger.LogInformation("Failed to renew the local certificates; retrying later: {Error}", e.Message);
         }
     }
 
@@ -191,7 +191,7 @@ internal sealed partial class SeedTrustManager : IDisposable
 
     private void OnEnrollmentRejected(string name, string peerDescription, string reason)
     {
-        _logger.LogInformation("rejected {Peer}: {Reason}", name.Length > 0 ? $"{name}, {peerDescription}" : peerDescription, reason);
+        _logger.LogInformation("Rejected {Peer}: {Reason}", name.Length > 0 ? $"{peerDescription} ({name})" : peerDescription, reason);
         _rejectionReporter.Add(name, peerDescription, reason);
     }
 
@@ -215,7 +215,7 @@ internal sealed partial class SeedTrustManager : IDisposable
             if (revoked.Count > 0)
             {
                 _logger.LogInformation(
-                    "revoked certificates: {Names}", string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct()));
+                    "Revoked certificates: {Names}", string.Join(", ", revoked.Select(c => $"{c.Name} ({c.Role})").Distinct()));
                 PeerLinkManager.Get(_system).ReauthorizeLinks();
             }
 
@@ -227,7 +227,7 @@ internal sealed partial class SeedTrustManager : IDisposable
             if (_lastError != e.Message)
             {
                 _lastError = e.Message;
-                _logger.LogInformation("failed to reload tokens and revocations; keeping the previous state: {Error}", e.Message);
+                _logger.LogInformation("Failed to reload tokens and revocations; keeping the previous state: {Error}", e.Message);
             }
         }
     }

@@ -128,7 +128,11 @@ internal sealed class AddReceiverCommand
             }
         }
 
-        return field.IsOptional ? "" : throw new UsageError($"--{field.Key} is required for receiver type {_type}: {field.Description}");
+        // Omit a description such as "Webhook URL", which only repeats the receiver type and the option name.
+        var isRedundant = field.Description.Split(' ').All(word => word.Equals(field.Key, StringComparison.OrdinalIgnoreCase)
+            || word.Equals(_type, StringComparison.OrdinalIgnoreCase));
+        var details = isRedundant ? "" : $": {field.Description}";
+        return field.IsOptional ? "" : throw new UsageError($"--{field.Key} is required for receiver type {_type}{details}");
     }
 
     private async Task<string> FindChatAsync(ChannelField field)

@@ -31,7 +31,7 @@ internal static class IncidentCommand
         var from = new Option<string>("--from")
         {
             HelpName = "TIME",
-            Description = $"Start time: {TimeParser.ExpectedFormat}",
+            Description = "Start time, such as now, 20:15 (most recent), 1h (ago), or 2030-01-15 22:00 for planned maintenance",
             DefaultValueFactory = _ => "now",
         };
         var durationOption = new Option<string?>(
@@ -70,7 +70,7 @@ internal static class IncidentCommand
         var id = new Argument<int>("ID") { Description = "Incident ID, as shown by `Seed web incident list`" };
         var text = new Argument<string>("TEXT")
         {
-            Description = "Public update text",
+            Description = resolves ? "Public resolution message" : "Public update text",
             Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
         };
         command.Add(id, text);

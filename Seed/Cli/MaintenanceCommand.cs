@@ -54,7 +54,7 @@ internal static class MaintenanceCommand
             {
                 return time is null && GetValue(every).Length == 0
                     ? ListAsync(run)
-                    : throw new UsageError("missing required argument NODE");
+                    : throw new UsageError("missing argument NODE");
             }
 
             if (time is null)

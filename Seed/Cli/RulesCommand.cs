@@ -125,11 +125,11 @@ internal static class RulesCommand
             await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(FormatFiring(firing))).ConfigureAwait(false);
         }
 
-        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "checks" : "nodes";
+        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "check" : "node";
         var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
-        var summary =
-            $"{name} would have fired {response.Total} {(response.Total == 1 ? "time" : "times")} on {firedCount} of {response.Nodes} "
-                + $"{targetKind} since {FormatTime(response.FromMs)}";
+        var times = response.Total == 1 ? "once" : $"{response.Total} times";
+        var targets = response.Nodes == 1 ? $"1 {targetKind}" : $"{firedCount} of {response.Nodes} {targetKind}s";
+        var summary = $"{name} would have fired {times} on {targets} since {FormatTime(response.FromMs)}";
         await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
         if (response.Total > response.Firings.Count)
         {

@@ -60,6 +60,13 @@ internal sealed class ProgramLoggerProvider(ProgramLog log) : ILoggerProvider
                 _ => log.Error,
             };
             var message = formatter(state, exception);
+
+            // Error messages start in lower case and are often logged verbatim. Lines from other sources can start with a name.
+            if (source is "seed" or "trust" && message is [var first, ..] && char.IsAsciiLetterLower(first))
+            {
+                message = char.ToUpperInvariant(first) + message[1..];
+            }
+
             write(source, exception is null ? message : $"{message}: {exception}");
         }
     }

@@ -18,7 +18,7 @@ internal static class FrameCommand
         { HelpName = "NAME", Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]" };
         var size = new Option<string>("--size") { HelpName = "COLUMNSxROWS", Description = "Frame size [default: 120x40]" };
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Node to show in the node view [default: first node]" };
-        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show: {TimeParser.ExpectedFormat}" };
+        var at = new Option<string>("--at") { HelpName = "TIME", Description = $"Point in time to show, such as {TimeParser.Examples}" };
         command.Add(view, size, node, at);
         command.SetHandler(async run =>
         {

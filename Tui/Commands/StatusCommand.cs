@@ -10,7 +10,7 @@ internal static class StatusCommand
     {
         var command = runner.Root.AddCommand("status", "Show the current or past status of all nodes");
         var json = new Option<bool>("--json") { Description = "Output a JSON object" };
-        var at = new Option<string>("--at") { Description = $"Point in time to show: {TimeParser.ExpectedFormat}", HelpName = "TIME" };
+        var at = new Option<string>("--at") { Description = $"Point in time to show, such as {TimeParser.Examples}", HelpName = "TIME" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Output one JSON object per second (requires --json)" };
         command.Add(json, at, follow);
         command.SetHandler(async run =>

@@ -9,7 +9,7 @@ internal sealed class TimeRangeOptions
     private static readonly TimeSpan DefaultRange = TimeSpan.FromHours(1);
 
     private readonly Option<string> _since = new("--since") { HelpName = "DURATION", Description = "How far back to query [default: 1h]" };
-    private readonly Option<string> _from = new("--from") { HelpName = "TIME", Description = $"Start time: {TimeParser.ExpectedFormat}" };
+    private readonly Option<string> _from = new("--from") { HelpName = "TIME", Description = $"Start time, such as {TimeParser.Examples}" };
     private readonly Option<string> _to = new("--to") { HelpName = "TIME", Description = "End time [default: now]" };
 
     public Option[] All => [_since, _from, _to];

@@ -4,8 +4,7 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class ReceiverForm : Form
 {
-    private readonly FormField _typeField = new(
-        "Type", "email", "Press Space to select email, ntfy (push notification) or webhook (JSON)")
+    private readonly FormField _typeField = new("Type", "email", "Space selects email, ntfy (push) or webhook")
     {
         Options = ["email", "ntfy", "webhook"],
     };
@@ -22,8 +21,7 @@ internal sealed class ReceiverForm : Form
         {
             IsApplicable = () => _typeField.Text == "email",
         };
-        _serverField = new FormField(
-            "Server", "localhost:25", "SMTP server as host:port, or ntfy server (empty for the default)")
+        _serverField = new FormField("Server", "localhost:25", "SMTP host:port, or ntfy server (optional)")
         {
             IsApplicable = () => _typeField.Text != "webhook",
         };

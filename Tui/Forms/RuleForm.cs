@@ -13,13 +13,13 @@ internal sealed class RuleForm : Form
 
     private readonly FormField _metric;
     private readonly FormField _comparison = new(
-        "Condition", "above", "Press Space to select above or below")
+        "Condition", "above", "Space selects above or below")
     { Options = ["above", "below"] };
     private readonly FormField _threshold;
     private readonly FormField _duration = new("Duration", "1m", "How long the condition must hold before firing: 30s, 5m, 1h");
     private readonly FormField _nodes = new("Nodes", "*", "Name patterns such as web-* db-1, or * for all nodes");
     private readonly FormField _severity = new(
-        "Severity", "warning", "Press Space to select info, warning or critical")
+        "Severity", "warning", "Space selects info, warning or critical")
     { Options = ["info", "warning", "critical"] };
     private readonly FormField _name = new("Name", "", "Leave empty to generate a name");
     private string _replayedRule = "";
@@ -28,7 +28,7 @@ internal sealed class RuleForm : Form
     /// <param name="value">The current value of the metric, or NaN if it is unknown.</param>
     public RuleForm(MetricSelection metric, double value, string unit)
     {
-        _metric = new FormField("Metric", metric.Text, "cpu, mem, disk, rx, tx, load or a metric: system.disk.io{direction=read}");
+        _metric = new FormField("Metric", metric.Text, "cpu, mem, disk, rx, tx, load or any metric name");
         _threshold = new FormField("Threshold", RuleDraft.SuggestThreshold(value, unit), "A value such as 90%, 50MB or 16");
         Fields = [_metric, _comparison, _threshold, _duration, _nodes, _severity, _name];
         Actions = [new FormAction("Save", Save), new FormAction("Add receiver", state => state.Form = new ReceiverForm(state))];

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Tui.Forms;
 
 internal sealed class TokenForm : Form
 {
-    private readonly FormField _role = new("Role", "agent", "Press Space to select agent (monitored node) or dashboard (viewer)")
+    private readonly FormField _role = new("Role", "agent", "Space selects agent (monitored node) or dashboard (viewer)")
     {
         Options = ["agent", "dashboard"],
     };

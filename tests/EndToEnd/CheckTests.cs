@@ -49,7 +49,7 @@ public sealed class CheckTests
 
         Assert.Contains("\"node\":\"shop\",\"from\":\"up\",\"to\":\"down\"", await network.QueryAsync(Programs.Tui, "events", "--json"));
         var replayed = await network.QueryAsync(Programs.Seed, "rules", "test", "service-down", "--since", "1h");
-        Assert.Contains("service-down would have fired 1 time on 1 of 1 checks", replayed, StringComparison.Ordinal);
+        Assert.Contains("service-down would have fired once on 1 check", replayed, StringComparison.Ordinal);
         var history = ParseJsonLines(await network.QueryAsync(Programs.Tui, "history", "shop", "--json"));
         Assert.Equal(3, history.Select(l => l.GetProperty("node").GetString()).Distinct().Count());
 

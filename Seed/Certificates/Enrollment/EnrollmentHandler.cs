@@ -62,7 +62,7 @@ internal sealed class EnrollmentHandler(
             }
 
             log(
-                $"issued a new certificate for {name} ({role}), requested by {peer.Name} ({peer.Description}), valid until "
+                $"Issued a new certificate for {name} ({role}), requested by {peer.Name} ({peer.Description}), valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new CertificateIssued
             {
@@ -111,7 +111,7 @@ internal sealed class EnrollmentHandler(
             using var certificate = issued;
             var token = redemption.Token!;
             log(
-                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}; "
+                $"Peer {name} at {remoteAddress} joined as {token.Role} with token {token.Id}; "
                     + $"certificate {certificate.SerialNumber} is valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new EnrolmentAnswer { Certificate = ByteString.CopyFrom(certificate.RawData), Role = token.Role };
@@ -119,7 +119,7 @@ internal sealed class EnrollmentHandler(
         catch (UserError e)
         {
             // This is a server-side failure. Log the details instead of returning them to the client.
-            log($"{name} at {remoteAddress} failed to join: {e.Message}");
+            log($"Peer {name} at {remoteAddress} failed to join: {e.Message}");
             return new EnrolmentAnswer { Refusal = "the seed failed to record the enrollment; see the seed log" };
         }
     }
@@ -215,7 +215,7 @@ internal sealed class EnrollmentHandler(
     private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
     {
         _attemptLimiter.RecordFailure(remoteAddress);
-        onRejected(name, $"joining peer at {remoteAddress}", reason);
+        onRejected(name, $"join request from {remoteAddress}", reason);
         return new EnrolmentAnswer { Refusal = reason };
     }
 }

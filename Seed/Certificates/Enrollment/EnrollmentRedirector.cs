@@ -16,7 +16,7 @@ internal sealed class EnrollmentRedirector(
     public Task<byte[]> HandleRequestAsync(ReadOnlyMemory<byte> request, IPAddress remoteAddress)
     {
         var reason = $"this seed does not issue certificates; join through {issuingSeed.Name} at {issuingSeed.Address} with the same token";
-        onRejected("", $"joining peer at {remoteAddress}", reason);
+        onRejected("", $"join request from {remoteAddress}", reason);
         return Task.FromResult(new EnrolmentAnswer { Refusal = reason }.ToByteArray());
     }
 

@@ -62,7 +62,7 @@ internal sealed partial record EmailChannel(
         return user is not null && tls == SmtpTlsMode.None
             ? throw fields.CreateInvalidValueError("tls", "starttls or implicit to avoid sending the password unencrypted")
             : new EmailChannel(
-                fields.GetEndpoint("server", tls == SmtpTlsMode.Implicit ? 465 : 587),
+                fields.GetEndpoint("server", tls == SmtpTlsMode.Implicit ? 465 : 587, "HOST or HOST:PORT, such as mx.example.org:587"),
                 tls,
                 fields.ReadTlsTrust(),
                 user,

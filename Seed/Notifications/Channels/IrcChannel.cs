@@ -43,7 +43,7 @@ internal sealed partial record IrcChannel(
         }
 
         return new IrcChannel(
-            fields.GetEndpoint("server", useTls ? 6697 : 6667),
+            fields.GetEndpoint("server", useTls ? 6697 : 6667, "HOST or HOST:PORT, such as irc.example.org:6697"),
             useTls ? trust : null,
             nick,
             fields.GetValidatedString("to", t =>

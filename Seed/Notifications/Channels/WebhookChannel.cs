@@ -45,7 +45,9 @@ internal sealed record WebhookChannel(
     private HttpServiceDescriptor Service =>
         Format switch { SlackFormat => SlackService, MattermostFormat => MattermostService, _ => HttpServiceDescriptor.Generic };
 
-    public string Destination => $"{Format} webhook at {Address.DisplayText}";
+    private string FormatName => Format switch { SlackFormat => "Slack", MattermostFormat => "Mattermost", _ => "JSON" };
+
+    public string Destination => $"{FormatName} webhook at {Address.DisplayText}";
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies) =>
         Read(fields, dependencies, fields.GetChoice("format", JsonFormat, JsonFormat, SlackFormat, MattermostFormat));

@@ -32,9 +32,10 @@ internal sealed record RabbitMqOutput(
         var useTls = fields.GetBoolean("tls", defaultValue: true);
         var trust = fields.ReadTlsTrust();
         var user = fields.GetOptionalString("user");
-        var servers = fields.GetEndpoints("server", useTls ? 5671 : 5672);
+        const string ServerFormat = "HOST or HOST:PORT, such as mq.example.org:5671";
+        var servers = fields.GetEndpoints("server", useTls ? 5671 : 5672, ServerFormat);
         return new RabbitMqOutput(
-            servers.IsEmpty ? throw fields.CreateInvalidValueError("server", HostPort.ExpectedFormat) : servers,
+            servers.IsEmpty ? throw fields.CreateInvalidValueError("server", ServerFormat) : servers,
             useTls ? trust : null,
             fields.GetOptionalString("vhost") ?? "/",
             user ?? "guest",

@@ -112,7 +112,10 @@ internal sealed class ColumnarFleetSerializer
     {
         writer.WriteStartObject("answer");
         writer.WriteString("level", summary.Level switch { StatusLevel.Ok => "good", StatusLevel.Warning => "warn", _ => "bad" });
-        writer.WriteString("text", summary.Text);
+
+        // A critical summary starts with a number or a node name, whose case must be preserved.
+        var text = summary.Level == StatusLevel.Critical ? summary.Text : char.ToUpperInvariant(summary.Text[0]) + summary.Text[1..];
+        writer.WriteString("text", text);
         writer.WriteNumber("since", summary.SinceMs);
         writer.WriteString("rest", summary.Suffix);
         writer.WriteEndObject();

@@ -76,17 +76,18 @@ internal static class PaletteCommands
 
     public static IEnumerable<string> DurationChoices => SuggestedDurations;
 
-    private static PaletteCommand CreateViewCommand(IView view) => new(view.Name, view.ArgumentName, "open the view", (state, argument) =>
-    {
-        var error = argument.Length == 0 && !view.ShowsAllByDefault ? null : view.ApplyArgument(state, argument);
-        if (error is null)
+    private static PaletteCommand CreateViewCommand(IView view) =>
+        new(view.Name, view.ArgumentName, $"open the {view.Name} view", (state, argument) =>
         {
-            state.Show(view);
-        }
+            var error = argument.Length == 0 && !view.ShowsAllByDefault ? null : view.ApplyArgument(state, argument);
+            if (error is null)
+            {
+                state.Show(view);
+            }
 
-        return error;
-    })
-    { GetCompletions = view.GetCompletions };
+            return error;
+        })
+        { GetCompletions = view.GetCompletions };
 
     /// <summary>Creates a command for each key hint in the footer, named after the hint's label (for example, <c>:reverse</c>).</summary>
     private static IEnumerable<PaletteCommand> CreateKeyCommands(AppState state) =>

@@ -27,7 +27,8 @@ internal sealed class StatusSummaryLine
         ReadOnlySpan<char> text = GetText(state);
         while (DisplayWidth.GetTextWidth(text) > right - left - 2 && text.Length > 0)
         {
-            text = text[..Math.Max(0, text.LastIndexOfAny(',', ';'))];
+            var clauseStart = Math.Max(text.LastIndexOfAny(',', ';'), text.LastIndexOf(" since "));
+            text = text[..Math.Max(0, clauseStart)].TrimEnd(',');
         }
 
         if (text.Length > 0)

@@ -40,11 +40,11 @@ public sealed class StatusSummaryTests
     {
         ApplyAlerts();
         ApplyFleet(unavailableCount: 1);
-        Assert.Equal("n0 is down, since 17:52; unacknowledged", GetSummary());
+        Assert.Equal("n0 is down since 17:52; unacknowledged", GetSummary());
         ApplyFleet(unavailableCount: 2);
         Assert.Equal("2 of 4 nodes are down, all in rack a5, since 17:52; unacknowledged", GetSummary());
         ApplyFleet(unavailableCount: 4);
-        Assert.Equal("4 of 4 nodes are down, since 17:52; unacknowledged", GetSummary());
+        Assert.Equal("4 of 4 nodes are down since 17:52; unacknowledged", GetSummary());
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class StatusSummaryTests
         ApplyAlerts(
             new AlertInfo { Id = "a1", NodeId = "n0", State = AlertState.Firing, Severity = Severity.Critical },
             new AlertInfo { Id = "a2", NodeId = "service:shop", State = AlertState.Firing, Severity = Severity.Critical });
-        Assert.Equal("n0 is down, since 17:52; unacknowledged; 1 more alert firing", GetSummary());
+        Assert.Equal("n0 is down since 17:52; unacknowledged; 1 more alert firing", GetSummary());
     }
 
     [Fact]

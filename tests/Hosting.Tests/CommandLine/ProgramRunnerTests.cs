@@ -90,6 +90,13 @@ public sealed class ProgramRunnerTests
     }
 
     [Fact]
+    public async Task Usage_error_refers_to_the_help_of_the_subcommand()
+    {
+        Assert.Equal(2, await Run("status", "--jsno"));
+        Assert.Equal(["Seed: unknown option --jsno; did you mean --json? (see Seed status --help)"], GetLines(_error));
+    }
+
+    [Fact]
     public async Task Writes_help_and_version_to_stdout()
     {
         Assert.Equal(0, await Run("--help"));

@@ -87,7 +87,7 @@ public sealed class JobCommandTests : IDisposable
     [Fact]
     public async Task Missing_command_is_a_usage_error() =>
         Assert.Equal(
-            "NodeAgent: specify either a command (job NAME -- COMMAND) or --forget (see NodeAgent --help)\n2\n",
+            "NodeAgent: specify either a command (job NAME -- COMMAND) or --forget (see NodeAgent job --help)\n2\n",
             await RunAsync("./agent job test --; echo $?"));
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         Assert.Single(error.Trim().Split('\n'));
         Assert.Contains("token", error, StringComparison.Ordinal);
         Assert.DoesNotContain(text[10..20], error, StringComparison.Ordinal);
-        Assert.DoesNotContain(Seed.Logs, n => n.Contains("rejected", StringComparison.Ordinal));
+        Assert.DoesNotContain(Seed.Logs, n => n.Contains("rejected", StringComparison.OrdinalIgnoreCase));
     }
 
     [Fact]

@@ -127,7 +127,7 @@ public sealed class RoleTests : TrustTestBase
     {
         var agent = await Seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);
         await Seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", DateTimeOffset.UtcNow));
-        await Seed.WaitForLogAsync("revoked certificates: web-1");
+        await Seed.WaitForLogAsync("Revoked certificates: web-1");
         var refusals = TlsTestSeed.CollectLinkErrors<AssociationErrorEvent>(agent);
         await TlsTestSeed.WaitAsync(() =>
         {

@@ -17,7 +17,7 @@ public sealed class SeedCertificateRenewalTests
         await router.Ask<DashboardWelcome>(new DashboardHello { Who = "ada" }, TimeSpan.FromSeconds(30));
 
         clock.ResetOffset();
-        await seed.WaitForLogAsync("renewed and reloaded the local certificates");
+        await seed.WaitForLogAsync("Renewed and reloaded the local certificates");
 
         // The clock can change between the check of the seed certificate and the check of the other certificates. In that case, the next
         // check renews the seed certificate.
@@ -34,7 +34,7 @@ public sealed class SeedCertificateRenewalTests
 
         // Both the existing link and a new link must work after the renewal.
         await router.Ask<DashboardWelcome>(new DashboardHello { Who = "ada" }, TimeSpan.FromSeconds(30));
-        Assert.DoesNotContain(seed.Logs, n => n.Contains("failed to renew", StringComparison.Ordinal));
+        Assert.DoesNotContain(seed.Logs, n => n.Contains("Failed to renew", StringComparison.Ordinal));
         var agent = await seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);
         await agent
             .ActorSelection(seed.GetActorPath("nodes"))

@@ -21,7 +21,7 @@ public sealed class TokenJoinTests : TrustTestBase
         Assert.True(CertificateNames.IsIssuedBy(enrolled.Certificate, enrolled.CaCertificate));
         var entry = Assert.Single(Seed.Store.Read().Certificates.Values, c => c.Name == "web-1");
         Assert.Equal((enrolled.Certificate.SerialNumber, "id-1", token.Id), (entry.Serial, entry.NodeId, entry.Token));
-        await Seed.WaitForLogAsync("web-1 at 127.0.0.1 joined as agent");
+        await Seed.WaitForLogAsync("Peer web-1 at 127.0.0.1 joined as agent");
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class TokenJoinTests : TrustTestBase
         Assert.DoesNotContain('\n', e.Message);
         await Seed.WaitForLogAsync(reason);
         var rejection = await Seed.WaitForMessageAsync<PeerRejected>(r => r.Reason.Contains(reason, StringComparison.Ordinal));
-        Assert.Equal("joining peer at 127.0.0.1", rejection.Peer);
+        Assert.Equal("join request from 127.0.0.1", rejection.Peer);
         Assert.Equal(certificateCount, Seed.Store.Read().Certificates.Count);
     }
 }

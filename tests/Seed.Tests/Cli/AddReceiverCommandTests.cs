@@ -80,7 +80,7 @@ public sealed class AddReceiverCommandTests : DataFolderTestBase
         var (code, output, _) = await RunAsync("slack", "--url", slack.Url);
 
         Assert.Equal(ExitCodes.Success, code);
-        Assert.Matches(@"^Notification delivered in \d+\.\ds: slack webhook at the provided url", output);
+        Assert.Matches(@"^Notification delivered in \d+\.\ds: Slack webhook at the provided url", output);
         Assert.StartsWith("*TEST: ", slack.Requests.Single().Json.GetProperty("text").GetString(), StringComparison.Ordinal);
     }
 

@@ -41,13 +41,16 @@ public sealed class DocumentationExampleTests
             from fromCodeBlocks in new[] { true, false }
             from command in CommandRegex.Matches(GetExamples(path, fromCodeBlocks))
             let error = ValidateCommand(command.Value)
-            where error is not null && (fromCodeBlocks || !error.Contains("equired", StringComparison.Ordinal))
+            where error is not null && (fromCodeBlocks || !Regex.IsMatch(error, "^missing argument |[Rr]equired"))
             select $"{command.Value.Trim()}: {error}");
 
     [Theory]
     [InlineData("Tui history web-1 system.cpu.utilization --form 1h", "unknown option --form; did you mean --from?")]
     [InlineData("Tui silence --lable rack=a5 --for 1h", "unknown option --lable; did you mean --label?")]
     [InlineData("Tui top system.cpu.utilization -k x", "invalid --count \"x\": must be between 1 and 1000")]
+    [InlineData("Seed chekcs", "unknown command or argument \"chekcs\"; did you mean checks?")]
+    [InlineData("Seed checks add", "missing argument ADDRESS")]
+    [InlineData("Seed web incident update 7", "missing argument TEXT")]
     [InlineData("Seed web incident update 7 -- --", null)]
     public void Validation_error_names_the_invalid_option(string line, string? error) => Assert.Equal(error, ValidateCommand(line));
 

@@ -22,7 +22,7 @@ public sealed class ReceiverConfigTests
 
         Assert.Equal(["chat", "feed", "hook", "mail", "push", "relay", "script", "sms"], receivers.ByName.Keys);
         Assert.Equal("email to ops@example.org, boss@example.org via mx.example.org:587", receivers.ByName["mail"].Channel.Destination);
-        Assert.Equal("slack webhook at env:HOOK", receivers.ByName["hook"].Channel.Destination);
+        Assert.Equal("Slack webhook at env:HOOK", receivers.ByName["hook"].Channel.Destination);
         Assert.Equal(TimeSpan.FromSeconds(10), receivers.ByName["script"].SendTimeout);
     }
 
