@@ -58,7 +58,7 @@ internal static class IncidentCommand
             var now = time.GetUtcNow();
             var affected = StatusPageSettings.ValidateComponentNames(arguments.GetValue(components) ?? [], GetComponentNames(run));
             DateTimeOffset? until = duration > TimeSpan.Zero ? start + duration : null;
-            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), Environment.UserName);
+            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), GetUserName(run));
             var incident = new Incident(
                 0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
             return await run.PrintAsync($"{OpenStore(run).Update(incidents => incidents.Open(incident, now)).Id}").ConfigureAwait(false);
@@ -76,7 +76,7 @@ internal static class IncidentCommand
         command.Add(id, text);
         command.SetHandler(async run =>
         {
-            var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", Environment.UserName);
+            var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", GetUserName(run));
             var number = run.Arguments.GetValue(id);
             var incident = OpenStore(run)
                 .Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
@@ -106,6 +106,8 @@ internal static class IncidentCommand
         ?? throw new UserError(
             "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
                 + "the same option to this command");
+
+    private static string GetUserName(CommandInvocation run) => CurrentUser.GetLoginName(run.Context.Environment.GetValueOrDefault);
 
     private static JsonFileStore<IncidentsDocument> OpenStore(CommandInvocation run) =>
         IncidentsDocument.OpenStore(WebCommand.GetSeedDataFolder(run));

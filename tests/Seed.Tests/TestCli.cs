@@ -16,13 +16,14 @@ internal static class TestCli
 
     /// <summary>Runs a seed command in process and captures its output.</summary>
     /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
-    public static async Task<(int Code, string Output, string Error)> RunSeedAsync(string[] args, Queue<string>? terminalInput = null)
+    public static async Task<(int Code, string Output, string Error)> RunSeedAsync(
+        string[] args, Queue<string>? terminalInput = null, Dictionary<string, string>? environment = null)
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var error = new StringWriter { NewLine = "\n" };
         var terminals = TerminalStatus.None with { IsInputTerminal = terminalInput?.Count > 0 };
         var context = new ProgramContext(
-            "Seed", output, error, TimeProvider.System, new Random(1), new Dictionary<string, string>(), terminals)
+            "Seed", output, error, TimeProvider.System, new Random(1), environment ?? [], terminals)
         {
             ReadLine = _ => terminalInput!.Dequeue(),
         };

@@ -43,6 +43,21 @@ public sealed class WebCommandTests : DataFolderTestBase
         Assert.Equal(hour, Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents).From.UtcDateTime.Hour);
     }
 
+    [FactRequires("root")]
+    public async Task Incident_updates_record_the_sudo_user()
+    {
+        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], "Etc/UTC")), true));
+        var environment = new Dictionary<string, string> { ["USER"] = "root", ["SUDO_USER"] = "alice" };
+        string[][] commands = [["open", "Slow", "--text", "Investigating."], ["update", "1", "A disk is full."], ["end", "1", "Fixed."]];
+        foreach (var command in commands)
+        {
+            await TestCli.RunSeedAsync(["web", "incident", .. command, "--data", Folder.Path], environment: environment);
+        }
+
+        var incident = Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents);
+        Assert.Equal(["alice", "alice", "alice"], incident.Updates.Select(u => u.Who));
+    }
+
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
         TestCli.RunSeedAsync(["web", .. arguments, "--data", Folder.Path]);
 }
