@@ -33,6 +33,8 @@ internal static class SeedRunCommand
                 : throw CreateAlreadyRunningError(folder, runningAddress);
         }
 
+        // A seed that was killed leaves its URL behind, and this run may have the web UI disabled.
+        new WebUrlFile(folder).Set(null);
         using var log = showDashboard
             ? ProgramLog.CreateForFile(context, settings, folder.SeedLogFile)
             : ProgramLog.CreateForStandardError(context, settings);

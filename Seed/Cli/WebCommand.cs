@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Cli;
@@ -10,6 +11,8 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class WebCommand
 {
+    private static readonly string[] UrlKeys = ["monitor.seed.web.address", "monitor.seed.web.port", "monitor.seed.web.certificate"];
+
     public static void AddTo(ProgramCommand root)
     {
         var web = root.AddCommand("web", "Manage web UI access and status page incidents");
@@ -55,8 +58,10 @@ internal static class WebCommand
                 isApiToken ? "" : WebUsers.Hash(secret),
                 isApiToken ? WebUsers.Hash(secret) : "",
                 run.Context.Time.GetUtcNow() + lifetime);
-            OpenUserStore(run).Add(user);
-            await run.Context.Out.WriteLineAsync(isApiToken ? secret : GetSignInUrl(run, secret)).ConfigureAwait(false);
+            var store = OpenUserStore(run);
+            var output = isApiToken ? secret : $"{GetBaseUrl(run)}signin?k={secret}";
+            store.Add(user);
+            await run.Context.Out.WriteLineAsync(output).ConfigureAwait(false);
             if (isApiToken)
             {
                 var expiresAt = $"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
@@ -68,10 +73,19 @@ internal static class WebCommand
         });
     }
 
-    private static string GetSignInUrl(CommandInvocation run, string secret) => WebSettings.GetBaseUrl(run.Settings) is { } address
-        ? $"{address}signin?k={secret}"
-        : throw new UserError(
-            "cannot determine the web UI URL: monitor.seed.web.enabled must be on and monitor.seed.web.port must not be 0");
+    /// <summary>Returns the web UI URL. Explicit settings take precedence over the running seed, and defaults apply last.</summary>
+    private static string GetBaseUrl(CommandInvocation run)
+    {
+        var url = WebSettings.GetBaseUrl(run.Settings);
+        if (run.Settings.GetBoolean("monitor.seed.web.enabled") && (url is null || UrlKeys.All(run.Settings.IsDefault)))
+        {
+            url = new WebUrlFile(run.GetDataFolder()).Read() ?? url;
+        }
+
+        return url ?? throw new UserError(
+            "cannot determine the web UI URL: monitor.seed.web.enabled must be on, and the seed must be running if "
+                + "monitor.seed.web.port is 0");
+    }
 
     private static async Task<int> ListAsync(CommandInvocation run)
     {

@@ -118,6 +118,7 @@ internal static class HostServiceCollectionExtensions
             return new WebServerStarter(
                 () => WebServer.StartAsync(
                     settings, router, new WebUserStore(options.Folder, options.Time), options.Time, statusPage, logger),
+                settings,
                 options.Folder,
                 options.Time,
                 WebServerRetryDelay,

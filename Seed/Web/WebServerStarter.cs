@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -9,7 +10,12 @@ namespace ClusterMonitor.Seed.Web;
 /// </summary>
 /// <param name="start">Starts the server, or throws a <see cref="UserError"/> on failure.</param>
 internal sealed class WebServerStarter(
-    Func<Task<WebServer>> start, DataFolder folder, TimeProvider time, TimeSpan retryDelay, ILogger<WebServerStarter> logger)
+    Func<Task<WebServer>> start,
+    WebSettings settings,
+    DataFolder folder,
+    TimeProvider time,
+    TimeSpan retryDelay,
+    ILogger<WebServerStarter> logger)
     : IHostedService, IAsyncDisposable
 {
     private readonly CancellationTokenSource _shutdown = new();
@@ -17,6 +23,8 @@ internal sealed class WebServerStarter(
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        // Publish the configured URL first, so that links are also correct while the server is retrying.
+        PublishUrl(settings.GetBaseUrl(settings.Port));
         _startTask = StartWithRetryAsync();
         return Task.CompletedTask;
     }
@@ -32,7 +40,20 @@ internal sealed class WebServerStarter(
             await server.DisposeAsync().ConfigureAwait(false);
         }
 
+        PublishUrl(null);
         _shutdown.Dispose();
+    }
+
+    private void PublishUrl(string? url)
+    {
+        try
+        {
+            new WebUrlFile(folder).Set(url);
+        }
+        catch (UserError e)
+        {
+            logger.LogWarning("{Error}; `Seed web invite` may print a link with the wrong address", e.Message);
+        }
     }
 
     private async Task<WebServer?> StartWithRetryAsync()
@@ -43,6 +64,11 @@ internal sealed class WebServerStarter(
             try
             {
                 var server = await start().ConfigureAwait(false);
+                if (settings.Port == 0)
+                {
+                    PublishUrl(settings.GetBaseUrl(server.Address.Port));
+                }
+
                 logger.LogInformation(
                     "Web UI at {Address}; run `Seed web invite NAME {DataOption}` to get a sign-in link",
                     server.Address,

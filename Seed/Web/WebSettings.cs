@@ -32,12 +32,14 @@ internal sealed record WebSettings(
             return null;
         }
 
-        var scheme = settings.GetOptionalString("monitor.seed.web.certificate") is null ? "http" : "https";
-        return settings.GetOptionalString("monitor.seed.web.address") is { } address ? address.TrimEnd('/') + "/"
-            : settings.GetPort("monitor.seed.web.port") is > 0 and var port
-                ? string.Create(CultureInfo.InvariantCulture, $"{scheme}://localhost:{port}/")
-            : null;
+        return FormatBaseUrl(
+            settings.GetOptionalString("monitor.seed.web.address"),
+            settings.GetOptionalString("monitor.seed.web.certificate") is not null,
+            settings.GetPort("monitor.seed.web.port"));
     }
+
+    /// <summary>Returns the base URL of the web UI on the specified port, or null if the port is 0 and there is no public URL.</summary>
+    public string? GetBaseUrl(int port) => FormatBaseUrl(PublicUrl?.OriginalString, Certificate is not null, port);
 
     /// <summary>Reads the settings, or returns null if the web UI is disabled.</summary>
     /// <exception cref="UserError">A setting is invalid, or the web UI would be exposed to other hosts without TLS.</exception>
@@ -73,6 +75,11 @@ internal sealed record WebSettings(
                 "monitor.seed.web.host would expose the web UI without TLS; set monitor.seed.web.certificate and "
                     + "monitor.seed.web.key, or list a TLS-terminating proxy in monitor.seed.web.proxies");
     }
+
+    private static string? FormatBaseUrl(string? publicUrl, bool usesTls, int port) =>
+        publicUrl is not null ? publicUrl.TrimEnd('/') + "/"
+        : port > 0 ? string.Create(CultureInfo.InvariantCulture, $"{(usesTls ? "https" : "http")}://localhost:{port}/")
+        : null;
 
     private static Uri? ReadPublicUrl(MonitorSettings settings) =>
         settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null

@@ -20,6 +20,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
     [
         "lock", "*.lock", // Lock files held by running processes.
         "address", // The seed's last listen address.
+        WebUrlFile.FileName,
         "journal.db*", // The database, disk reserve and replaced databases.
         "outbox", "outbox.damaged", // Samples pending delivery.
         "outage", // The marker file for a shared database outage that has been reported.

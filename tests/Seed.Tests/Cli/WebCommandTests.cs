@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Cli;
@@ -56,6 +57,18 @@ public sealed class WebCommandTests : DataFolderTestBase
 
         var incident = Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents);
         Assert.Equal(["alice", "alice", "alice"], incident.Updates.Select(u => u.Who));
+    }
+
+    [Fact]
+    public async Task Invite_ignores_the_URL_left_by_a_killed_seed()
+    {
+        using (SeedLock.TryAcquire(Folder, out _))
+        {
+            new WebUrlFile(Folder).Set("https://monitor.example/");
+            Assert.StartsWith("https://monitor.example/signin?k=", (await RunAsync("invite", "ann")).Output, StringComparison.Ordinal);
+        }
+
+        Assert.StartsWith("http://localhost:4080/signin?k=", (await RunAsync("invite", "ann")).Output, StringComparison.Ordinal);
     }
 
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>

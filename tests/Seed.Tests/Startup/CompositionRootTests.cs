@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using System.Threading.Channels;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Tests.Startup;
 
@@ -73,6 +74,24 @@ public sealed class CompositionRootTests : DataFolderTestBase
         }
 
         await Assert.ThrowsAsync<HttpRequestException>(() => GetStatusAsync(http, "ready"));
+    }
+
+    [Fact]
+    public async Task Invite_link_uses_the_port_of_the_running_seed_unless_a_setting_overrides_it()
+    {
+        string[] invite = ["web", "invite", "ann", "--data", Folder.Path];
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(Folder, out _);
+        await using (var seed = await StartAsync(TestSeed.IgnoreEvents))
+        {
+            var port = (await GetWebAddressAsync()).Port;
+            Assert.StartsWith($"http://localhost:{port}/signin?k=", (await TestCli.RunSeedAsync(invite)).Output, StringComparison.Ordinal);
+            var overridden = await TestCli.RunSeedAsync(invite, environment: new() { ["MONITOR_SEED_WEB_PORT"] = "4080" });
+            Assert.StartsWith("http://localhost:4080/signin?k=", overridden.Output, StringComparison.Ordinal);
+            await seed.StopAsync();
+        }
+
+        Assert.StartsWith("http://localhost:4080/signin?k=", (await TestCli.RunSeedAsync(invite)).Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -218,7 +218,7 @@ public sealed class WebSettingsTests : WebTestKit
         var messages = Channel.CreateUnbounded<string>();
         var logger = new TestLogger<WebServerStarter>(message => messages.Writer.TryWrite(message));
         await using var starter = new WebServerStarter(
-            () => StartAsync(settings), Folder, TimeProvider.System, TimeSpan.FromMilliseconds(20), logger);
+            () => StartAsync(settings), settings, Folder, TimeProvider.System, TimeSpan.FromMilliseconds(20), logger);
         await starter.StartAsync(CancellationToken.None);
         Assert.Contains("monitor.seed.web.port", await messages.Reader.ReadAsync(), StringComparison.Ordinal);
         Assert.Equal(0, messages.Reader.Count);
