@@ -7,6 +7,9 @@ namespace ClusterMonitor.Hosting.CommandLine;
 /// </summary>
 public static class OptionValidators
 {
+    /// <summary>Keeps expiry times below <see cref="DateTimeOffset.MaxValue"/>, which is in the year 9999.</summary>
+    private const int MaxLifetimeDays = 1_000_000;
+
     /// <summary>Accepts any non-empty value.</summary>
     public static string? ValidateNotEmpty(string text) => text.Length > 0 ? null : "must not be empty";
 
@@ -28,6 +31,12 @@ public static class OptionValidators
         HoconUnits.TryDuration(text, out var value) && value != Timeout.InfiniteTimeSpan
             ? null
             : "must be a duration such as 500ms, 10s, 5m, 2h or 1d";
+
+    /// <summary>Accepts a duration that can be added to the current time.</summary>
+    public static string? ValidateLifetime(string text) =>
+        HoconUnits.TryDuration(text, out var value) && value > TimeSpan.FromDays(MaxLifetimeDays)
+            ? $"must be at most {MaxLifetimeDays}d"
+            : ValidateDuration(text);
 
     /// <summary>Rejects a nonzero duration without a unit. HOCON would interpret the value as milliseconds.</summary>
     public static string? ValidateDurationUnit(string text) =>

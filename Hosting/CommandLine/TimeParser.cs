@@ -79,9 +79,12 @@ public static partial class TimeParser
             .Last(i => i <= localNow);
     }
 
-    /// <summary>Returns the occurrences of a local time in ascending order. A time occurs twice when daylight saving time ends.</summary>
+    /// <summary>
+    /// Returns the occurrences of a local time in ascending order. A time occurs twice when daylight saving time ends. Results are clamped
+    /// because the offset can move a time in the year 1 or 9999 out of range.
+    /// </summary>
     private static IEnumerable<DateTimeOffset> GetOccurrences(DateTime local, TimeZoneInfo zone) =>
         (zone.IsAmbiguousTime(local) ? zone.GetAmbiguousTimeOffsets(local) : [zone.GetUtcOffset(local)])
-            .Select(offset => new DateTimeOffset(local, offset).ToUniversalTime())
+            .Select(offset => new DateTimeOffset(Math.Clamp(local.Ticks - offset.Ticks, 0, DateTime.MaxValue.Ticks), TimeSpan.Zero))
             .Order();
 }

@@ -49,10 +49,15 @@ internal static class IncidentCommand
                 throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.ExpectedFormat}");
             }
 
-            var duration = TimeSpan.Zero;
-            if (arguments.GetValue(durationOption) is { } durationText && !HoconUnits.TryDuration(durationText, out duration))
+            if (!Incident.IsValidStart(start))
             {
-                throw new UsageError($"invalid value \"{durationText}\" for --for: must be a duration such as 2h");
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {Incident.ExpectedStart}");
+            }
+
+            var duration = TimeSpan.Zero;
+            if (arguments.GetValue(durationOption) is { } durationText && !Incident.TryParseDuration(durationText, out duration))
+            {
+                throw new UsageError($"invalid value \"{durationText}\" for --for: must be {Incident.ExpectedDuration}");
             }
 
             var now = time.GetUtcNow();

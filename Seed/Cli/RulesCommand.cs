@@ -118,7 +118,8 @@ internal static class RulesCommand
                 $"rule {name} not found in {resolvedPath}{SpellingSuggester.FormatHint(name, rules.Rules.Select(r => r.Name))}");
         await using var link = run.OpenLink();
         var now = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = now - (long)since.TotalMilliseconds, ToMs = now };
+        var fromMs = Math.Max(0, now - (long)since.TotalMilliseconds);
+        var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = fromMs, ToMs = now };
         var response = await link.AskAsync<ReplayAnswer>(query, ReplayTimeout).ConfigureAwait(false);
         foreach (var firing in response.Firings.OrderBy(f => f.FromMs))
         {

@@ -44,7 +44,7 @@ internal static class TrustCommand
             HelpName = "TIME",
             Description = "Token lifetime, for example 10m, 1h or 7d",
             DefaultValueFactory = _ => "1h",
-        }.WithValidator(OptionValidators.ValidateDuration);
+        }.WithValidator(OptionValidators.ValidateLifetime);
         var uses = new Option<int>("--uses") { HelpName = "N", Description = "Maximum number of uses", DefaultValueFactory = _ => 1 }
             .WithValidator(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= 1
                 ? null

@@ -40,7 +40,7 @@ internal static class WebCommand
             HelpName = "TIME",
             Description = "Lifetime, for example 12h or 30d",
             DefaultValueFactory = _ => "30d",
-        }.WithValidator(OptionValidators.ValidateDuration);
+        }.WithValidator(OptionValidators.ValidateLifetime);
         command.Add(name, role, lifetimeOption);
         command.SetHandler(async run =>
         {

@@ -27,6 +27,19 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
             throw new UserError($"\"from\" must be {TimeParser.ExpectedFormat}");
         }
 
+        if (!Incident.IsValidStart(start))
+        {
+            throw new UserError($"\"from\" must be {Incident.ExpectedStart}");
+        }
+
+        DateTimeOffset? until = null;
+        if (body.For is { Length: > 0 } durationText)
+        {
+            until = Incident.TryParseDuration(durationText, out var duration)
+                ? start + duration
+                : throw new UserError($"\"for\" must be {Incident.ExpectedDuration}");
+        }
+
         var incident = new Incident(
             0,
             body.Title ?? "",
@@ -34,7 +47,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
                 (body.Services ?? []).Select(s => s ?? ""), RequiredStatusPage.Settings.ComponentNames),
             body.Alert ?? "",
             start,
-            body.For is { Length: > 0 } duration ? start.AddMilliseconds(ApiRequest.ParseDurationMs(duration)) : null,
+            until,
             null,
             [CreateUpdate(request, body.Text)]);
         return ApplyAsync(incidents => incidents.Open(incident, now));

@@ -168,6 +168,16 @@ public sealed class ArgumentParsingTests
             DateTimeOffset.Parse(expected), TimeParser.GetStartOfDay(DateOnly.Parse(day), TimeZoneInfo.FindSystemTimeZoneById(zone)));
 
     [Theory]
+    [InlineData("0001-01-01", 1, "0001-01-01T00:00:00Z")]
+    [InlineData("9999-12-31 23:59", -1, "9999-12-31T23:59:59.9999999Z")]
+    public void Clamps_a_local_time_that_is_out_of_range_in_UTC(string text, int offsetHours, string expected)
+    {
+        var zone = TimeZoneInfo.CreateCustomTimeZone("test", TimeSpan.FromHours(offsetHours), "test", "test");
+        Assert.True(TimeParser.TryParse(text, new ManualTimeProvider(DateTimeOffset.UnixEpoch, zone), out var value));
+        Assert.Equal(DateTimeOffset.Parse(expected), value);
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("yesterday")]
     [InlineData("2026-13-01")]

@@ -71,6 +71,20 @@ public sealed class WebCommandTests : DataFolderTestBase
         Assert.StartsWith("http://localhost:4080/signin?k=", (await RunAsync("invite", "ann")).Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("web invite ann --for 9999999d", "--for: must be at most 1000000d")]
+    [InlineData("web token ann --for 9999999d", "--for: must be at most 1000000d")]
+    [InlineData("token create --ttl 9999999d", "--ttl: must be at most 1000000d")]
+    [InlineData("web incident open Disks --text New --for 9999999d", "--for: must be a duration of at most 366 days")]
+    [InlineData("web incident open Disks --text New --for infinite", "--for: must be a duration of at most 366 days")]
+    [InlineData("web incident open Disks --text New --from 9999-12-31T23:00Z --for 2h", "--from: must be a time in the years 1970 to 9997")]
+    public async Task Rejects_a_duration_or_time_that_is_out_of_range(string command, string expected)
+    {
+        var (code, _, error) = await TestCli.RunSeedAsync([.. command.Split(' '), "--data", Folder.Path]);
+        Assert.Equal(ExitCodes.Usage, code);
+        Assert.Contains(expected, error, StringComparison.Ordinal);
+    }
+
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
         TestCli.RunSeedAsync(["web", .. arguments, "--data", Folder.Path]);
 }

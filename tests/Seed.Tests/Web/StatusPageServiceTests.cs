@@ -83,6 +83,18 @@ public sealed class StatusPageServiceTests : WebTestKit
         }
     }
 
+    [Theory]
+    [InlineData("now", "9999999d", "\"for\" must be a duration of at most 366 days, such as 30m or 2h")]
+    [InlineData("9999-12-31T23:00Z", "2h", "\"from\" must be a time in the years 1970 to 9997")]
+    public async Task Rejects_maintenance_that_is_out_of_range(string from, string duration, string expected)
+    {
+        SignIn(isOperator: true);
+        using var response = await Http.PostAsJsonAsync(
+            GetUrl("api/v1/incidents"), new { title = "Disks", text = "New ones.", from, @for = duration });
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Equal(expected, (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString());
+    }
+
     [Fact]
     public async Task An_incident_linked_to_an_alert_ends_when_the_alert_resolves()
     {
