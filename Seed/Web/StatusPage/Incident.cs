@@ -25,20 +25,19 @@ internal sealed record Incident(
     ImmutableArray<IncidentUpdate> Updates)
 {
     /// <summary>A description of the accepted start times, for use in error messages.</summary>
-    public const string ExpectedStart = "a time in the years 1970 to 9997";
+    public const string ExpectedStart = "a time in the years 1970 to 9000";
 
     /// <summary>A description of the accepted maintenance durations, for use in error messages.</summary>
-    public const string ExpectedDuration = "a duration of at most 366 days, such as 30m or 2h";
+    public const string ExpectedDuration = "a duration of at most 36500d, such as 30m or 2h";
 
-    /// <summary>The same limit as for node maintenance and silences.</summary>
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(366);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(36_500);
 
     /// <summary>Gets the actual or planned end time, or null if the end is unknown.</summary>
     [JsonIgnore]
     public DateTimeOffset? EndTime => Ended ?? Until;
 
     /// <summary>Returns true if the longest maintenance from this time ends within the range of <see cref="DateTimeOffset"/>.</summary>
-    public static bool IsValidStart(DateTimeOffset start) => start.UtcDateTime.Year is >= 1970 and <= 9997;
+    public static bool IsValidStart(DateTimeOffset start) => start.UtcDateTime.Year is >= 1970 and <= 9000;
 
     public static bool TryParseDuration(string text, out TimeSpan duration) =>
         HoconUnits.TryDuration(text, out duration) && duration >= TimeSpan.Zero && duration <= MaxDuration;

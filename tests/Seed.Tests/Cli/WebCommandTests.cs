@@ -75,9 +75,9 @@ public sealed class WebCommandTests : DataFolderTestBase
     [InlineData("web invite ann --for 9999999d", "--for: must be at most 1000000d")]
     [InlineData("web token ann --for 9999999d", "--for: must be at most 1000000d")]
     [InlineData("token create --ttl 9999999d", "--ttl: must be at most 1000000d")]
-    [InlineData("web incident open Disks --text New --for 9999999d", "--for: must be a duration of at most 366 days")]
-    [InlineData("web incident open Disks --text New --for infinite", "--for: must be a duration of at most 366 days")]
-    [InlineData("web incident open Disks --text New --from 9999-12-31T23:00Z --for 2h", "--from: must be a time in the years 1970 to 9997")]
+    [InlineData("web incident open Disks --text New --for 9999999d", "--for: must be a duration of at most 36500d")]
+    [InlineData("web incident open Disks --text New --for infinite", "--for: must be a duration of at most 36500d")]
+    [InlineData("web incident open Disks --text New --from 9999-12-31T23:00Z --for 2h", "--from: must be a time in the years 1970 to 9000")]
     public async Task Rejects_a_duration_or_time_that_is_out_of_range(string command, string expected)
     {
         var (code, _, error) = await TestCli.RunSeedAsync([.. command.Split(' '), "--data", Folder.Path]);

@@ -84,8 +84,8 @@ public sealed class StatusPageServiceTests : WebTestKit
     }
 
     [Theory]
-    [InlineData("now", "9999999d", "\"for\" must be a duration of at most 366 days, such as 30m or 2h")]
-    [InlineData("9999-12-31T23:00Z", "2h", "\"from\" must be a time in the years 1970 to 9997")]
+    [InlineData("now", "9999999d", "\"for\" must be a duration of at most 36500d, such as 30m or 2h")]
+    [InlineData("9999-12-31T23:00Z", "2h", "\"from\" must be a time in the years 1970 to 9000")]
     public async Task Rejects_maintenance_that_is_out_of_range(string from, string duration, string expected)
     {
         SignIn(isOperator: true);
