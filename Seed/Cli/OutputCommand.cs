@@ -29,7 +29,9 @@ internal static class OutputCommand
                 : (progress.Trouble.Length > 0
                     ? $"failing since {TimestampFormat.Format(progress.TroubleMs)} UTC: {progress.Trouble}"
                     : "OK")
-                    + (progress.Dropped > 0 ? $"; {progress.Dropped} sample(s) dropped since the seed started" : "");
+                    + (progress.Dropped > 0
+                        ? $"; {progress.Dropped} {(progress.Dropped == 1 ? "sample" : "samples")} dropped since the seed started"
+                        : "");
             await run.PrintAsync($"{output.Name}  {output.Destination.Description}  {status}").ConfigureAwait(false);
         }
 

@@ -117,7 +117,9 @@ internal sealed class OutputRunner
         }
         else
         {
-            var droppedSuffix = Samples.DroppedCount > 0 ? $"; {Samples.DroppedCount} sample(s) dropped since the seed started" : "";
+            var droppedSuffix = Samples.DroppedCount > 0
+                ? $"; {Samples.DroppedCount} {(Samples.DroppedCount == 1 ? "sample" : "samples")} dropped since the seed started"
+                : "";
             _dependencies.Logger.LogInformation(
                 "{Output}: {Destination} recovered{DroppedSamples}", _output.Name, _output.Destination.Description, droppedSuffix);
         }
