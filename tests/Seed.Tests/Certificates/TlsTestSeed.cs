@@ -82,7 +82,8 @@ internal sealed class TlsTestSeed : IAsyncDisposable
         LinkCryptoProvider? security = null) =>
         EnrollmentClient.RunAsync(
             new EnrollmentOptions(
-                address ?? Address, token, name, nodeId, role) { CryptoProvider = security ?? LinkCryptoProvider.Default },
+                address ?? Address, token, name, nodeId, role)
+            { CryptoProvider = security ?? LinkCryptoProvider.Default },
             clock ?? TimeProvider.System,
             CancellationToken.None);
 

@@ -190,7 +190,8 @@ internal sealed class CgroupCollector(string root, ContainerNameResolver names, 
                             c.Name!,
                             c.FirstSeenAt,
                             c.ExitedAt,
-                            c.RecentCpuMicroseconds) { WasRecentlyUnhealthy = c.WasRecentlyUnhealthy(NowSeconds) }),
+                            c.RecentCpuMicroseconds)
+                        { WasRecentlyUnhealthy = c.WasRecentlyUnhealthy(NowSeconds) }),
             NowSeconds,
             hasUnresolvedNames: _containers.Exists(c => c is { FirstSeenAt: 0, Name: null, ExitedAt: null }));
         if (!hasChanged && _reportedContainers.Count(c => c.HasHealthCheck) == _containersWithHealthCheck.Length)
