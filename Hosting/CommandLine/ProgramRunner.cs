@@ -46,10 +46,10 @@ public sealed class ProgramRunner
             recursive: true);
         Root.AddOption(
             "--log-level",
-            ProgramLogging.LevelKey,
+            LogFormatter.LevelKey,
             "LEVEL",
             "Log level: debug, info, warning or error [default: info]",
-            OptionValidators.OneOf(ProgramLogging.Levels.ToArray()),
+            OptionValidators.OneOf(LogFormatter.LevelNames.ToArray()),
             recursive: true);
     }
 
@@ -69,7 +69,7 @@ public sealed class ProgramRunner
         var parseResult = Parse(args);
         if (GetParseError(parseResult) is { } error)
         {
-            return ReportUsageError(error);
+            return ReportUsageError(parseResult, error);
         }
 
         try
@@ -89,7 +89,7 @@ public sealed class ProgramRunner
         }
         catch (UsageError e)
         {
-            return ReportUsageError(e.Message);
+            return ReportUsageError(parseResult, e.Message);
         }
         catch (Exception e) when (e is UserError or HoconException or ConfigurationException)
         {
@@ -111,14 +111,17 @@ public sealed class ProgramRunner
     private ParseResult Parse(IReadOnlyList<string> args)
     {
         HelpCommands.AddTo(_root, _context, _examples);
-        return _root.Parse(LegacyCommandLine.Upgrade(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
+        return _root.Parse(LegacyCommandLine.ReplaceLegacyNames(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
     }
 
-    private int ReportUsageError(string error)
+    private int ReportUsageError(ParseResult parseResult, string error)
     {
-        _context.WriteError($"{error.TrimEnd('.')} (see {_context.Name} --help)");
+        _context.WriteError($"{error.TrimEnd('.')} (see {GetCommandPath(parseResult.CommandResult)} --help)");
         return ExitCodes.Usage;
     }
+
+    private string GetCommandPath(CommandResult result) =>
+        result.Parent is CommandResult parent ? $"{GetCommandPath(parent)} {result.Command.Name}" : _context.Name;
 
     private string? GetParseError(ParseResult parseResult)
     {
@@ -134,22 +137,25 @@ public sealed class ProgramRunner
 
         if ((misplacedOption ?? parseResult.UnmatchedTokens.FirstOrDefault()) is not { } unknownToken)
         {
-            return parseResult.Errors[0].Message;
+            var error = parseResult.Errors[0];
+            return error.SymbolResult is ArgumentResult { Parent: CommandResult, Tokens.Count: 0 } missing
+                ? $"missing argument {missing.Argument.Name}"
+                : error.Message;
         }
 
         var command = parseResult.CommandResult.Command;
         var options = command.Options.Concat(_root.Options.Where(o => o.Recursive)).Select(o => o.Name);
         return unknownToken.StartsWith('-')
-            ? $"unknown option {unknownToken}{DidYouMean.FormatHint(unknownToken.Split('=')[0], options)}"
+            ? $"unknown option {unknownToken}{SpellingSuggester.FormatHint(unknownToken.Split('=')[0], options)}"
             : $"unknown command or argument "
-                + $"\"{unknownToken}\"{DidYouMean.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
+                + $"\"{unknownToken}\"{SpellingSuggester.FormatHint(unknownToken, command.Subcommands.Select(c => c.Name))}";
     }
 
     private void WriteExceptionDetails(ParseResult parseResult, Exception e)
     {
         var level = parseResult.GetResult("--log-level") is { Tokens: [var token, ..] }
             ? token.Value
-            : _context.Environment.GetValueOrDefault(SettingsLoader.GetEnvironmentVariableName(ProgramLogging.LevelKey));
+            : _context.Environment.GetValueOrDefault(SettingsLoader.GetEnvironmentVariableName(LogFormatter.LevelKey));
         if (level == "debug")
         {
             _context.Error.WriteLine(e);

@@ -5,8 +5,11 @@ namespace ClusterMonitor.Hosting.CommandLine;
 /// <summary>Parses absolute and relative times entered by users.</summary>
 public static partial class TimeParser
 {
+    /// <summary>Examples of the accepted formats, for use in help text.</summary>
+    public const string Examples = "2026-11-21T20:15:00Z, 2026-11-21 20:15, 20:15, now, or 1h (ago)";
+
     /// <summary>A description of the accepted formats, for use in error messages.</summary>
-    public const string Hint = "a time such as 2026-11-21T20:15:00Z, 2026-11-21 20:15, 20:15, now, or 1h (ago)";
+    public const string ExpectedFormat = $"a time such as {Examples}";
 
     private static readonly string[] Formats =
     [
@@ -76,9 +79,12 @@ public static partial class TimeParser
             .Last(i => i <= localNow);
     }
 
-    /// <summary>Returns the occurrences of a local time in ascending order. A time occurs twice when daylight saving time ends.</summary>
+    /// <summary>
+    /// Returns the occurrences of a local time in ascending order. A time occurs twice when daylight saving time ends. Results are clamped
+    /// because the offset can move a time in the year 1 or 9999 out of range.
+    /// </summary>
     private static IEnumerable<DateTimeOffset> GetOccurrences(DateTime local, TimeZoneInfo zone) =>
         (zone.IsAmbiguousTime(local) ? zone.GetAmbiguousTimeOffsets(local) : [zone.GetUtcOffset(local)])
-            .Select(offset => new DateTimeOffset(local, offset).ToUniversalTime())
+            .Select(offset => new DateTimeOffset(Math.Clamp(local.Ticks - offset.Ticks, 0, DateTime.MaxValue.Ticks), TimeSpan.Zero))
             .Order();
 }

@@ -7,13 +7,15 @@ namespace ClusterMonitor.Hosting.Net;
 /// <param name="Port">The port number, from 1 to 65535.</param>
 public readonly partial record struct HostPort(string Host, int Port)
 {
-    public const string Hint = "HOST:PORT, such as 10.0.0.5:4053, seed.example:4053 or [::1]:4053";
+    public const string ExpectedFormat = "HOST:PORT, such as 10.0.0.5:4053, seed.example:4053 or [::1]:4053";
 
     /// <summary>Parses <c>HOST:PORT</c>, or <c>HOST</c> if a default port is given.</summary>
     /// <param name="text">The text to parse. IPv6 addresses must be enclosed in brackets.</param>
     /// <param name="defaultPort">The default port, or null if the port is required.</param>
     /// <param name="error">An error fragment that starts with "must", or null on success.</param>
-    public static bool TryParse(string text, int? defaultPort, out HostPort value, [NotNullWhen(false)] out string? error)
+    /// <param name="expectedFormat">The description of valid values to include in the error.</param>
+    public static bool TryParse(
+        string text, int? defaultPort, out HostPort value, [NotNullWhen(false)] out string? error, string expectedFormat = ExpectedFormat)
     {
         value = default;
         var (host, port) = Split(text);
@@ -21,13 +23,15 @@ public readonly partial record struct HostPort(string Host, int Port)
         {
             error = IPAddress.TryParse(text, out _)
                 ? $"must enclose the IPv6 address in brackets: [{text}]:{defaultPort ?? 4053}"
-                : $"must be {Hint}";
+                : $"must be {expectedFormat}";
             return false;
         }
 
         if (HostNames.ToAscii(host) is not { } ascii)
         {
-            error = host.Length == 0 ? $"must include a host; expected {Hint}" : $"must have a valid host; expected {Hint}";
+            error = host.Length == 0
+                ? $"must include a host; expected {expectedFormat}"
+                : $"must have a valid host; expected {expectedFormat}";
             return false;
         }
 

@@ -14,7 +14,7 @@ internal static class HardwareCommand
         hardware.SetHandler(run => PrintAsync(run, "", QueryInventories(run, inventory => inventory.GetAll())));
 
         var forget = hardware.AddCommand("forget", "Remove a part from the inventory and resolve its alert");
-        var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by NodeAgent hardware" };
+        var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by `NodeAgent hardware`" };
         forget.Add(partArgument);
         forget.SetHandler(run =>
         {
@@ -23,13 +23,13 @@ internal static class HardwareCommand
             return removed.Count > 0
                 ? PrintAsync(run, "Removed ", removed)
                 : throw new UserError(
-                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run NodeAgent hardware to list the parts");
+                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run `NodeAgent hardware` to list the parts");
         });
     }
 
     // A data directory can contain several agents, such as a seed's embedded agent. They all monitor the same host.
     private static List<(string Type, string Id, string? Name)> QueryInventories(
-        ProgramRun run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> selector)
+        CommandInvocation run, Func<HardwareInventory, IEnumerable<(string Type, string Id, string? Name)>> selector)
     {
         var agentsDirectory = new DataFolder(run.Settings.GetString("monitor.data")).AgentsDirectory;
         try
@@ -48,7 +48,7 @@ internal static class HardwareCommand
         }
     }
 
-    private static async Task<int> PrintAsync(ProgramRun run, string prefix, List<(string Type, string Id, string? Name)> parts)
+    private static async Task<int> PrintAsync(CommandInvocation run, string prefix, List<(string Type, string Id, string? Name)> parts)
     {
         foreach (var (type, id, name) in parts)
         {

@@ -12,16 +12,18 @@ namespace ClusterMonitor.NodeAgent.Cli;
 internal static class JoinAgentCommand
 {
     public static void AddTo(
-        ProgramCommand root, Action<ProgramCommand> addNodeOptions, Func<ProgramRun, AgentOptions, AgentIdentity, Task<int>> runAgent)
+        ProgramCommand root,
+        Action<ProgramCommand> addNodeOptions,
+        Func<CommandInvocation, AgentOptions, AgentIdentity, Task<int>> runAgent)
     {
         var command = root.AddCommand(
-            "join", "Join a cluster and start the agent; run Seed token create on the seed to get the join command");
+            "join", "Join a cluster and start the agent; run `Seed token create` on the seed to get the join command");
         var seed = new Argument<string>("HOST:PORT") { Description = "Address of the seed" };
         seed.Validators.Add(OptionValidators.CreateValidator("seed address", OptionValidators.ValidateAddress));
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "Join token from Seed token create",
+            Description = "Join token from `Seed token create`",
             Required = true,
         };
         var noRun = new Option<bool>("--no-run") { Description = "Join without starting the agent, for example when it runs as a service" };
@@ -46,7 +48,7 @@ internal static class JoinAgentCommand
         ProgramContext context, AgentOptions options, AgentIdentity identity, HostPort seed, JoinToken token)
     {
         var certificateFiles = options.Data.GetJoinedAgentCertificate(options.Name);
-        var joinedAgent = new JoinedAgent([seed], options.Labels);
+        var joinedAgent = new SavedJoinSettings([seed], options.Labels);
         using var existingCertificate = LocalCertificateFile.TryRead(certificateFiles);
         if (existingCertificate is not null && CertificateNames.GetName(existingCertificate) == options.Name
             && LocalCertificateFile.IsValidForCluster(certificateFiles, token.Fingerprint, context.Time.GetUtcNow()))
@@ -54,7 +56,7 @@ internal static class JoinAgentCommand
             joinedAgent.Write(options.Data, options.Name);
             context.WriteError(
                 $"{options.Name} has already joined this cluster; the token was not used. To rejoin, remove {certificateFiles.Certificate} "
-                    + $"and run Seed cert revoke {options.Name} on the seed");
+                    + $"and run `Seed cert revoke {options.Name}` on the seed");
             return;
         }
 

@@ -31,7 +31,7 @@ internal static class IncidentCommand
         var from = new Option<string>("--from")
         {
             HelpName = "TIME",
-            Description = $"Start time: {TimeParser.Hint}",
+            Description = "Start time, such as now, 20:15 (most recent), 1h (ago), or 2030-01-15 22:00 for planned maintenance",
             DefaultValueFactory = _ => "now",
         };
         var durationOption = new Option<string?>(
@@ -46,19 +46,24 @@ internal static class IncidentCommand
             var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
             if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
             {
-                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.Hint}");
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.ExpectedFormat}");
+            }
+
+            if (!Incident.IsValidStart(start))
+            {
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {Incident.ExpectedStart}");
             }
 
             var duration = TimeSpan.Zero;
-            if (arguments.GetValue(durationOption) is { } durationText && !HoconUnits.TryDuration(durationText, out duration))
+            if (arguments.GetValue(durationOption) is { } durationText && !Incident.TryParseDuration(durationText, out duration))
             {
-                throw new UsageError($"invalid value \"{durationText}\" for --for: must be a duration such as 2h");
+                throw new UsageError($"invalid value \"{durationText}\" for --for: must be {Incident.ExpectedDuration}");
             }
 
             var now = time.GetUtcNow();
             var affected = StatusPageSettings.ValidateComponentNames(arguments.GetValue(components) ?? [], GetComponentNames(run));
             DateTimeOffset? until = duration > TimeSpan.Zero ? start + duration : null;
-            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), Environment.UserName);
+            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), GetUserName(run));
             var incident = new Incident(
                 0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
             return await run.PrintAsync($"{OpenStore(run).Update(incidents => incidents.Open(incident, now)).Id}").ConfigureAwait(false);
@@ -67,16 +72,16 @@ internal static class IncidentCommand
 
     private static void ConfigureUpdateCommand(ProgramCommand command, bool resolves)
     {
-        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by Seed web incident list" };
+        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by `Seed web incident list`" };
         var text = new Argument<string>("TEXT")
         {
-            Description = "Public update text",
+            Description = resolves ? "Public resolution message" : "Public update text",
             Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
         };
         command.Add(id, text);
         command.SetHandler(async run =>
         {
-            var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", Environment.UserName);
+            var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", GetUserName(run));
             var number = run.Arguments.GetValue(id);
             var incident = OpenStore(run)
                 .Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
@@ -84,7 +89,7 @@ internal static class IncidentCommand
         });
     }
 
-    private static async Task<int> ListAsync(ProgramRun run)
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         var now = run.Context.Time.GetUtcNow();
         foreach (var incident in OpenStore(run).Read().Incidents)
@@ -100,14 +105,17 @@ internal static class IncidentCommand
     /// <summary>
     /// Returns the component names from the settings, falling back to the names that the running seed saved in its data directory.
     /// </summary>
-    private static ImmutableArray<string> GetComponentNames(ProgramRun run) =>
+    private static ImmutableArray<string> GetComponentNames(CommandInvocation run) =>
         StatusPageSettings.From(run.Settings)?.ComponentNames
         ?? OpenStore(run).Read().Page?.Services
         ?? throw new UserError(
             "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
                 + "the same option to this command");
 
-    private static JsonFileStore<StatusIncidents> OpenStore(ProgramRun run) => StatusIncidents.OpenStore(WebCommand.GetSeedDataFolder(run));
+    private static string GetUserName(CommandInvocation run) => CurrentUser.GetLoginName(run.Context.Environment.GetValueOrDefault);
+
+    private static JsonFileStore<IncidentsDocument> OpenStore(CommandInvocation run) =>
+        IncidentsDocument.OpenStore(WebCommand.GetSeedDataFolder(run));
 
     /// <summary>Provides the time zone of the status page for parsing times.</summary>
     /// <param name="zone">The time zone ID of the seed. The local time zone is used if the ID is null or unknown.</param>

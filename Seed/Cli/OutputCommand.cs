@@ -20,7 +20,7 @@ internal static class OutputCommand
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
     }
 
-    private static async Task<int> ListAsync(ProgramRun run)
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         var checkpoints = OutputCheckpoints.CreateStore(run.GetDataFolder()).Read();
         foreach (var output in LoadOutputs(run))
@@ -29,14 +29,16 @@ internal static class OutputCommand
                 : (progress.Trouble.Length > 0
                     ? $"failing since {TimestampFormat.Format(progress.TroubleMs)} UTC: {progress.Trouble}"
                     : "OK")
-                    + (progress.Dropped > 0 ? $"; {progress.Dropped} sample(s) dropped since the seed started" : "");
+                    + (progress.Dropped > 0
+                        ? $"; {progress.Dropped} {(progress.Dropped == 1 ? "sample" : "samples")} dropped since the seed started"
+                        : "");
             await run.PrintAsync($"{output.Name}  {output.Destination.Description}  {status}").ConfigureAwait(false);
         }
 
         return ExitCodes.Success;
     }
 
-    private static async Task<int> TestAsync(ProgramRun run, string name)
+    private static async Task<int> TestAsync(CommandInvocation run, string name)
     {
         var outputs = LoadOutputs(run);
         var output = outputs.FirstOrDefault(o => o.Name == name)
@@ -63,7 +65,7 @@ internal static class OutputCommand
         return await run.PrintAsync($"OK: {output.Destination.Description} ({elapsedSeconds:0.0}s)").ConfigureAwait(false);
     }
 
-    private static ImmutableArray<Output> LoadOutputs(ProgramRun run)
+    private static ImmutableArray<Output> LoadOutputs(CommandInvocation run)
     {
         var outputs = Output.LoadAll(run.Settings, new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault));
         return outputs.IsEmpty

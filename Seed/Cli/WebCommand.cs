@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Cli;
@@ -10,6 +11,8 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class WebCommand
 {
+    private static readonly string[] UrlKeys = ["monitor.seed.web.address", "monitor.seed.web.port", "monitor.seed.web.certificate"];
+
     public static void AddTo(ProgramCommand root)
     {
         var web = root.AddCommand("web", "Manage web UI access and status page incidents");
@@ -17,7 +20,7 @@ internal static class WebCommand
         ConfigureCredentialCommand(web.AddCommand("token", "Create an API token for use as Authorization: Bearer TOKEN"), isApiToken: true);
         web.AddCommand("list", "List users and API tokens").SetHandler(ListAsync);
         var revoke = web.AddCommand("revoke", "Revoke a user or API token immediately");
-        var name = new Argument<string>("NAME") { Description = "Name, as shown by Seed web list" };
+        var name = new Argument<string>("NAME") { Description = "Name, as shown by `Seed web list`" };
         revoke.Add(name);
         revoke.SetHandler(run => RevokeAsync(run, run.Arguments.GetValue(name)!));
         IncidentCommand.AddTo(web);
@@ -37,7 +40,7 @@ internal static class WebCommand
             HelpName = "TIME",
             Description = "Lifetime, for example 12h or 30d",
             DefaultValueFactory = _ => "30d",
-        }.WithValidator(OptionValidators.ValidateDuration);
+        }.WithValidator(OptionValidators.ValidateLifetime);
         command.Add(name, role, lifetimeOption);
         command.SetHandler(async run =>
         {
@@ -55,8 +58,10 @@ internal static class WebCommand
                 isApiToken ? "" : WebUsers.Hash(secret),
                 isApiToken ? WebUsers.Hash(secret) : "",
                 run.Context.Time.GetUtcNow() + lifetime);
-            OpenUserStore(run).Add(user);
-            await run.Context.Out.WriteLineAsync(isApiToken ? secret : GetSignInUrl(run, secret)).ConfigureAwait(false);
+            var store = OpenUserStore(run);
+            var output = isApiToken ? secret : $"{GetBaseUrl(run)}signin?k={secret}";
+            store.Add(user);
+            await run.Context.Out.WriteLineAsync(output).ConfigureAwait(false);
             if (isApiToken)
             {
                 var expiresAt = $"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
@@ -68,12 +73,21 @@ internal static class WebCommand
         });
     }
 
-    private static string GetSignInUrl(ProgramRun run, string secret) => WebSettings.GetBaseUrl(run.Settings) is { } address
-        ? $"{address}signin?k={secret}"
-        : throw new UserError(
-            "cannot determine the web UI URL: monitor.seed.web.enabled must be on and monitor.seed.web.port must not be 0");
+    /// <summary>Returns the web UI URL. Explicit settings take precedence over the running seed, and defaults apply last.</summary>
+    private static string GetBaseUrl(CommandInvocation run)
+    {
+        var url = WebSettings.GetBaseUrl(run.Settings);
+        if (run.Settings.GetBoolean("monitor.seed.web.enabled") && (url is null || UrlKeys.All(run.Settings.IsDefault)))
+        {
+            url = new WebUrlFile(run.GetDataFolder()).Read() ?? url;
+        }
 
-    private static async Task<int> ListAsync(ProgramRun run)
+        return url ?? throw new UserError(
+            "cannot determine the web UI URL: monitor.seed.web.enabled must be on, and the seed must be running if "
+                + "monitor.seed.web.port is 0");
+    }
+
+    private static async Task<int> ListAsync(CommandInvocation run)
     {
         foreach (var user in OpenUserStore(run).Read().Prune(run.Context.Time.GetUtcNow()).Guests)
         {
@@ -85,20 +99,20 @@ internal static class WebCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> RevokeAsync(ProgramRun run, string name)
+    private static async Task<int> RevokeAsync(CommandInvocation run, string name)
     {
         if (!OpenUserStore(run)
             .Update(users =>
                 users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
         {
-            throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see Seed web list");
+            throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see `Seed web list`");
         }
 
         return await run.PrintAsync($"Revoked access for {name}").ConfigureAwait(false);
     }
 
     /// <exception cref="UserError">The directory is not a seed data directory.</exception>
-    public static DataFolder GetSeedDataFolder(ProgramRun run)
+    public static DataFolder GetSeedDataFolder(CommandInvocation run)
     {
         var folder = run.GetDataFolder();
         return Directory.Exists(folder.SeedDirectory)
@@ -108,5 +122,5 @@ internal static class WebCommand
                     + $"specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
     }
 
-    private static WebUserStore OpenUserStore(ProgramRun run) => new(GetSeedDataFolder(run), run.Context.Time);
+    private static WebUserStore OpenUserStore(CommandInvocation run) => new(GetSeedDataFolder(run), run.Context.Time);
 }

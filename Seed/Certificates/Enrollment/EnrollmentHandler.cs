@@ -62,7 +62,7 @@ internal sealed class EnrollmentHandler(
             }
 
             log(
-                $"issued a new certificate for {name} ({role}), requested by {peer.Name} ({peer.Description}), valid until "
+                $"Issued a new certificate for {name} ({role}), requested by {peer.Name} ({peer.Description}), valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new CertificateIssued
             {
@@ -111,7 +111,7 @@ internal sealed class EnrollmentHandler(
             using var certificate = issued;
             var token = redemption.Token!;
             log(
-                $"{name} at {remoteAddress} joined as {token.Role} with token {token.Id}; "
+                $"Peer {name} at {remoteAddress} joined as {token.Role} with token {token.Id}; "
                     + $"certificate {certificate.SerialNumber} is valid until "
                     + $"{certificate.NotAfter.ToUniversalTime():u}");
             return new EnrolmentAnswer { Certificate = ByteString.CopyFrom(certificate.RawData), Role = token.Role };
@@ -119,7 +119,7 @@ internal sealed class EnrollmentHandler(
         catch (UserError e)
         {
             // This is a server-side failure. Log the details instead of returning them to the client.
-            log($"{name} at {remoteAddress} failed to join: {e.Message}");
+            log($"Peer {name} at {remoteAddress} failed to join: {e.Message}");
             return new EnrolmentAnswer { Refusal = "the seed failed to record the enrollment; see the seed log" };
         }
     }
@@ -136,7 +136,7 @@ internal sealed class EnrollmentHandler(
                 + "correct the clock and retry (the token was not used)";
         }
 
-        if (request.Role == PeerRoles.Agent && !HelloValidator.IsValidNodeId(request.NodeId))
+        if (request.Role == PeerRoles.Agent && !HandshakeValidator.IsValidNodeId(request.NodeId))
         {
             return "invalid node ID; remove the node-id file from the agent data directory";
         }
@@ -160,7 +160,7 @@ internal sealed class EnrollmentHandler(
         }
     }
 
-    private async Task<(Redemption Result, X509Certificate2? Issued)> RedeemAsync(EnrolmentRequest request)
+    private async Task<(TokenRedemptionResult Result, X509Certificate2? Issued)> RedeemAsync(EnrolmentRequest request)
     {
         var hash = SHA256.HashData(request.Secret.Span);
         var now = time.GetUtcNow();
@@ -178,7 +178,7 @@ internal sealed class EnrollmentHandler(
             var text =
                 $"token {preview.Token.Id} is only valid for the {preview.Token.Role} role; "
                     + $"use the join command printed by `Seed token create`";
-            return (preview with { Refusal = Refusal.InvalidName, ErrorMessage = text }, null);
+            return (preview with { TokenRejectionReason = TokenRejectionReason.InvalidName, ErrorMessage = text }, null);
         }
 
         // Redeem the token and record the certificate in one write. This serializes concurrent requests for the same name and prevents a
@@ -215,7 +215,7 @@ internal sealed class EnrollmentHandler(
     private EnrolmentAnswer Reject(string name, IPAddress remoteAddress, string reason)
     {
         _attemptLimiter.RecordFailure(remoteAddress);
-        onRejected(name, $"joining peer at {remoteAddress}", reason);
+        onRejected(name, $"join request from {remoteAddress}", reason);
         return new EnrolmentAnswer { Refusal = reason };
     }
 }

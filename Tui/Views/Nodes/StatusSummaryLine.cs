@@ -8,7 +8,7 @@ internal sealed class StatusSummaryLine
 
     public string GetText(AppState state)
     {
-        var input = StatusSummaryInput.From(state.Fleet, state.History.IsActive ? null : state.Alerts);
+        var input = StatusSummaryInput.From(state.Fleet, state.TimeTravel.IsActive ? null : state.Alerts);
         if (input != _input || _text.Length == 0)
         {
             _input = input;
@@ -27,13 +27,14 @@ internal sealed class StatusSummaryLine
         ReadOnlySpan<char> text = GetText(state);
         while (DisplayWidth.GetTextWidth(text) > right - left - 2 && text.Length > 0)
         {
-            text = text[..Math.Max(0, text.LastIndexOfAny(',', ';'))];
+            var clauseStart = Math.Max(text.LastIndexOfAny(',', ';'), text.LastIndexOf(" since "));
+            text = text[..Math.Max(0, clauseStart)].TrimEnd(',');
         }
 
         if (text.Length > 0)
         {
             screen.Put(left, y, ' ', default);
-            var color = _summary.Level switch { StatusLevel.Ok => theme.Good, StatusLevel.Warning => theme.Warn, _ => theme.Bad };
+            var color = _summary.Level switch { StatusLevel.Ok => theme.Success, StatusLevel.Warning => theme.Warning, _ => theme.Error };
             var end = screen.DrawText(left + 1, y, text, new Style(state.IsStale ? theme.Muted : color));
             screen.Put(end, y, ' ', default);
         }

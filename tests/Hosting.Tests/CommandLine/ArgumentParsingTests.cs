@@ -112,7 +112,7 @@ public sealed class ArgumentParsingTests
     [InlineData("k=größe", "k", "größe")]
     public void Parses_a_label_as_a_key_and_a_value(string text, string key, string value)
     {
-        Assert.True(Labels.TryParse(text, out var label, out _));
+        Assert.True(LabelParser.TryParse(text, out var label, out _));
         Assert.Equal(new(key, value), label);
     }
 
@@ -121,7 +121,7 @@ public sealed class ArgumentParsingTests
     [InlineData("=a")]
     [InlineData("a b=c")]
     [InlineData("a=\u001b[2J")]
-    public void Rejects_an_invalid_label(string text) => Assert.False(Labels.TryParse(text, out _, out _));
+    public void Rejects_an_invalid_label(string text) => Assert.False(LabelParser.TryParse(text, out _, out _));
 
     [Theory]
     [InlineData("now", "2026-11-21T20:15:03Z")]
@@ -166,6 +166,16 @@ public sealed class ArgumentParsingTests
     public void Start_of_day_is_the_first_instant_of_the_local_date(string day, string zone, string expected) =>
         Assert.Equal(
             DateTimeOffset.Parse(expected), TimeParser.GetStartOfDay(DateOnly.Parse(day), TimeZoneInfo.FindSystemTimeZoneById(zone)));
+
+    [Theory]
+    [InlineData("0001-01-01", 1, "0001-01-01T00:00:00Z")]
+    [InlineData("9999-12-31 23:59", -1, "9999-12-31T23:59:59.9999999Z")]
+    public void Clamps_a_local_time_that_is_out_of_range_in_UTC(string text, int offsetHours, string expected)
+    {
+        var zone = TimeZoneInfo.CreateCustomTimeZone("test", TimeSpan.FromHours(offsetHours), "test", "test");
+        Assert.True(TimeParser.TryParse(text, new ManualTimeProvider(DateTimeOffset.UnixEpoch, zone), out var value));
+        Assert.Equal(DateTimeOffset.Parse(expected), value);
+    }
 
     [Theory]
     [InlineData("")]

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Cli;
@@ -6,7 +7,7 @@ namespace ClusterMonitor.Seed.Tests.Cli;
 /// <summary>Tests the <c>Seed web</c> commands against a data directory.</summary>
 public sealed class WebCommandTests : DataFolderTestBase
 {
-    public WebCommandTests() => Folder.Create(Folder.SeedDirectory);
+    public WebCommandTests() => Folder.CreateSubdirectory(Folder.SeedDirectory);
 
     [Fact]
     public async Task Prints_the_token_to_stdout_and_its_expiry_to_stderr()
@@ -26,7 +27,7 @@ public sealed class WebCommandTests : DataFolderTestBase
         Assert.NotEqual(ExitCodes.Success, exitCode);
         Assert.Contains("--config", error, StringComparison.Ordinal);
 
-        StatusIncidents.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
+        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
         Assert.Equal((ExitCodes.Success, "1\n", ""), await RunAsync(open));
         Assert.Contains(
             "unknown status page component \"Mail\"", (await RunAsync([.. open[..^1], "Mail"])).Error, StringComparison.Ordinal);
@@ -37,10 +38,51 @@ public sealed class WebCommandTests : DataFolderTestBase
     [InlineData("America/Los_Angeles", 14)]
     public async Task Maintenance_start_time_uses_the_time_zone_of_the_status_page(string zone, int hour)
     {
-        StatusIncidents.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], zone)), true));
+        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], zone)), true));
         var (code, _, _) = await RunAsync("incident", "open", "Disks", "--text", "New ones.", "--from", "2030-12-20T06:00", "--for", "1h");
         Assert.Equal(ExitCodes.Success, code);
-        Assert.Equal(hour, Assert.Single(StatusIncidents.OpenStore(Folder).Read().Incidents).From.UtcDateTime.Hour);
+        Assert.Equal(hour, Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents).From.UtcDateTime.Hour);
+    }
+
+    [FactRequires("root")]
+    public async Task Incident_updates_record_the_sudo_user()
+    {
+        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], "Etc/UTC")), true));
+        var environment = new Dictionary<string, string> { ["USER"] = "root", ["SUDO_USER"] = "alice" };
+        string[][] commands = [["open", "Slow", "--text", "Investigating."], ["update", "1", "A disk is full."], ["end", "1", "Fixed."]];
+        foreach (var command in commands)
+        {
+            await TestCli.RunSeedAsync(["web", "incident", .. command, "--data", Folder.Path], environment: environment);
+        }
+
+        var incident = Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents);
+        Assert.Equal(["alice", "alice", "alice"], incident.Updates.Select(u => u.Who));
+    }
+
+    [Fact]
+    public async Task Invite_ignores_the_URL_left_by_a_killed_seed()
+    {
+        using (SeedLock.TryAcquire(Folder, out _))
+        {
+            new WebUrlFile(Folder).Set("https://monitor.example/");
+            Assert.StartsWith("https://monitor.example/signin?k=", (await RunAsync("invite", "ann")).Output, StringComparison.Ordinal);
+        }
+
+        Assert.StartsWith("http://localhost:4080/signin?k=", (await RunAsync("invite", "ann")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("web invite ann --for 9999999d", "--for: must be at most 1000000d")]
+    [InlineData("web token ann --for 9999999d", "--for: must be at most 1000000d")]
+    [InlineData("token create --ttl 9999999d", "--ttl: must be at most 1000000d")]
+    [InlineData("web incident open Disks --text New --for 9999999d", "--for: must be a duration of at most 36500d")]
+    [InlineData("web incident open Disks --text New --for infinite", "--for: must be a duration of at most 36500d")]
+    [InlineData("web incident open Disks --text New --from 9999-12-31T23:00Z --for 2h", "--from: must be a time in the years 1970 to 9000")]
+    public async Task Rejects_a_duration_or_time_that_is_out_of_range(string command, string expected)
+    {
+        var (code, _, error) = await TestCli.RunSeedAsync([.. command.Split(' '), "--data", Folder.Path]);
+        Assert.Equal(ExitCodes.Usage, code);
+        Assert.Contains(expected, error, StringComparison.Ordinal);
     }
 
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using System.Threading.Channels;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Tests.Startup;
 
@@ -28,7 +29,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
 
         Assert.Equal(HttpStatusCode.InternalServerError, await GetStatusAsync(http, "api/v1/me"));
         var line = await _log.WaitForLineAsync("/api/v1/me");
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT[\d:.]{12}Z WARN  seed  GET /api/v1/me failed: ", line);
+        Assert.Matches(@"^\d{4}-\d\d-\d\dT[\d:.]{12}Z ERROR seed  GET /api/v1/me failed: ", line);
         Assert.Contains(usersFile, line, StringComparison.Ordinal);
         await seed.StopAsync();
     }
@@ -40,7 +41,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
         listener.Start();
         await using var seed = await StartAsync(TestSeed.IgnoreEvents, webPort: ((IPEndPoint)listener.LocalEndpoint).Port);
 
-        Assert.EndsWith("retrying every 10s", await _log.WaitForLineAsync("cannot start the web UI"), StringComparison.Ordinal);
+        Assert.EndsWith("retrying every 10s", await _log.WaitForLineAsync("Cannot start the web UI"), StringComparison.Ordinal);
         var welcome = await seed.RequestRouter.Ask<DashboardWelcome>(new DashboardHello { Who = "test" }, Timeout);
         Assert.Equal("seed-1", welcome.Seed.Name);
         await seed.StopAsync();
@@ -76,9 +77,27 @@ public sealed class CompositionRootTests : DataFolderTestBase
     }
 
     [Fact]
+    public async Task Invite_link_uses_the_port_of_the_running_seed_unless_a_setting_overrides_it()
+    {
+        string[] invite = ["web", "invite", "ann", "--data", Folder.Path];
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(Folder, out _);
+        await using (var seed = await StartAsync(TestSeed.IgnoreEvents))
+        {
+            var port = (await GetWebAddressAsync()).Port;
+            Assert.StartsWith($"http://localhost:{port}/signin?k=", (await TestCli.RunSeedAsync(invite)).Output, StringComparison.Ordinal);
+            var overridden = await TestCli.RunSeedAsync(invite, environment: new() { ["MONITOR_SEED_WEB_PORT"] = "4080" });
+            Assert.StartsWith("http://localhost:4080/signin?k=", overridden.Output, StringComparison.Ordinal);
+            await seed.StopAsync();
+        }
+
+        Assert.StartsWith("http://localhost:4080/signin?k=", (await TestCli.RunSeedAsync(invite)).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Startup_error_is_thrown_and_not_logged()
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         await File.WriteAllTextAsync(Folder.SeedDatabaseFile, string.Concat(Enumerable.Repeat("not a database\n", 500)));
 
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync(TestSeed.IgnoreEvents));
@@ -95,7 +114,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
 
     private Task<SeedHost> StartAsync(SeedHostEvents events, int webPort = 0)
     {
-        Folder.Create(Folder.SeedDirectory);
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["MONITOR_NAME"] = "seed-1",
@@ -104,7 +123,8 @@ public sealed class CompositionRootTests : DataFolderTestBase
         };
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
         var context = TestCli.CreateContext(error: _log);
-        return SeedHost.StartAsync(SeedOptions.Load(context, settings, Folder), ProgramLog.ToStandardError(context, settings), events);
+        return SeedHost.StartAsync(
+            SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings), events);
     }
 
     private async Task<Uri> GetWebAddressAsync() =>

@@ -44,7 +44,7 @@ public sealed class StatusPageServiceTests : WebTestKit
     public async Task Shows_an_incident_opened_and_resolved_through_the_store()
     {
         // Write to the store directly, as the CLI does from a separate process.
-        var store = StatusIncidents.OpenStore(Folder);
+        var store = IncidentsDocument.OpenStore(Folder);
         var now = DateTimeOffset.UtcNow;
         var opened = store.Update(incidents => incidents.Open(
             new(0, "Orders are slow", ["Orders & bills"], "", now, null, null, [new(now, "We are <i>investigating</i>.", "ann")]), now));
@@ -54,8 +54,8 @@ public sealed class StatusPageServiceTests : WebTestKit
 
         store.Update(incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
         await WaitForContentAsync("status.json", text => text.Contains("\"over\"", StringComparison.Ordinal));
-        var entry = XDocument.Parse(await Http.GetStringAsync(GetUrl("status.atom"))).Root!.Element(AtomFeed.Atom + "entry");
-        Assert.Contains("A disk was full.", entry!.Element(AtomFeed.Atom + "content")!.Value, StringComparison.Ordinal);
+        var entry = XDocument.Parse(await Http.GetStringAsync(GetUrl("status.atom"))).Root!.Element(AtomFeedWriter.AtomNamespace + "entry");
+        Assert.Contains("A disk was full.", entry!.Element(AtomFeedWriter.AtomNamespace + "content")!.Value, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -81,6 +81,18 @@ public sealed class StatusPageServiceTests : WebTestKit
             using var response = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), body);
             return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("state").GetString();
         }
+    }
+
+    [Theory]
+    [InlineData("now", "9999999d", "\"for\" must be a duration of at most 36500d, such as 30m or 2h")]
+    [InlineData("9999-12-31T23:00Z", "2h", "\"from\" must be a time in the years 1970 to 9000")]
+    public async Task Rejects_maintenance_that_is_out_of_range(string from, string duration, string expected)
+    {
+        SignIn(isOperator: true);
+        using var response = await Http.PostAsJsonAsync(
+            GetUrl("api/v1/incidents"), new { title = "Disks", text = "New ones.", from, @for = duration });
+        Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
+        Assert.Equal(expected, (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("error").GetString());
     }
 
     [Fact]

@@ -191,7 +191,7 @@ public sealed class WebSettingsTests : WebTestKit
     public async Task A_browser_can_be_signed_in_to_two_seeds_on_the_same_host()
     {
         var other = new DataFolder(Path.Combine(Folder.Path, "other"));
-        other.Create(other.SeedDirectory);
+        other.CreateSubdirectory(other.SeedDirectory);
         var otherUsers = new WebUserStore(other, TimeProvider.System);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
         await using var first = await StartAsync(settings);
@@ -218,7 +218,7 @@ public sealed class WebSettingsTests : WebTestKit
         var messages = Channel.CreateUnbounded<string>();
         var logger = new TestLogger<WebServerStarter>(message => messages.Writer.TryWrite(message));
         await using var starter = new WebServerStarter(
-            () => StartAsync(settings), Folder, TimeProvider.System, TimeSpan.FromMilliseconds(20), logger);
+            () => StartAsync(settings), settings, Folder, TimeProvider.System, TimeSpan.FromMilliseconds(20), logger);
         await starter.StartAsync(CancellationToken.None);
         Assert.Contains("monitor.seed.web.port", await messages.Reader.ReadAsync(), StringComparison.Ordinal);
         Assert.Equal(0, messages.Reader.Count);
