@@ -115,7 +115,7 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
 
     private DataFolder GetDataFolder(string name) => new(Path.Combine(Folder.Path, name));
 
-    private Task<SeedHost> StartAsync(string name, params (string Key, string Value)[] environment)
+    private async Task<SeedHost> StartAsync(string name, params (string Key, string Value)[] environment)
     {
         var settings = LoadSettings([("MONITOR_SEED_PORT", "0"), ("MONITOR_SEED_AGENT", "off"), .. environment]);
         var folder = GetDataFolder(name);
@@ -125,7 +125,18 @@ public sealed partial class ShardedTopologyTests : DataFolderTestBase
         {
             Seeds = new SeedRosterStore(SeedRosterStore.Read(folder.SeedListFile)),
         };
-        return TestSeed.StartAsync(options, ProgramLog.CreateForStandardError(CreateContext(TextWriter.Null), settings));
+        try
+        {
+            return await TestSeed.StartAsync(options, ProgramLog.CreateForStandardError(CreateContext(TextWriter.Null), settings));
+        }
+        catch (UserError e)
+        {
+            // Some startup errors only refer to the log, so attach it to the test failure.
+            lock (_writer)
+            {
+                throw new UserError(e.Message, new InvalidOperationException($"Seed log:\n{_log}", e)) { ExitCode = e.ExitCode };
+            }
+        }
     }
 
     private async Task RunAgentAsync(HostPort seed, CancellationToken stop)
