@@ -26,8 +26,8 @@ internal static class OutputCommand
         foreach (var output in LoadOutputs(run))
         {
             var status = checkpoints.Outputs.GetValueOrDefault(output.Name) is not { } progress ? "never started"
-                : (progress.Trouble.Length > 0
-                    ? $"failing since {TimestampFormat.Format(progress.TroubleMs)} UTC: {progress.Trouble}"
+                : (progress.Error.Length > 0
+                    ? $"failing since {TimestampFormat.Format(progress.ErrorChangedMs)} UTC: {progress.Error}"
                     : "OK")
                     + (progress.Dropped > 0
                         ? $"; {progress.Dropped} {(progress.Dropped == 1 ? "sample" : "samples")} dropped since the seed started"

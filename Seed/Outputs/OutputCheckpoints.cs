@@ -13,10 +13,12 @@ internal sealed record OutputProgress(
     long SinceMs, long AlertsMs, ImmutableDictionary<string, ChangeCheckpoint> Changes, ImmutableDictionary<string, AlertCheckpoint> Alerts)
 {
     /// <summary>The current error, or an empty string if the output is healthy.</summary>
-    public string Trouble { get; init; } = "";
+    [JsonPropertyName("trouble")]
+    public string Error { get; init; } = "";
 
-    /// <summary>The Unix time in milliseconds at which <see cref="Trouble"/> last changed.</summary>
-    public long TroubleMs { get; init; }
+    /// <summary>The Unix time in milliseconds at which <see cref="Error"/> last changed.</summary>
+    [JsonPropertyName("trouble_ms")]
+    public long ErrorChangedMs { get; init; }
 
     /// <summary>The number of samples dropped since the seed started.</summary>
     public long Dropped { get; init; }

@@ -138,7 +138,7 @@ internal sealed class OutputRunner
         lock (_lock)
         {
             _savedDroppedCount = Samples.DroppedCount;
-            var progress = Events.Progress with { Trouble = _error, TroubleMs = _errorChangedMs, Dropped = _savedDroppedCount };
+            var progress = Events.Progress with { Error = _error, ErrorChangedMs = _errorChangedMs, Dropped = _savedDroppedCount };
             try
             {
                 _dependencies.CheckpointStore.Update(

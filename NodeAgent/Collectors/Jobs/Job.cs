@@ -7,7 +7,7 @@ internal sealed record JobRun(long StartedMs, long EndedMs, int ExitCode, string
     public long DurationMs => EndedMs == 0 ? 0 : Math.Max(0, EndedMs - StartedMs);
 }
 
-/// <summary>Specifies where the runs of a job are reported from. Each source has a separate job limit.</summary>
+/// <summary>Specifies the source of job reports. Each source has a separate job limit.</summary>
 internal enum JobSource
 {
     /// <summary>Runs are reported by <c>NodeAgent job</c> or another local program.</summary>
