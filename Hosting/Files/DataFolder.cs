@@ -52,6 +52,9 @@ public sealed class DataFolder
     /// <summary>Gets the database file that contains the seed's journal and snapshots.</summary>
     public string SeedDatabaseFile => System.IO.Path.Combine(SeedDirectory, "journal.db");
 
+    /// <summary>Gets the SQLite database of the configuration store and audit log, used unless the seeds share a database.</summary>
+    public string ConfigDatabaseFile => System.IO.Path.Combine(SeedDirectory, "config.db");
+
     /// <summary>Gets the path of the marker file that indicates that the seed stores historical data in a shared database.</summary>
     public string StoreMarkerFile => System.IO.Path.Combine(SeedDirectory, "store");
 

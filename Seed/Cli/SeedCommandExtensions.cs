@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Cli;
@@ -7,6 +8,12 @@ namespace ClusterMonitor.Seed.Cli;
 internal static class SeedCommandExtensions
 {
     public static DataFolder GetDataFolder(this CommandInvocation run) => new(run.Settings.GetString("monitor.data"));
+
+    /// <summary>Opens the seed's control database directly, which also works while the seed is stopped.</summary>
+    public static ControlDatabase OpenControlDatabase(this CommandInvocation run) =>
+        ControlDatabase.FromSettings(JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings), run.GetDataFolder());
+
+    public static ConfigStore OpenConfigStore(this CommandInvocation run) => new(run.OpenControlDatabase(), run.Context.Time);
 
     public static string GetRulesFilePath(this CommandInvocation run) =>
         run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;

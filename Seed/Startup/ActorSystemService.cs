@@ -1,5 +1,6 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
@@ -39,6 +40,7 @@ internal sealed class ActorSystemService(
             reserve.Refill();
             reserve.ReleaseIfNeeded();
             await SeedTrustManager.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
+            services.GetRequiredService<ConfigStore>().Refresh();
             await StartActorsAsync(services.GetRequiredService<ActorSystem>()).ConfigureAwait(false);
         }
         catch (UserError e)

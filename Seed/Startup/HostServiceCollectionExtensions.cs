@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
@@ -29,6 +30,15 @@ internal static class HostServiceCollectionExtensions
             return new SqlHistoryStore(database, text => logger.LogWarning("{Text}", text));
         })
         .AddSingleton<INodeJournal>(provider => provider.GetRequiredService<SqlHistoryStore>());
+
+    public static IServiceCollection AddConfigStore(this IServiceCollection services, SeedOptions options) => services
+        .AddSingleton(_ => ControlDatabase.FromSettings(options.Settings, options.Folder))
+        .AddSingleton(provider => new ConfigStore(provider.GetRequiredService<ControlDatabase>(), options.Time))
+        .AddSingleton<IConfigSource>(provider => provider.GetRequiredService<ConfigStore>());
+
+    public static IServiceCollection AddConfigRefresh(this IServiceCollection services, SeedOptions options) =>
+        services.AddSingleton<IHostedService>(provider => new ConfigRefreshService(
+            provider.GetRequiredService<ConfigStore>(), options.Time, provider.GetLogger<ConfigRefreshService>()));
 
     public static IServiceCollection AddCertificates(this IServiceCollection services) => services.AddSingleton(provider =>
     {

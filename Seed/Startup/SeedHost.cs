@@ -50,6 +50,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddSingleton(options)
             .AddProgramLog(log)
             .AddStorage()
+            .AddConfigStore(options)
             .AddCertificates()
             .AddConfigCommands()
             .AddMonitoring()
@@ -58,6 +59,7 @@ internal sealed class SeedHost : IAsyncDisposable
         // Hosted services start in this order and stop in reverse order.
         builder.Services
             .AddActorSystem()
+            .AddConfigRefresh(options)
             .AddStartupCallback(events.OnListening)
             .AddListeningMessage()
             .AddEmbeddedAgent(options)

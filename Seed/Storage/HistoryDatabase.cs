@@ -44,7 +44,8 @@ internal sealed class HistoryDatabase
         ["ordering", "created", "deleted", "persistence_id", "sequence_number", "message", "manifest", "identifier", "writer_uuid"];
 
     // The plugin creates each table separately, so these tables may exist without the journal if the first startup was interrupted.
-    private static readonly string[] AuxiliaryTables = ["snapshot", "tags", "sqlite_sequence"];
+    // Commands can create the tables of ControlDatabase before the first startup.
+    private static readonly string[] AuxiliaryTables = ["snapshot", "tags", "sqlite_sequence", "config_entry"];
 
     private readonly Func<DbConnection> _connectionFactory;
     private readonly Lock _lock = new();

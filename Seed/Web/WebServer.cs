@@ -242,6 +242,7 @@ internal sealed class WebServer : IAsyncDisposable
         }
 
         context.Items[nameof(WebUser)] = user;
+        context.Features.Set(new Caller(user.Name, user.IsOperator ? Role.Operator : Role.Viewer, "session"));
         return InvokeWithoutEvictionAsync(context, next);
     }
 

@@ -26,7 +26,8 @@ public sealed class LayeringTests
         ("Seed.Outbound", ""),
         ("Seed.Storage", ""),
         ("Seed.Storage.Legacy", ""),
-        ("Seed.Auth", "Storage"),
+        ("Seed.Auth", "Common Storage"),
+        ("Seed.Configuration.Store", "Storage Auth"),
         ("Seed.Clustering.Replication", "Common"),
         ("Seed.Maintenance", "Common"),
         ("Seed.Metrics", "Common Storage"),
@@ -47,9 +48,10 @@ public sealed class LayeringTests
         ("Seed.Api", "Common Metrics Alerts Nodes Fleet Actions"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding"),
         ("Seed.Startup", "Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
-            + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup"),
+            + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
+            + "Configuration.Store"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
-            + "Configuration Web Storage.Backup Startup"),
+            + "Configuration Web Storage.Backup Startup Configuration.Store"),
         ("Tui.Rendering", ""),
         ("Tui.Widgets", "Rendering"),
         ("Tui.Fleet", "Rendering Widgets"),

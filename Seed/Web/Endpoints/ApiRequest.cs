@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ClusterMonitor.Seed.Auth;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
@@ -11,6 +12,8 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 {
     public IActorRef Router => router;
     public WebUser User => (WebUser)context.Items[nameof(WebUser)]!;
+
+    public Caller Caller => context.Features.GetRequiredFeature<Caller>();
 
     /// <summary>Gets a token that is canceled when the client disconnects.</summary>
     public CancellationToken RequestAborted => context.RequestAborted;
@@ -96,7 +99,10 @@ internal static class SeedApiExtensions
                     refusal.Text,
                     refusal.Reason switch
                     {
-                        QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric => StatusCodes.Status404NotFound,
+                        QueryRefusal.UnknownNode or QueryRefusal.UnknownMetric or QueryRefusal.NotFound => StatusCodes.Status404NotFound,
+                        QueryRefusal.NotAuthorized => StatusCodes.Status403Forbidden,
+                        QueryRefusal.Conflict => StatusCodes.Status409Conflict,
+                        QueryRefusal.PreconditionFailed => StatusCodes.Status412PreconditionFailed,
                         QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
                         _ => StatusCodes.Status400BadRequest,
                     }),

@@ -1,0 +1,18 @@
+namespace ClusterMonitor.Seed.Auth;
+
+/// <summary>The authenticated origin of a request.</summary>
+/// <param name="Name">The verified name of the user, token or certificate.</param>
+/// <param name="Credential">How the caller authenticated: <c>session</c>, <c>token</c>, <c>certificate</c> or <c>local</c>.</param>
+internal sealed record Caller(string Name, Role Role, string Credential)
+{
+    /// <summary>Gets the permissions of the role, or a subset if a token is limited to a purpose.</summary>
+    public Permission Permissions { get; init; } = Role.Permissions;
+
+    /// <summary>Gets the nodes and checks that the caller is limited to, or null if there is no limit.</summary>
+    public Scope? Scope { get; init; }
+
+    public bool Has(Permission permission) => (Permissions & permission) == permission;
+}
+
+/// <summary>A request from within the seed process, such as the web server, on behalf of a caller. It is never serialized.</summary>
+internal sealed record CallerRequest(Caller Caller, IMessage Request);

@@ -1,0 +1,14 @@
+namespace ClusterMonitor.Seed.Auth;
+
+/// <summary>Limits a caller to the nodes and checks that match name patterns and <c>LABEL=PATTERN</c> terms.</summary>
+/// <param name="Nodes">The terms that select nodes. If empty, no node is in scope.</param>
+/// <param name="Checks">The terms that select checks. If empty, no check is in scope.</param>
+internal sealed record Scope(ImmutableArray<string> Nodes, ImmutableArray<string> Checks)
+{
+    private readonly NodeSelector _nodes = NodeSelector.Parse(Nodes);
+    private readonly NodeSelector _checks = NodeSelector.Parse(Checks);
+
+    public bool ContainsNode(string name, IReadOnlyDictionary<string, string> labels) => !Nodes.IsEmpty && _nodes.Matches(name, labels);
+
+    public bool ContainsCheck(string name, IReadOnlyDictionary<string, string> labels) => !Checks.IsEmpty && _checks.Matches(name, labels);
+}

@@ -1,0 +1,19 @@
+namespace ClusterMonitor.Seed.Configuration.Store;
+
+/// <summary>A stored configuration entry, or the tombstone of a deleted one.</summary>
+/// <param name="Revision">
+/// Increases with every change and is at least the time of the change in Unix milliseconds, so revisions from different seeds are
+/// comparable.
+/// </param>
+/// <param name="Body">The HOCON block, or null for a tombstone.</param>
+/// <param name="ExpiresMs">The time in Unix milliseconds after which the entry or tombstone is discarded, or 0 to keep it.</param>
+internal sealed record ConfigEntry(string Kind, string Name, long Revision, string Author, long UpdatedMs, string? Body, long ExpiresMs)
+{
+    /// <summary>Parses the body without includes or substitutions from the environment.</summary>
+    /// <exception cref="HoconException">The body is not valid HOCON.</exception>
+    public HoconObject ParseBody() => HoconReader.Read(Body ?? "", $"{Kind}/{Name}");
+}
+
+/// <param name="Body">The new HOCON block, or null to delete the entry.</param>
+/// <param name="ExpiresMs">See <see cref="ConfigEntry.ExpiresMs"/>.</param>
+internal sealed record ConfigChange(string Kind, string Name, string? Body, long ExpiresMs = 0);

@@ -1,0 +1,35 @@
+using ClusterMonitor.Seed.Auth;
+
+namespace ClusterMonitor.Seed.Configuration.Store;
+
+/// <summary>A kind of entry that is managed through <c>/api/v1/config/KIND</c>, <c>Seed config</c> and the dashboard.</summary>
+internal interface IConfigKind
+{
+    /// <summary>Gets the plural name that is used in routes and as <see cref="ConfigEntry.Kind"/>, such as <c>checks</c>.</summary>
+    string Name { get; }
+
+    Permission ReadPermission { get; }
+
+    Permission WritePermission { get; }
+
+    /// <summary>Returns the entries that are defined in files, which are read-only. Each block's origin gives its file and line.</summary>
+    IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot);
+
+    /// <summary>Returns true if the value at a key path within a body is write-only.</summary>
+    bool IsSecret(HoconObject body, IReadOnlyList<string> path);
+
+    /// <summary>Validates a change. Has no side effects, because it also runs for dry runs.</summary>
+    /// <param name="body">The new body, with unchanged secrets filled in, or null to delete the entry.</param>
+    /// <param name="snapshot">The store before the change.</param>
+    /// <exception cref="HoconException">The change is invalid.</exception>
+    PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
+}
+
+/// <param name="Changes">The change itself and any dependent changes, which are stored atomically.</param>
+internal sealed record PreparedChange(ImmutableArray<ConfigChange> Changes)
+{
+    public ImmutableArray<string> Warnings { get; init; } = [];
+
+    /// <summary>Gets a generated secret, such as a new token, which is returned once and never stored in plain text.</summary>
+    public string? GeneratedSecret { get; init; }
+}
