@@ -136,6 +136,17 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d94", typeof(KeepMaintenance), KeepMaintenance.Parser),
         ("d95", typeof(MaintenanceQuery), MaintenanceQuery.Parser),
         ("d96", typeof(PlannedMaintenances), PlannedMaintenances.Parser),
+        ("d150", typeof(ListConfigKinds), ListConfigKinds.Parser),
+        ("d151", typeof(ConfigKindList), ConfigKindList.Parser),
+        ("d152", typeof(ListConfig), ListConfig.Parser),
+        ("d153", typeof(ConfigList), ConfigList.Parser),
+        ("d154", typeof(GetConfig), GetConfig.Parser),
+        ("d155", typeof(ConfigItem), ConfigItem.Parser),
+        ("d156", typeof(PutConfig), PutConfig.Parser),
+        ("d157", typeof(DeleteConfig), DeleteConfig.Parser),
+        ("d158", typeof(ConfigResult), ConfigResult.Parser),
+        ("d159", typeof(ExportConfig), ExportConfig.Parser),
+        ("d160", typeof(ConfigExport), ConfigExport.Parser),
 
         // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), ChecksPull.Parser),

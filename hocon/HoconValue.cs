@@ -38,10 +38,14 @@ public sealed class HoconScalar : HoconValue
         : base(origin, 1, 1L + text.Length)
     {
         Text = text;
+        IsQuoted = quoted;
         IsNull = !quoted && text == "null";
     }
 
     public string Text { get; }
+
+    /// <summary>Gets whether the value was quoted or concatenated, which makes it a string even if its text is a number.</summary>
+    public bool IsQuoted { get; }
 
     /// <summary>Gets whether the value is an unquoted <c>null</c>, which marks the key as unset.</summary>
     public bool IsNull { get; }

@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Outbound;
 
 namespace ClusterMonitor.Seed.Notifications;
 
-/// <summary>Reads the configuration block of a receiver or output. Strings must be single lines, and secrets must be references.</summary>
+/// <summary>Reads the configuration block of a receiver or output. Strings must be single lines.</summary>
 /// <param name="path">The configuration path of the block. Defaults to the path of the named receiver.</param>
 internal sealed class ReceiverConfigReader(string name, HoconObject block, string? path = null)
     : ConfigBlock(block, path ?? $"receivers.{name}")
@@ -13,6 +13,12 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
 
     /// <summary>The labels of secrets that have been entered but not yet saved. Each label is accepted as a secret reference.</summary>
     public IReadOnlyCollection<string> UnsavedSecretLabels { get; init; } = [];
+
+    /// <summary>
+    /// Whether the block comes from the configuration store. A file must use secret references. A stored block contains its secrets and
+    /// must not refer to files or environment variables, because its author may have no access to the seed host.
+    /// </summary>
+    public bool IsStored { get; init; }
 
     public ImmutableArray<string> SecretFiles => [.. _secretFiles];
 
@@ -39,18 +45,28 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
         : GetStrings(key) is { IsEmpty: false } texts ? texts
         : throw CreateInvalidValueError(key, "a non-empty list");
 
-    public Secret GetSecret(string key) => GetOptionalSecret(key) ?? throw CreateMissingKeyError(key, Outbound.Secret.FormatHint);
+    public Secret GetSecret(string key) =>
+        GetOptionalSecret(key) ?? throw CreateMissingKeyError(key, IsStored ? "set" : Outbound.Secret.FormatHint);
 
     /// <summary>
-    /// Reads a secret reference, or returns null if the key is absent. A literal secret is rejected without being echoed in the error.
+    /// Reads a secret, or returns null if the key is absent. A literal secret in a file is rejected without being echoed in the error.
     /// </summary>
     public Secret? GetOptionalSecret(string key) => GetOptionalString(key) is not { } text ? null
+        : IsStored ? Outbound.Secret.FromValue($"the stored {key}", RejectReference(key, text))
         : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Outbound.Secret.FormatHint}");
 
     /// <summary>Reads a URL. Because URLs often contain secrets, <c>env:</c> and <c>file:</c> references are also accepted.</summary>
     public EndpointUrl GetUrl(string key, string? defaultValue = null)
     {
         var text = GetOptionalString(key) ?? defaultValue ?? throw CreateMissingKeyError(key);
+        if (IsStored)
+        {
+            var url = EndpointUrl.TryParse(RejectReference(key, text)) ?? throw CreateError(key, $"must be {EndpointUrl.FormatHint}");
+            return url.PathAndQuery == "/"
+                ? new EndpointUrl(url, null)
+                : new EndpointUrl(null, Outbound.Secret.FromValue(url.GetLeftPart(UriPartial.Authority), text));
+        }
+
         return ParseSecretReference(text) is { } secret ? new EndpointUrl(null, secret)
             : EndpointUrl.TryParse(text) is { } uri ? new EndpointUrl(uri, null)
             : throw CreateError(
@@ -59,6 +75,7 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
     }
 
     public string? GetOptionalPath(string key) => GetOptionalString(key) is not { } path ? null
+        : IsStored ? throw CreateError(key, "refers to a file on the seed host and can only be set in a configuration file there")
         : Path.IsPathFullyQualified(path) ? path
         : throw CreateInvalidValueError(key, "an absolute path");
 
@@ -76,6 +93,10 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
         var start = url.IndexOfAny(['/', '?'], url.IndexOf("//", StringComparison.Ordinal) is >= 0 and var slashes ? slashes + 2 : 0);
         return start < 0 ? url : url[..(start + 1)] + "…";
     }
+
+    private string RejectReference(string key, string text) => Outbound.Secret.HasReferencePrefix(text)
+        ? throw CreateError(key, "must be the value itself; env: and file: references are only allowed in configuration files")
+        : text;
 
     private Secret? ParseSecretReference(string text)
     {

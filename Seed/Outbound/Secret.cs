@@ -11,8 +11,18 @@ internal sealed record Secret(string Reference)
     private const string FilePrefix = "file:";
     private const int MaxLength = 65_536;
 
+    // Private, so that the generated ToString method omits it.
+    private string? InlineValue { get; init; }
+
     /// <summary>The path of the secret file, or null if the secret is not stored in a file.</summary>
     public string? FilePath => Reference.StartsWith(FilePrefix, StringComparison.Ordinal) ? Reference[FilePrefix.Length..] : null;
+
+    /// <summary>Creates a secret whose value is part of a stored entry.</summary>
+    /// <param name="label">The text that identifies the secret in messages.</param>
+    public static Secret FromValue(string label, string value) => new(label) { InlineValue = value };
+
+    public static bool HasReferencePrefix(string text) =>
+        text.StartsWith(EnvPrefix, StringComparison.Ordinal) || text.StartsWith(FilePrefix, StringComparison.Ordinal);
 
     public static Secret? TryParse(string text) =>
         (text.StartsWith(EnvPrefix, StringComparison.Ordinal) && text.Length > EnvPrefix.Length)
@@ -24,6 +34,11 @@ internal sealed record Secret(string Reference)
     /// <exception cref="SecretException">The secret is missing, empty or unreadable.</exception>
     public string Read(Func<string, string?> getEnvironmentVariable)
     {
+        if (InlineValue is not null)
+        {
+            return InlineValue;
+        }
+
         var value = FilePath is { } path ? ReadFile(path)
             : getEnvironmentVariable(Reference.StartsWith(EnvPrefix, StringComparison.Ordinal) ? Reference[EnvPrefix.Length..] : Reference);
         value = value?.TrimEnd('\r', '\n');

@@ -12,6 +12,12 @@ internal interface IConfigKind
 
     Permission WritePermission { get; }
 
+    /// <summary>Gets the built-in entries, which a stored entry or a file can override.</summary>
+    IReadOnlyDictionary<string, HoconObject> DefaultEntries => ImmutableDictionary<string, HoconObject>.Empty;
+
+    /// <summary>Gets the keys that determine where secrets are sent. If one of them changes, all secrets must be provided again.</summary>
+    IEnumerable<string> DestinationKeys => ["type", "url", "server", "tls"];
+
     /// <summary>Returns the entries that are defined in files, which are read-only. Each block's origin gives its file and line.</summary>
     IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot);
 
@@ -22,7 +28,15 @@ internal interface IConfigKind
     /// <param name="body">The new body, with unchanged secrets filled in, or null to delete the entry.</param>
     /// <param name="snapshot">The store before the change.</param>
     /// <exception cref="HoconException">The change is invalid.</exception>
+    /// <exception cref="ConfigError">The change is rejected for another reason, such as a conflict with another entry.</exception>
     PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller);
+
+    /// <summary>Returns the names in the order in which the entries are listed.</summary>
+    IEnumerable<string> Sort(IEnumerable<string> names, ConfigSnapshot snapshot) => names.Order(StringComparer.Ordinal);
+
+    /// <summary>Renders entries in the syntax of the file that can define them.</summary>
+    string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) => string.Concat(
+        entries.Select(entry => $"{HoconPath.Render([Name])}.{new HoconObject([new(entry.Key, entry.Value)], default).ToHocon()}"));
 }
 
 /// <param name="Changes">The change itself and any dependent changes, which are stored atomically.</param>

@@ -1,0 +1,50 @@
+using System.Text.RegularExpressions;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+/// <summary>Addresses the values within a body by key path. The key of a list item is its index.</summary>
+internal static partial class ConfigFields
+{
+    public static HoconValue? FindAt(this HoconValue value, ImmutableArray<string> path) =>
+        path.Aggregate((HoconValue?)value, (parent, key) => GetChildren(parent).FirstOrDefault(child => child.Key == key).Value);
+
+    /// <summary>Returns all nested values, parents first.</summary>
+    public static IEnumerable<(ImmutableArray<string> Path, HoconValue Value)> GetDescendants(this HoconValue value) =>
+        GetChildren(value).SelectMany(child => child.Value.GetDescendants()
+            .Select(nested => (nested.Path.Insert(0, child.Key), nested.Value))
+            .Prepend(([child.Key], child.Value)));
+
+    public static HoconObject ReplaceScalars(this HoconObject body, Func<ImmutableArray<string>, HoconScalar, HoconValue> replace)
+    {
+        return (HoconObject)Visit(body, []);
+
+        HoconValue Visit(HoconValue value, ImmutableArray<string> path) => value switch
+        {
+            HoconObject block => new HoconObject(
+                [.. block.Fields.Select(field => KeyValuePair.Create(field.Key, Visit(field.Value, path.Add(field.Key))))], block.Origin),
+            HoconArray list => new HoconArray([.. GetChildren(list).Select(item => Visit(item.Value, path.Add(item.Key)))], list.Origin),
+            _ => replace(path, (HoconScalar)value),
+        };
+    }
+
+    /// <summary>Returns the path of the field that an error refers to, or an empty string if it refers to the whole body.</summary>
+    public static string GetFieldPath(HoconObject body, HoconException error)
+    {
+        var (path, value) = body.GetDescendants().FirstOrDefault(field => field.Value.Origin == error.Origin, ([], body));
+
+        // A missing key has no position, so its error is located at the enclosing block.
+        return HoconPath.Render(value is HoconObject && MissingKeyRegex().Match(error.Problem) is { Success: true } missing
+            ? path.Add(missing.Groups["key"].Value)
+            : path);
+    }
+
+    private static IEnumerable<KeyValuePair<string, HoconValue>> GetChildren(HoconValue? value) => value switch
+    {
+        HoconObject block => block.Fields,
+        HoconArray list => list.Items.Select((item, index) => KeyValuePair.Create(index.ToString(CultureInfo.InvariantCulture), item)),
+        _ => [],
+    };
+
+    [GeneratedRegex("""missing key "([^"]*\.)?(?<key>[^".]+)""")]
+    private static partial Regex MissingKeyRegex();
+}

@@ -1,0 +1,62 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+/// <summary>Keeps the secrets in configuration entries write-only.</summary>
+internal static class ConfigSecrets
+{
+    /// <summary>Replaces each secret in responses. In a request, it stands for the stored value.</summary>
+    public const string Placeholder = "<secret>";
+
+    /// <summary>Shorter secrets are removed from messages only if they are quoted, because they could match unrelated text.</summary>
+    private const int MinUnquotedLength = 8;
+
+    public static HoconObject Redact(IConfigKind kind, HoconObject body) => body.ReplaceScalars(
+        (path, value) => IsSecret(kind, body, path, value) ? new HoconScalar(Placeholder, quoted: true, value.Origin) : value);
+
+    /// <summary>Removes the secrets of a body from an error or warning.</summary>
+    public static string Scrub(IConfigKind kind, HoconObject body, string message) => body.GetDescendants()
+        .Where(field => field.Value is HoconScalar value && IsSecret(kind, body, field.Path, value))
+        .Select(field => ((HoconScalar)field.Value).Text)
+        .OrderByDescending(secret => secret.Length)
+        .Aggregate(message, (text, secret) => secret.Length >= MinUnquotedLength
+            ? text.Replace(secret, Placeholder, StringComparison.Ordinal)
+            : text.Replace($"\"{secret}\"", $"\"{Placeholder}\"", StringComparison.Ordinal));
+
+    /// <summary>Replaces each placeholder with the stored secret.</summary>
+    /// <param name="stored">The current body of the entry, or null if the entry is new.</param>
+    /// <exception cref="ConfigError">No secret is stored, or it would be revealed or sent to a different destination.</exception>
+    public static HoconObject Restore(IConfigKind kind, HoconObject body, HoconObject? stored)
+    {
+        var restored = body.ReplaceScalars((path, value) => value.Text != Placeholder ? value
+            : stored?.FindAt(path) is HoconScalar secret && IsSecret(kind, stored, path, secret) ? secret
+            : throw CreateError(path, "no secret is stored for it"));
+        foreach (var (path, _) in body.GetDescendants().Where(field => field.Value is HoconScalar { Text: Placeholder }))
+        {
+            if (FindChangedDestinationKey(kind, restored, stored!) is { } key)
+            {
+                throw CreateError(path, $"{key} has changed");
+            }
+
+            if (!IsSecret(kind, restored, path, (HoconScalar)restored.FindAt(path)!))
+            {
+                throw CreateError(path, "the field is no longer secret");
+            }
+        }
+
+        return restored;
+    }
+
+    /// <summary>Returns the first of <see cref="IConfigKind.DestinationKeys"/> that differs, or null if there is none.</summary>
+    public static string? FindChangedDestinationKey(IConfigKind kind, HoconObject body, HoconObject stored) =>
+        kind.DestinationKeys.FirstOrDefault(key => body.Find([key])?.ToHocon() != stored.Find([key])?.ToHocon());
+
+    private static bool IsSecret(IConfigKind kind, HoconObject body, ImmutableArray<string> path, HoconScalar value) =>
+        value is { IsNull: false, Text.Length: > 0 } && (kind.IsSecret(body, path) || HiddenLogin.In(value.Text) != value.Text);
+
+    private static ConfigError CreateError(ImmutableArray<string> path, string reason) =>
+        new(QueryRefusal.Unspecified, $"{HoconPath.Render(path)} cannot be {Placeholder} because {reason}; send the actual value")
+        {
+            Field = HoconPath.Render(path),
+        };
+}

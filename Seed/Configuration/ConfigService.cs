@@ -1,0 +1,308 @@
+using System.Security.Cryptography;
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Configuration;
+
+/// <summary>
+/// Reads and changes the entries of all kinds. Methods block the calling thread and throw <see cref="ConfigError"/> if a request is
+/// rejected. The request pipeline checks permissions before it calls this service.
+/// </summary>
+internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore store, TimeProvider time)
+{
+    public const int MaxBodyBytes = 64 << 10;
+    public const int MaxEntriesPerKind = 2_000;
+    public const int MaxNameLength = 128;
+
+    /// <summary>A list, an export and the checks of one agent must each fit in one message, which is limited to 4 MiB by default.</summary>
+    public const int MaxBytesPerKind = 2 << 20;
+
+    private const string AnyRevision = "*";
+
+    private readonly ImmutableSortedDictionary<string, IConfigKind> _kinds =
+        kinds.ToImmutableSortedDictionary(kind => kind.Name, kind => kind, StringComparer.Ordinal);
+
+    public IConfigKind? FindKind(string name) => _kinds.GetValueOrDefault(name);
+
+    public ConfigKindList ListKinds(Caller caller) => new()
+    {
+        Kinds =
+        {
+            _kinds.Values.Where(kind => caller.Has(kind.ReadPermission))
+                .Select(kind => new ConfigKindInfo { Name = kind.Name, Writable = caller.Has(kind.WritePermission) }),
+        },
+    };
+
+    public ConfigList List(string kindName)
+    {
+        var kind = GetKind(kindName);
+        var snapshot = store.Current;
+        var fileEntries = kind.GetFileEntries(snapshot);
+        return new ConfigList { Items = { GetNames(kind, fileEntries, snapshot)
+            .Select(name => Find(kind, name, fileEntries, snapshot)!) } };
+    }
+
+    public ConfigItem Get(string kindName, string name)
+    {
+        var kind = GetKind(kindName);
+        var snapshot = store.Current;
+        return Find(kind, name, kind.GetFileEntries(snapshot), snapshot) ?? throw CreateNotFoundError(kind, name, snapshot);
+    }
+
+    public ConfigResult Put(PutConfig request, Caller caller)
+    {
+        var kind = GetKind(request.Kind);
+        var name = request.Name;
+        if (name.Length > MaxNameLength || name.All(c => c == '.') || name.Any(c => c == '/' || char.IsControl(c)))
+        {
+            throw new ConfigError(
+                QueryRefusal.Unspecified, $"the name must be 1 to {MaxNameLength} printable characters without '/', and not only dots");
+        }
+
+        var body = ParseBody(kind, name, request.Body);
+        return Change(kind, name, request.DryRun, caller, (current, snapshot) =>
+        {
+            EnsureNotInFile(kind, current);
+            CheckPrecondition(kind, name, request.Precondition, current);
+
+            // Parse the body again so that each value has a unique position, which identifies the field in errors.
+            var restored = ParseBody(kind, name, ConfigJson.Serialize(ConfigSecrets.Restore(kind, body, ReadStored(kind, name, snapshot))));
+            var prepared = Prepare(kind, name, restored, snapshot, caller);
+            EnsureCapacity(kind, prepared, snapshot);
+            return prepared;
+        });
+    }
+
+    public ConfigResult Delete(DeleteConfig request, Caller caller)
+    {
+        var kind = GetKind(request.Kind);
+        var name = request.Name;
+        return Change(kind, name, request.DryRun, caller, (current, snapshot) =>
+        {
+            // A stored entry can be deleted even if a file defines the same name, which is the case after an export has been pasted.
+            var isStored = snapshot.Find(kind.Name, name) is not null;
+            if (!isStored)
+            {
+                EnsureNotInFile(kind, current);
+            }
+
+            CheckPrecondition(kind, name, request.Precondition, current);
+            return isStored ? Prepare(kind, name, null, snapshot, caller)
+                : current is null ? throw CreateNotFoundError(kind, name, snapshot)
+                : throw new ConfigError(
+                    QueryRefusal.Conflict, $"{kind.Name}/{name} is built in and has no stored changes to delete; override it instead");
+        });
+    }
+
+    public ConfigExport Export(string kindName)
+    {
+        var kind = GetKind(kindName);
+        var snapshot = store.Current;
+        var fileEntries = kind.GetFileEntries(snapshot);
+        var text = kind.Export(
+        [
+            .. snapshot.GetAll(kind.Name).Values.Where(entry => !fileEntries.ContainsKey(entry.Name))
+                .Select(entry => KeyValuePair.Create(entry.Name, ConfigSecrets.Redact(kind, ReadBody(entry)))),
+        ]);
+        var hasSecrets = text.Contains(ConfigSecrets.Placeholder, StringComparison.Ordinal);
+        return new ConfigExport { Text = hasSecrets
+            ? $"# Secrets are not exported. Replace each {ConfigSecrets.Placeholder}.\n{text}"
+            : text };
+    }
+
+    private static IEnumerable<string> GetNames(
+        IConfigKind kind, IReadOnlyDictionary<string, HoconObject> fileEntries, ConfigSnapshot snapshot) =>
+        kind.Sort(fileEntries.Keys.Union(snapshot.GetAll(kind.Name).Keys).Union(kind.DefaultEntries.Keys), snapshot);
+
+    private static ConfigItem? Find(
+        IConfigKind kind, string name, IReadOnlyDictionary<string, HoconObject> fileEntries, ConfigSnapshot snapshot)
+    {
+        var defaultBody = kind.DefaultEntries.TryGetValue(name, out var builtIn) ? Serialize(builtIn) : "";
+        if (fileEntries.TryGetValue(name, out var block))
+        {
+            var body = Serialize(block);
+            return new ConfigItem
+            {
+                Name = name,
+                Body = body,
+                Source = ConfigItemSource.File,
+                Revision = Hash(body),
+                File = block.Origin.Source,
+                Line = block.Origin.Line,
+                DefaultBody = defaultBody,
+            };
+        }
+
+        if (snapshot.Find(kind.Name, name) is { } entry)
+        {
+            return new ConfigItem
+            {
+                Name = name,
+                Body = Serialize(ReadBody(entry)),
+                Source = ConfigItemSource.Store,
+                Revision = entry.Revision.ToString(CultureInfo.InvariantCulture),
+                Author = entry.Author,
+                UpdatedMs = entry.UpdatedMs,
+                DefaultBody = defaultBody,
+            };
+        }
+
+        return builtIn is null
+            ? null
+            : new ConfigItem { Name = name, Body = defaultBody, Source = ConfigItemSource.Default, Revision = Hash(defaultBody) };
+
+        string Serialize(HoconObject body) => ConfigJson.Serialize(ConfigSecrets.Redact(kind, body));
+
+        static string Hash(string body) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(body)).AsSpan(0, 8));
+    }
+
+    private static HoconObject? ReadStored(IConfigKind kind, string name, ConfigSnapshot snapshot) =>
+        snapshot.Find(kind.Name, name) is { } entry ? ReadBody(entry) : null;
+
+    private static HoconObject ReadBody(ConfigEntry entry)
+    {
+        try
+        {
+            return entry.ParseBody();
+        }
+        catch (HoconException)
+        {
+            // The consumer of the kind reports a corrupt entry. It is listed as empty so that it can be replaced or deleted.
+            return HoconObject.Empty;
+        }
+    }
+
+    private static HoconObject ParseBody(IConfigKind kind, string name, string text)
+    {
+        try
+        {
+            return Encoding.UTF8.GetByteCount(text) <= MaxBodyBytes
+                ? HoconReader.Read(text, $"{kind.Name}/{name}")
+                : throw new ConfigError(QueryRefusal.TooLarge, $"the entry is larger than the limit of {MaxBodyBytes >> 10} KiB");
+        }
+        catch (HoconException e)
+        {
+            throw new ConfigError(QueryRefusal.Unspecified, e.Message, e);
+        }
+    }
+
+    private static PreparedChange Prepare(IConfigKind kind, string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        var fields = body ?? HoconObject.Empty;
+        try
+        {
+            var prepared = kind.Prepare(name, body, snapshot, caller);
+            return prepared with
+            {
+                Warnings = [.. prepared.Warnings.Select(text => ConfigSecrets.Scrub(kind, fields, PositionRegex().Replace(text, "")))],
+            };
+        }
+        catch (HoconException e)
+        {
+            throw new ConfigError(QueryRefusal.Unspecified, ConfigSecrets.Scrub(kind, fields, e.Problem))
+            {
+                Field = ConfigFields.GetFieldPath(fields, e),
+            };
+        }
+    }
+
+    private static void EnsureNotInFile(IConfigKind kind, ConfigItem? current)
+    {
+        if (current is { Source: ConfigItemSource.File })
+        {
+            throw new ConfigError(
+                QueryRefusal.Conflict,
+                $"{kind.Name}/{current.Name} is defined in {current.File}{(current.Line > 0 ? $":{current.Line}" : "")} and is read-only; "
+                    + "change it there");
+        }
+    }
+
+    private static void CheckPrecondition(IConfigKind kind, string name, ConfigPrecondition? precondition, ConfigItem? current)
+    {
+        if (precondition is { IfMatch.Count: > 0 } && !Matches(precondition.IfMatch))
+        {
+            throw new ConfigError(
+                QueryRefusal.PreconditionFailed,
+                current is null ? $"{kind.Name}/{name} does not exist" : $"{kind.Name}/{name} has changed; get it again and retry");
+        }
+
+        if (precondition is not null && Matches(precondition.IfNoneMatch))
+        {
+            throw new ConfigError(QueryRefusal.PreconditionFailed, $"{kind.Name}/{name} already exists; choose a different name");
+        }
+
+        bool Matches(IList<string> revisions) =>
+            current is not null && (revisions.Contains(AnyRevision) || revisions.Contains(current.Revision));
+    }
+
+    private static void EnsureCapacity(IConfigKind kind, PreparedChange prepared, ConfigSnapshot snapshot)
+    {
+        var before = snapshot.GetAll(kind.Name);
+        var after = Apply(prepared, snapshot, "", 0).GetAll(kind.Name);
+        if (after.Count > Math.Max(before.Count, MaxEntriesPerKind))
+        {
+            throw new ConfigError(QueryRefusal.Conflict, $"too many {kind.Name} (max {MaxEntriesPerKind}); delete unused entries first");
+        }
+
+        if (GetSize(after) is var size && size > MaxBytesPerKind && size > GetSize(before))
+        {
+            throw new ConfigError(
+                QueryRefusal.Conflict, $"the stored {kind.Name} would exceed {MaxBytesPerKind >> 20} MiB; delete unused entries first");
+        }
+
+        static long GetSize(ImmutableSortedDictionary<string, ConfigEntry> entries) =>
+            entries.Values.Sum(entry => (long)Encoding.UTF8.GetByteCount(entry.Body!));
+    }
+
+    private static ConfigSnapshot Apply(PreparedChange prepared, ConfigSnapshot snapshot, string author, long nowMs) =>
+        prepared.Changes.Aggregate(snapshot, (current, change) => current.With(current.CreateEntry(change, author, nowMs)));
+
+    private static ConfigError CreateNotFoundError(IConfigKind kind, string name, ConfigSnapshot snapshot) => new(
+        QueryRefusal.NotFound,
+        $"{kind.Name}/{FreeTextTruncator.Truncate(name)} not found"
+            + SpellingSuggester.FormatHint(name, GetNames(kind, kind.GetFileEntries(snapshot), snapshot)));
+
+    /// <param name="prepare">Receives the current entry, or null if there is none, and the store before the change.</param>
+    private ConfigResult Change(
+        IConfigKind kind, string name, bool isDryRun, Caller caller, Func<ConfigItem?, ConfigSnapshot, PreparedChange> prepare)
+    {
+        ConfigItem? previous = null;
+        var prepared = new PreparedChange([]);
+        try
+        {
+            var updated = isDryRun ? Simulate(store.Refresh()) : store.Update(caller.Name, snapshot => PrepareFor(snapshot).Changes);
+            var item = Find(kind, name, kind.GetFileEntries(updated), updated);
+            return new ConfigResult
+            {
+                Item = item,
+                Created = previous is null,
+                Warnings = { prepared.Warnings },
+                GeneratedSecret = isDryRun ? "" : prepared.GeneratedSecret ?? "",
+            };
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            throw new ConfigError(QueryRefusal.Unavailable, e.Message, e);
+        }
+
+        ConfigSnapshot Simulate(ConfigSnapshot snapshot) =>
+            Apply(PrepareFor(snapshot), snapshot, caller.Name, time.GetUtcNow().ToUnixTimeMilliseconds());
+
+        PreparedChange PrepareFor(ConfigSnapshot snapshot)
+        {
+            previous = Find(kind, name, kind.GetFileEntries(snapshot), snapshot);
+            return prepared = prepare(previous, snapshot);
+        }
+    }
+
+    private IConfigKind GetKind(string name) => FindKind(name) ?? throw new ConfigError(
+        QueryRefusal.NotFound,
+        $"unknown kind \"{FreeTextTruncator.Truncate(name)}\"{SpellingSuggester.FormatHint(name, _kinds.Keys)} "
+            + $"(valid kinds: {string.Join(", ", _kinds.Keys)})");
+
+    /// <summary>Matches a leading position within the stored JSON, which has no meaning to the caller.</summary>
+    [GeneratedRegex(@"^\S+:1:\d+: ")]
+    private static partial Regex PositionRegex();
+}

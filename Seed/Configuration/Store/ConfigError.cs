@@ -1,0 +1,11 @@
+namespace ClusterMonitor.Seed.Configuration.Store;
+
+/// <summary>A configuration request was rejected.</summary>
+/// <param name="reason">Determines the HTTP status code. <see cref="QueryRefusal.Unspecified"/> indicates invalid input.</param>
+internal sealed class ConfigError(QueryRefusal reason, string message, Exception? cause = null) : UserError(message, cause)
+{
+    /// <summary>Gets the path of the invalid value within the body, or an empty string if the error has no specific field.</summary>
+    public string Field { get; init; } = "";
+
+    public QueryRefused ToResponse() => new() { Reason = reason, Text = Message, Field = Field };
+}
