@@ -45,6 +45,9 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("s3", typeof(OperatorsSaid), OperatorsSaid.Parser),
         ("s4", typeof(CertificatesNoted), CertificatesNoted.Parser),
         ("s5", typeof(AlertsSaid), AlertsSaid.Parser),
+        ("s40", typeof(ConfigEntriesChanged), ConfigEntriesChanged.Parser),
+        ("s41", typeof(ConfigSyncRequest), ConfigSyncRequest.Parser),
+        ("s42", typeof(ConfigSyncResponse), ConfigSyncResponse.Parser),
 
         // Messages between seeds that share a database
         ("s20", typeof(NodeOrder), NodeOrder.Parser),

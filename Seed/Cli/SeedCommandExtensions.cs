@@ -13,7 +13,8 @@ internal static class SeedCommandExtensions
     public static ControlDatabase OpenControlDatabase(this CommandInvocation run) =>
         ControlDatabase.FromSettings(JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings), run.GetDataFolder());
 
-    public static ConfigStore OpenConfigStore(this CommandInvocation run) => new(run.OpenControlDatabase(), run.Context.Time);
+    public static ConfigStore OpenConfigStore(this CommandInvocation run) =>
+        ConfigStore.Create(run.OpenControlDatabase(), run.GetDataFolder(), run.Context.Time);
 
     public static string GetRulesFilePath(this CommandInvocation run) =>
         run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;

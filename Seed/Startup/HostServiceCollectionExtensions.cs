@@ -33,7 +33,7 @@ internal static class HostServiceCollectionExtensions
 
     public static IServiceCollection AddConfigStore(this IServiceCollection services, SeedOptions options) => services
         .AddSingleton(_ => ControlDatabase.FromSettings(options.Settings, options.Folder))
-        .AddSingleton(provider => new ConfigStore(provider.GetRequiredService<ControlDatabase>(), options.Time))
+        .AddSingleton(provider => ConfigStore.Create(provider.GetRequiredService<ControlDatabase>(), options.Folder, options.Time))
         .AddSingleton(provider =>
             new ConfigService(provider.GetServices<IConfigKind>(), provider.GetRequiredService<ConfigStore>(), options.Time))
         .AddSingleton<IConfigSource>(provider => provider.GetRequiredService<ConfigStore>());

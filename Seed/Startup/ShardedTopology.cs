@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Clustering.Replication;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
@@ -106,7 +107,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
         // Certificates, rules and receivers are stored in per-seed files, so peers need the seed's own name.
         var localIdentity = identity with { Name = localName };
-        var peers = new SeedPeersDependencies(trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey);
+        var peers = new SeedPeersDependencies(
+            trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey, services.GetRequiredService<ConfigStore>());
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
         _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, health, database.Database, logger));
         return requestRouter;

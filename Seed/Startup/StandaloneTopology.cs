@@ -2,6 +2,7 @@ using System.Data.Common;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Clustering.Replication;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
@@ -130,7 +131,12 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         var seeds = options.Seeds;
         var replicated = new ReplicatedActors(monitoring.Membership, nodes, monitoring.RequestRouter, monitoring.Alerts, monitoring.Checks);
         var peers = new SeedPeersDependencies(
-            services.GetRequiredService<SeedTrustManager>(), configHandler, fleet, replicated, options.Folder.HasCaKey);
+            services.GetRequiredService<SeedTrustManager>(),
+            configHandler,
+            fleet,
+            replicated,
+            options.Folder.HasCaKey,
+            services.GetRequiredService<ConfigStore>());
         system.ActorOf(Props.Create(() => new SeedPeersActor(identity, seeds, peers, clock)), SeedPaths.Peers);
         return monitoring;
     }

@@ -45,7 +45,8 @@ internal sealed class HistoryDatabase
 
     // The plugin creates each table separately, so these tables may exist without the journal if the first startup was interrupted.
     // Commands can create the tables of ControlDatabase before the first startup.
-    private static readonly string[] AuxiliaryTables = ["snapshot", "tags", "sqlite_sequence", "config_entry"];
+    private static readonly string[] AuxiliaryTables =
+        ["snapshot", "tags", "sqlite_sequence", "config_meta", "config_commit", "config_entry"];
 
     private readonly Func<DbConnection> _connectionFactory;
     private readonly Lock _lock = new();
@@ -298,7 +299,7 @@ internal sealed class HistoryDatabase
         ? "SELECT name FROM pragma_table_info('journal')"
         : "SELECT column_name FROM information_schema.columns WHERE table_schema = current_schema() AND table_name = 'journal'");
 
-    private bool TableExists(DbConnection connection, string table) => QueryStrings(connection, IsSqlite
+    public bool TableExists(DbConnection connection, string table) => QueryStrings(connection, IsSqlite
         ? $"SELECT name FROM sqlite_master WHERE type = 'table' AND name = '{table}'"
         : $"SELECT table_name FROM information_schema.tables WHERE table_schema = current_schema() AND table_name = '{table}'").Count > 0;
 

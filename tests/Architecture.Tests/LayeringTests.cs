@@ -28,7 +28,7 @@ public sealed class LayeringTests
         ("Seed.Storage.Legacy", ""),
         ("Seed.Auth", "Common Storage"),
         ("Seed.Configuration.Store", "Storage Auth"),
-        ("Seed.Clustering.Replication", "Common"),
+        ("Seed.Clustering.Replication", "Common Configuration.Store"),
         ("Seed.Maintenance", "Common"),
         ("Seed.Metrics", "Common Storage"),
         ("Seed.Notifications", "Common Outbound"),

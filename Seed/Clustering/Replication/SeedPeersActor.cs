@@ -1,4 +1,5 @@
 using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Clustering.Replication;
 
@@ -26,6 +27,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     private readonly Dictionary<string, long> _modeMismatchTimestamps = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly long _startTimestamp;
+    private readonly ConfigReplicator _replicator;
+    private IDisposable? _configSubscription;
     private IReadOnlyList<string> _removedSeeds = [];
     private string _leaderName = "";
     private ulong? _checksHash;
@@ -40,6 +43,12 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _dependencies = dependencies;
         _clock = clock;
         _startTimestamp = clock.GetTimestamp();
+        var maxFrameBytes = Context.System.Settings.Config.GetInt(LinkSettings.Section + ".maximum-frame-size");
+        _replicator = new ConfigReplicator(dependencies.Config, maxFrameBytes, clock, SendToPeer, RaiseWarning);
+        Receive<ConfigStoreChanged>(_replicator.OnLocalChange);
+        ReceiveFromPeers<ConfigEntriesChanged>((_, message) => _replicator.Handle(message));
+        ReceiveFromPeers<ConfigSyncRequest>(_replicator.Handle);
+        ReceiveFromPeers<ConfigSyncResponse>(_replicator.Handle);
         Receive<Tick>(_ => OnTick());
         Receive<SeedHello>(HandleHello);
         Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "connection lost"));
@@ -74,6 +83,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
+        var self = Self;
+        _configSubscription = _dependencies.Config.Subscribe(change => self.Tell(change, ActorRefs.NoSender));
         if (HostPort.TryParse(_self.Address, null, out var selfAddress, out _))
         {
             _seeds.Update(seeds => seeds.Merge([(_self.Name, selfAddress)], []));
@@ -83,18 +94,36 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         PublishSeedList();
     }
 
-    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+    protected override void PostStop()
+    {
+        _configSubscription?.Dispose();
+        Context.System.EventStream.Unsubscribe(Self);
+    }
 
     /// <param name="target">The recipient, or null to drop the messages because the seeds share a database.</param>
     private void ForwardFromPeers<T>(ICanTell? target)
-        where T : IMessage => Receive<T>(message =>
+        where T : IMessage => ReceiveFromPeers<T>((peer, message) => target?.Tell(new PeerMessage(peer, message), Self));
+
+    private void ReceiveFromPeers<T>(Action<string, T> handler) => Receive<T>(message =>
     {
         // Messages that arrive before the handshake can be dropped, because the peer resends its state afterward.
         if (_activePeers.Values.FirstOrDefault(p => p.Actor.Path.Address.Equals(Sender.Path.Address)) is { } peer)
         {
-            target?.Tell(new PeerMessage(peer.Name, message), Self);
+            handler(peer.Name, message);
         }
     });
+
+    private void SendToPeer(string name, IMessage message) => _activePeers[name].Actor.Tell(message, Self);
+
+    private void RaiseWarning(WarningRaised warning)
+    {
+        if (warning.Text.Length > 0)
+        {
+            _log.Warning("{Text}", warning.Text);
+        }
+
+        _dependencies.Fleet.Tell(warning, Self);
+    }
 
     private void OnTick()
     {
@@ -171,6 +200,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
             StartedMs = _self.StartedAtMs,
             SharesDatabase = _dependencies.SharesDatabase,
             HasAuthority = _dependencies.HasCaKey,
+            Config = _replicator.GetState(),
         };
         hello.Others.Add(OtherSeeds.Where(s => s.Name.Length > 0).Select(GetLatestEndpoint));
         if (_checksHash is { } checksHash)
@@ -218,6 +248,12 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
 
             // Reply immediately so that a newly started peer does not have to wait for the next heartbeat.
             Sender.Tell(CreateHello(), Self);
+            _replicator.OnDisconnected(hello.Name);
+        }
+
+        if (hello.Config is { } config)
+        {
+            _replicator.OnHeartbeat(hello.Name, config);
         }
     }
 
@@ -252,6 +288,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         foreach (var peer in _activePeers.Values.Where(predicate).ToList())
         {
             _activePeers.Remove(peer.Name);
+            _replicator.OnDisconnected(peer.Name);
             _log.Warning("Disconnected from seed {Seed}: {Reason}", peer.Name, reason);
             NotifySubscribers(new PeerDisconnected(peer.Name));
         }

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
 namespace ClusterMonitor.Seed.Clustering.Replication;
 
 /// <summary>The actors whose state is replicated between seeds that have separate databases.</summary>
@@ -6,7 +8,8 @@ internal sealed record ReplicatedActors(ICanTell Membership, ICanTell Nodes, ICa
 /// <param name="Fleet">The actor that receives <see cref="WarningRaised"/> messages.</param>
 /// <param name="Replicated">Null if the seeds share a database, in which case only certificates and configuration are replicated.</param>
 /// <param name="HasCaKey">Whether this seed holds the private key of the CA.</param>
-internal sealed record SeedPeersDependencies(ICanTell Trust, ICanTell Setup, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey)
+internal sealed record SeedPeersDependencies(
+    ICanTell Trust, ICanTell Setup, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey, ConfigStore Config)
 {
     public bool SharesDatabase => Replicated is null;
 }

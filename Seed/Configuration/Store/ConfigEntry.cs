@@ -6,12 +6,35 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// comparable.
 /// </param>
 /// <param name="Body">The HOCON block, or null for a tombstone.</param>
-/// <param name="ExpiresMs">The time in Unix milliseconds after which the entry or tombstone is discarded, or 0 to keep it.</param>
+/// <param name="ExpiresMs">
+/// The time in Unix milliseconds after which the entry or tombstone is discarded, or 0 to keep it. No tombstone remains, so an update
+/// should not shorten it: a standby seed that missed the update would restore the earlier revision.
+/// </param>
 internal sealed record ConfigEntry(string Kind, string Name, long Revision, string Author, long UpdatedMs, string? Body, long ExpiresMs)
 {
     /// <summary>Parses the body without includes or substitutions from the environment.</summary>
     /// <exception cref="HoconException">The body is not valid HOCON.</exception>
     public HoconObject ParseBody() => HoconReader.Read(Body ?? "", $"{Kind}/{Name}");
+
+    public bool IsExpired(long nowMs) => ExpiresMs != 0 && ExpiresMs <= nowMs;
+
+    /// <summary>
+    /// Returns true if this entry wins over another version of it. The order is total, so all seeds choose the same version regardless of
+    /// the order in which they receive them. If revisions are equal, a deletion wins.
+    /// </summary>
+    public bool Supersedes(ConfigEntry? other)
+    {
+        if (other is null)
+        {
+            return true;
+        }
+
+        var order = (Revision, Body is null, UpdatedMs, ExpiresMs)
+            .CompareTo((other.Revision, other.Body is null, other.UpdatedMs, other.ExpiresMs));
+        order = order != 0 ? order : string.CompareOrdinal(Author, other.Author);
+        order = order != 0 ? order : string.CompareOrdinal(Body, other.Body);
+        return order > 0;
+    }
 }
 
 /// <param name="Body">The new HOCON block, or null to delete the entry.</param>

@@ -3,26 +3,64 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Configuration.Store;
 
+/// <summary>Reports entries that were changed by this seed or by a command, as opposed to entries received from another seed.</summary>
+/// <param name="IsPersisted">False if the entries are not in the database yet.</param>
+internal sealed record ConfigStoreChanged(IReadOnlyList<ConfigEntry> Entries, bool IsPersisted);
+
 /// <summary>
 /// Stores the configuration that users create at run time and caches it as a <see cref="ConfigSnapshot"/>. Several processes can use the
-/// same database: each change gets the next sequence number under a write lock, and readers fetch only the rows that they have not seen.
+/// same database: each commit gets the next sequence number under a write lock, and readers fetch only the rows that they have not seen.
 /// </summary>
 internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) : IConfigSource
 {
-    private readonly Lock _lock = new();
+    /// <summary>The number of unsaved entries at which <see cref="UpdateEventually"/> rejects new ones.</summary>
+    public const int MaxPendingEntries = 10_000;
+
+    private static readonly TimeSpan DatabaseLockTimeout = TimeSpan.FromSeconds(ControlDatabase.TimeoutSeconds + 1);
+
+    // Serializes database access. Acquired before _stateLock, which is never held during I/O.
+    private readonly Lock _databaseLock = new();
+    private readonly Lock _stateLock = new();
+    private readonly Dictionary<(string Kind, string Name), ConfigEntry> _pending = [];
     private volatile ConfigSnapshot _current = ConfigSnapshot.Empty;
-    private long _sequence;
+    private volatile DatabaseUnavailableError? _lastError;
+    private volatile bool _isSynchronized;
+    private bool _isSynchronizedPending;
+    private bool _hasExpiredRows;
+    private ConfigCommit? _head;
+    private ImmutableList<Subscription> _subscriptions = [];
 
     public ConfigSnapshot Current => _current;
+
+    public bool IsShared => database.IsShared;
+
+    /// <summary>Gets a value indicating whether the store starts as an empty copy that another seed must fill.</summary>
+    public bool RequiresInitialSync { get; init; }
+
+    /// <summary>
+    /// Gets a value indicating whether the store has the monitor's settings. False until the first successful read, and on a joined standby
+    /// seed until it has reconciled with a synchronized seed once. Read this before <see cref="Current"/>.
+    /// </summary>
+    public bool IsSynchronized => _isSynchronized;
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public static ConfigStore Create(ControlDatabase database, DataFolder folder, TimeProvider time) => new(database, time)
+    {
+        RequiresInitialSync = !database.IsShared && !folder.HasCaKey && File.Exists(folder.JoinedSeedFile),
+    };
 
     /// <summary>Reads the changes that other processes have made. Blocks the calling thread.</summary>
     /// <exception cref="DatabaseUnavailableError">The database cannot be read.</exception>
     public ConfigSnapshot Refresh()
     {
-        lock (_lock)
+        lock (_stateLock)
         {
-            return database.Read(ReadChanges);
+            Publish(_current);
         }
+
+        AccessDatabase(() => database.Read(ReadChanges));
+        return _current;
     }
 
     /// <summary>Applies changes atomically. Blocks the calling thread.</summary>
@@ -33,73 +71,251 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     /// <exception cref="DatabaseUnavailableError">The database cannot be written.</exception>
     public ConfigSnapshot Update(string author, Func<ConfigSnapshot, IEnumerable<ConfigChange>> getChanges)
     {
-        lock (_lock)
+        AccessDatabase(() => Commit(snapshot => CreateEntries(snapshot, getChanges(snapshot), author)));
+        return _current;
+    }
+
+    /// <summary>
+    /// Applies changes to <see cref="Current"/> and sends them to the other seeds without accessing the database. They are saved by the
+    /// next successful <see cref="Flush"/> or <see cref="Update"/>, and are lost if all seeds stop before that.
+    /// </summary>
+    /// <returns>The snapshot that includes the changes.</returns>
+    /// <exception cref="DatabaseUnavailableError">A change adds an entry while <see cref="MaxPendingEntries"/> are unsaved.</exception>
+    public ConfigSnapshot UpdateEventually(string author, IEnumerable<ConfigChange> changes)
+    {
+        lock (_stateLock)
         {
-            var (snapshot, sequence) = database.Write(connection =>
+            var entries = CreateEntries(_current, changes, author);
+            if (entries.Exists(entry => entry.Body is not null && _current.Find(entry.Kind, entry.Name) is null))
             {
-                var updated = ReadChanges(connection);
-                var lastSequence = _sequence;
-                var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-                foreach (var change in getChanges(updated))
-                {
-                    var entry = updated.CreateEntry(change, author, nowMs);
-                    Write(connection, entry, ++lastSequence);
-                    updated = updated.With(entry);
-                }
+                EnsurePendingCapacity();
+            }
 
-                return (updated, lastSequence);
-            });
-            _sequence = sequence;
-            return _current = snapshot;
+            AddPending(entries);
+            Notify(entries, isPersisted: false);
+            return _current;
         }
     }
 
-    private static void Write(DbConnection connection, ConfigEntry entry, long sequence)
+    /// <summary>Merges entries received from another seed. Like <see cref="UpdateEventually"/>, it does not access the database.</summary>
+    /// <param name="completesSync">True if the store now has all entries of a synchronized seed.</param>
+    public void Merge(IEnumerable<ConfigEntry> entries, bool completesSync)
     {
-        using var command = ControlDatabase.CreateCommand(
-            connection,
-            """
-            INSERT INTO config_entry(kind, name, sequence, revision, author, updated_ms, deleted, body, expires_ms)
-            VALUES (@p0, @p1, @p2, @p3, @p4, @p5, @p6, @p7, @p8)
-            ON CONFLICT (kind, name) DO UPDATE SET
-              sequence = @p2, revision = @p3, author = @p4, updated_ms = @p5, deleted = @p6, body = @p7, expires_ms = @p8
-            """,
-            entry.Kind,
-            entry.Name,
-            sequence,
-            entry.Revision,
-            entry.Author,
-            entry.UpdatedMs,
-            entry.Body is null,
-            entry.Body ?? "",
-            entry.ExpiresMs);
-        command.ExecuteNonQuery();
-    }
-
-    private ConfigSnapshot ReadChanges(DbConnection connection)
-    {
-        using var command = ControlDatabase.CreateCommand(
-            connection,
-            "SELECT kind, name, revision, author, updated_ms, deleted, body, expires_ms, sequence FROM config_entry "
-                + "WHERE sequence > @p0 ORDER BY sequence",
-            _sequence);
-        using var reader = command.ExecuteReader();
-        var snapshot = _current;
-        var sequence = _sequence;
-        while (reader.Read())
+        lock (_stateLock)
         {
-            snapshot = snapshot.With(new ConfigEntry(
-                reader.GetString(0),
-                reader.GetString(1),
-                reader.GetInt64(2),
-                reader.GetString(3),
-                reader.GetInt64(4),
-                reader.GetBoolean(5) ? null : reader.GetString(6),
-                reader.GetInt64(7)));
-            sequence = reader.GetInt64(8);
+            AddPending(entries);
+            if (completesSync && !_isSynchronized)
+            {
+                _isSynchronizedPending = true;
+                _isSynchronized = true;
+            }
+        }
+    }
+
+    /// <summary>Saves pending entries and deletes expired rows, if there are any. Blocks the calling thread.</summary>
+    /// <exception cref="DatabaseUnavailableError">The database cannot be written. The entries remain pending.</exception>
+    public void Flush()
+    {
+        lock (_stateLock)
+        {
+            if (_pending.Count == 0 && !_isSynchronizedPending && !_hasExpiredRows)
+            {
+                return;
+            }
         }
 
-        _sequence = sequence;
-        return _current = snapshot;
+        AccessDatabase(() => Commit(_ => []));
+    }
+
+    /// <param name="handler">Runs under the store's lock and must not block.</param>
+    public IDisposable Subscribe(Action<ConfigStoreChanged> handler)
+    {
+        var subscription = new Subscription(this, handler);
+        ImmutableInterlocked.Update(ref _subscriptions, list => list.Add(subscription));
+        return subscription;
+    }
+
+    private List<ConfigEntry> CreateEntries(ConfigSnapshot snapshot, IEnumerable<ConfigChange> changes, string author)
+    {
+        var nowMs = NowMs;
+        var entries = new List<ConfigEntry>();
+        foreach (var change in changes)
+        {
+            entries.Add(snapshot.CreateEntry(change, author, nowMs));
+            snapshot = snapshot.With(entries[^1]);
+        }
+
+        return entries;
+    }
+
+    private void AccessDatabase(Action access)
+    {
+        var earlierError = _lastError;
+        if (!_databaseLock.TryEnter(DatabaseLockTimeout))
+        {
+            throw new DatabaseUnavailableError("cannot access the settings: the database is not responding", new TimeoutException());
+        }
+
+        try
+        {
+            // Callers that queued behind a failed attempt share its result, so that their timeouts do not add up.
+            if (_lastError is { } error && error != earlierError)
+            {
+                throw new DatabaseUnavailableError(error.Message, error.InnerException!);
+            }
+
+            try
+            {
+                access();
+                _lastError = null;
+            }
+            catch (DatabaseUnavailableError e)
+            {
+                _lastError = e;
+                throw;
+            }
+        }
+        finally
+        {
+            _databaseLock.Exit();
+        }
+    }
+
+    private void Commit(Func<ConfigSnapshot, List<ConfigEntry>> createEntries)
+    {
+        List<ConfigEntry> created = [];
+        List<ConfigEntry> written = [];
+        var marksSynchronized = false;
+        var deletesExpired = false;
+        _head = database.Write(connection =>
+        {
+            var head = ReadChanges(connection);
+            ConfigSnapshot snapshot;
+            lock (_stateLock)
+            {
+                snapshot = _current;
+                written.AddRange(_pending.Values);
+                marksSynchronized = _isSynchronizedPending;
+                deletesExpired = _hasExpiredRows;
+            }
+
+            created = createEntries(snapshot);
+            written.AddRange(created);
+            if (marksSynchronized)
+            {
+                ConfigTables.MarkSynchronized(connection);
+            }
+
+            head = written.Count > 0 || marksSynchronized ? ConfigTables.Append(connection, head, written) : head;
+            if (deletesExpired)
+            {
+                ConfigTables.DeleteExpired(connection, NowMs);
+            }
+
+            return head;
+        });
+
+        lock (_stateLock)
+        {
+            _isSynchronizedPending &= !marksSynchronized;
+            _hasExpiredRows &= !deletesExpired;
+            written.ForEach(RemovePendingUpTo);
+            Publish(written.Aggregate(_current, (snapshot, entry) => snapshot.Merge(entry)));
+            Notify(created, isPersisted: true);
+        }
+    }
+
+    private ConfigCommit ReadChanges(DbConnection connection)
+    {
+        if (ConfigTables.ReadSince(connection, _head) is not { } rows)
+        {
+            return _head!;
+        }
+
+        lock (_stateLock)
+        {
+            rows.Entries.ForEach(RemovePendingUpTo);
+            var previous = _current;
+            Publish(rows.IsComplete ? ReplaceWith(rows.Entries) : rows.Entries.Aggregate(previous, (s, entry) => s.Merge(entry)));
+            _isSynchronized |= rows.IsSynchronized || !RequiresInitialSync;
+            Notify(
+                rows.Entries.FindAll(entry => entry.Supersedes(previous.FindEntryOrTombstone(entry.Kind, entry.Name))), isPersisted: true);
+        }
+
+        return _head = rows.Head;
+    }
+
+    // Modifies the current snapshot instead of building a new one, so that unchanged kinds keep their identity.
+    private ConfigSnapshot ReplaceWith(List<ConfigEntry> rows)
+    {
+        var entries = rows.ToDictionary(entry => (entry.Kind, entry.Name));
+        foreach (var (key, entry) in _pending)
+        {
+            entries[key] = entry;
+        }
+
+        return entries.Values.Aggregate(_current.RemoveAll(entry => !entries.ContainsKey((entry.Kind, entry.Name))), (s, e) => s.With(e));
+    }
+
+    private void AddPending(IEnumerable<ConfigEntry> entries)
+    {
+        var snapshot = _current;
+        foreach (var entry in entries)
+        {
+            if (entry.Supersedes(snapshot.FindEntryOrTombstone(entry.Kind, entry.Name)))
+            {
+                _pending[(entry.Kind, entry.Name)] = entry;
+                snapshot = snapshot.With(entry);
+            }
+        }
+
+        Publish(snapshot);
+    }
+
+    private void RemovePendingUpTo(ConfigEntry stored)
+    {
+        if (_pending.TryGetValue((stored.Kind, stored.Name), out var pending) && !pending.Supersedes(stored))
+        {
+            _pending.Remove((stored.Kind, stored.Name));
+        }
+    }
+
+    private void EnsurePendingCapacity()
+    {
+        if (_pending.Count < MaxPendingEntries)
+        {
+            return;
+        }
+
+        var nowMs = NowMs;
+        _pending.Values.Where(entry => entry.IsExpired(nowMs)).ToList().ForEach(RemovePendingUpTo);
+        if (_pending.Count >= MaxPendingEntries)
+        {
+            throw new DatabaseUnavailableError(
+                $"cannot access the settings: {MaxPendingEntries} changes are waiting to be saved; "
+                    + $"try again when the database is available",
+                _lastError ?? (Exception)new TimeoutException());
+        }
+    }
+
+    private void Publish(ConfigSnapshot snapshot)
+    {
+        _current = snapshot.RemoveExpired(NowMs);
+        _hasExpiredRows |= _current.Digest != snapshot.Digest;
+    }
+
+    private void Notify(List<ConfigEntry> entries, bool isPersisted)
+    {
+        if (entries.Count > 0)
+        {
+            _subscriptions.ForEach(subscription => subscription.Handler(new ConfigStoreChanged(entries, isPersisted)));
+        }
+    }
+
+    private sealed class Subscription(ConfigStore store, Action<ConfigStoreChanged> handler) : IDisposable
+    {
+        public Action<ConfigStoreChanged> Handler => handler;
+
+        public void Dispose() => ImmutableInterlocked.Update(ref store._subscriptions, list => list.Remove(this));
     }
 }

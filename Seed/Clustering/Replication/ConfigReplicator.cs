@@ -1,0 +1,233 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Clustering.Replication;
+
+/// <summary>
+/// Replicates the configuration store between seeds. Changes are pushed as they happen. A standby seed also pulls all entries of a peer
+/// whose digest differs when it connects or keeps differing later, which repairs any lost message. Seeds that share a database push only
+/// the entries that are not saved yet. This type is not thread-safe.
+/// </summary>
+/// <param name="send">Sends a message to a connected peer, without a delivery guarantee.</param>
+internal sealed class ConfigReplicator(
+    ConfigStore store, int maxFrameBytes, TimeProvider time, Action<string, IMessage> send, Action<WarningRaised> warn)
+{
+    /// <summary>Digests differ briefly after every change, so a mismatch must last this long before it causes a transfer.</summary>
+    public static readonly TimeSpan MismatchThreshold = TimeSpan.FromSeconds(3);
+
+    public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Small pages keep heartbeats from queuing behind a transfer on a slow link.</summary>
+    private const int MaxPageBytes = 256 << 10;
+
+    /// <summary>The space reserved in a frame for the envelope and the other fields of the message.</summary>
+    private const int FrameOverheadBytes = 4 << 10;
+
+    /// <summary>The maximum size of an entry's field tag and length prefix.</summary>
+    private const int EntryOverheadBytes = 6;
+
+    private readonly Dictionary<string, PeerState> _peers = new(StringComparer.Ordinal);
+    private readonly HashSet<(string Kind, string Name)> _oversizedEntries = [];
+
+    // Starts from the clock so that a response addressed to an earlier process is ignored.
+    private long _lastTransferId = time.GetUtcNow().UtcTicks;
+
+    public ConfigStoreState GetState() => new() { IsSynchronized = store.IsSynchronized, Digest = store.Current.Digest };
+
+    public void OnHeartbeat(string name, ConfigStoreState state)
+    {
+        var isNew = _peers.TryAdd(name, new PeerState());
+        var peer = _peers[name];
+        if (store.IsShared || (peer.Download is { } download && time.GetElapsedTime(download.RequestTimestamp) < ResponseTimeout))
+        {
+            return;
+        }
+
+        peer.Download = null;
+        var digest = store.Current.Digest;
+        var completesSync = state.IsSynchronized && !store.IsSynchronized;
+        if (state.Digest == digest)
+        {
+            peer.MismatchTimestamp = null;
+            store.Merge([], completesSync);
+            return;
+        }
+
+        peer.MismatchTimestamp ??= time.GetTimestamp();
+        if (isNew || completesSync
+            || (time.GetElapsedTime(peer.MismatchTimestamp.Value) >= MismatchThreshold && peer.LastMerged != (digest, state.Digest)))
+        {
+            peer.Download = new Download(++_lastTransferId);
+            RequestPage(name, peer.Download);
+        }
+    }
+
+    public void OnDisconnected(string name) => _peers.Remove(name);
+
+    public void OnLocalChange(ConfigStoreChanged change)
+    {
+        if (_peers.Count == 0 || (store.IsShared && change.IsPersisted))
+        {
+            return;
+        }
+
+        foreach (var page in Paginate(change.Entries).Where(page => page.Count > 0))
+        {
+            var message = new ConfigEntriesChanged { Entries = { page } };
+            foreach (var name in _peers.Keys)
+            {
+                send(name, message);
+            }
+        }
+    }
+
+    public void Handle(ConfigEntriesChanged message) => store.Merge(message.Entries.Select(FromMessage), completesSync: false);
+
+    public void Handle(string name, ConfigSyncRequest request)
+    {
+        if (!_peers.TryGetValue(name, out var peer))
+        {
+            return;
+        }
+
+        if (request.Page == 0)
+        {
+            var isSynchronized = store.IsSynchronized;
+            var snapshot = store.Current;
+            var state = new ConfigStoreState { IsSynchronized = isSynchronized, Digest = snapshot.Digest };
+            peer.Upload = new Upload(request.TransferId, Paginate(snapshot.EntriesAndTombstones), state);
+        }
+
+        if (peer.Upload is not { } upload || upload.TransferId != request.TransferId || (uint)request.Page >= upload.Pages.Count)
+        {
+            return;
+        }
+
+        var response = new ConfigSyncResponse
+        {
+            TransferId = request.TransferId,
+            Page = request.Page,
+            Entries = { upload.Pages[request.Page] },
+        };
+        if (request.Page == upload.Pages.Count - 1)
+        {
+            response.State = upload.State;
+            peer.Upload = null;
+        }
+
+        send(name, response);
+    }
+
+    public void Handle(string name, ConfigSyncResponse response)
+    {
+        if (_peers.GetValueOrDefault(name) is not { Download: { } download } peer
+            || (download.TransferId, download.Page) != (response.TransferId, response.Page))
+        {
+            return;
+        }
+
+        download.Entries.AddRange(response.Entries.Select(FromMessage));
+        if (response.State is not { } state)
+        {
+            download.Page++;
+            RequestPage(name, download);
+            return;
+        }
+
+        // Entries refer to each other, so the pages are merged together.
+        store.Merge(download.Entries, completesSync: state.IsSynchronized);
+        peer.Download = null;
+        peer.MismatchTimestamp = null;
+        peer.LastMerged = (store.Current.Digest, state.Digest);
+    }
+
+    private static ConfigEntry FromMessage(ReplicatedConfigEntry entry) =>
+        new(entry.Kind, entry.Name, entry.Revision, entry.Author, entry.UpdatedMs, entry.HasBody ? entry.Body : null, entry.ExpiresMs);
+
+    private static ReplicatedConfigEntry ToMessage(ConfigEntry entry)
+    {
+        var message = new ReplicatedConfigEntry
+        {
+            Kind = entry.Kind,
+            Name = entry.Name,
+            Revision = entry.Revision,
+            Author = entry.Author,
+            UpdatedMs = entry.UpdatedMs,
+            ExpiresMs = entry.ExpiresMs,
+        };
+        if (entry.Body is not null)
+        {
+            message.Body = entry.Body;
+        }
+
+        return message;
+    }
+
+    private void RequestPage(string name, Download download)
+    {
+        download.RequestTimestamp = time.GetTimestamp();
+        send(name, new ConfigSyncRequest { TransferId = download.TransferId, Page = download.Page });
+    }
+
+    /// <returns>At least one page.</returns>
+    private List<List<ReplicatedConfigEntry>> Paginate(IEnumerable<ConfigEntry> entries)
+    {
+        var maxEntryBytes = maxFrameBytes - FrameOverheadBytes;
+        List<List<ReplicatedConfigEntry>> pages = [[]];
+        var pageBytes = 0;
+        foreach (var entry in entries.Select(ToMessage))
+        {
+            var bytes = entry.CalculateSize() + EntryOverheadBytes;
+            UpdateSizeWarning(entry, isOversized: bytes > maxEntryBytes);
+            if (bytes > maxEntryBytes)
+            {
+                continue;
+            }
+
+            if (pageBytes > 0 && pageBytes + bytes > Math.Min(MaxPageBytes, maxEntryBytes))
+            {
+                pages.Add([]);
+                pageBytes = 0;
+            }
+
+            pages[^1].Add(entry);
+            pageBytes += bytes;
+        }
+
+        return pages;
+    }
+
+    private void UpdateSizeWarning(ReplicatedConfigEntry entry, bool isOversized)
+    {
+        if (isOversized ? _oversizedEntries.Add((entry.Kind, entry.Name)) : _oversizedEntries.Remove((entry.Kind, entry.Name)))
+        {
+            var text = $"{entry.Kind}/{entry.Name} is too large to send to other seeds; make it smaller, or increase "
+                + "monitor.cluster.maximum-frame-size on all seeds";
+            warn(new WarningRaised($"size of {entry.Kind}/{entry.Name}", isOversized ? text : ""));
+        }
+    }
+
+    private sealed class PeerState
+    {
+        public Download? Download { get; set; }
+
+        public Upload? Upload { get; set; }
+
+        public long? MismatchTimestamp { get; set; }
+
+        /// <summary>The digests after the last transfer. Another transfer is pointless until one of them changes.</summary>
+        public (ulong Local, ulong Remote)? LastMerged { get; set; }
+    }
+
+    private sealed class Download(long transferId)
+    {
+        public long TransferId => transferId;
+
+        public int Page { get; set; }
+
+        public long RequestTimestamp { get; set; }
+
+        public List<ConfigEntry> Entries { get; } = [];
+    }
+
+    private sealed record Upload(long TransferId, List<List<ReplicatedConfigEntry>> Pages, ConfigStoreState State);
+}
