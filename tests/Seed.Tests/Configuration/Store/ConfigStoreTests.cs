@@ -211,9 +211,11 @@ public sealed class ConfigStoreTests
         using var database = new TestControlDatabase(kind);
         var store = database.OpenStore();
         var users = store.Update("ann", _ => [new("checks", "a", "old"), new("users", "ann", "")]).GetAll("users");
-        database.Execute("CREATE TABLE entries AS SELECT * FROM config_entry; CREATE TABLE commits AS SELECT * FROM config_commit");
+
+        // Without a journal, the copies would be mistaken for the tables of another application.
         database.Execute("CREATE TABLE journal(ordering INT, created INT, deleted INT, persistence_id INT, sequence_number INT, "
             + "message INT, manifest INT, identifier INT, writer_uuid INT)");
+        database.Execute("CREATE TABLE entries AS SELECT * FROM config_entry; CREATE TABLE commits AS SELECT * FROM config_commit");
         store.Update("ann", _ => [new("checks", "a", "new"), new("checks", "b", "")]);
         store.UpdateEventually("ann", [new("sessions", "s", "")]);
 
