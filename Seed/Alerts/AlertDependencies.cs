@@ -20,6 +20,9 @@ internal sealed record AlertDependencies(
 
     public required JournalHealth Journal { get; init; }
 
+    /// <summary>Returns one description for each seed that has a problem with its config files.</summary>
+    public required Func<IReadOnlyList<string>> GetConfigProblems { get; init; }
+
     /// <summary>The actor that generates scheduled reports.</summary>
     public required ICanTell Reports { get; init; }
 

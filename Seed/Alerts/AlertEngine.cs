@@ -120,9 +120,10 @@ internal sealed class AlertEngine
     }
 
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
-    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true)
+    public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, int misconfiguredSeeds = 0)
     {
-        Evaluator.EvaluateSeedSample(SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs, isDatabaseUp), now);
+        Evaluator.EvaluateSeedSample(
+            SeedMetrics.CreateSeedSample(now.WallMs, diskUsed, _maxEvaluationLagMs, isDatabaseUp, misconfiguredSeeds), now);
         _maxEvaluationLagMs = 0;
         _hasChanges |= Evaluator.HasActiveMaintenance; // A maintenance window may have expired.
     }

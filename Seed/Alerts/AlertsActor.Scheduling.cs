@@ -3,9 +3,11 @@ using ClusterMonitor.Seed.Notifications.Delivery;
 
 namespace ClusterMonitor.Seed.Alerts;
 
-// Scheduled tasks of the leader: recurring maintenance, reports and the heartbeat.
+// Scheduled tasks of the leader: recurring maintenance, reports, seed metrics and the heartbeat.
 internal sealed partial class AlertsActor
 {
+    private string _configWarning = "";
+
     private void RunScheduledTasks(ClockReading now)
     {
         _engine.PlanReports(now);
@@ -13,6 +15,17 @@ internal sealed partial class AlertsActor
         {
             _dependencies.Membership.Tell(maintenance, Self);
             _dependencies.Checks.Tell(maintenance, Self);
+        }
+    }
+
+    private void RecordSeedMetrics()
+    {
+        var problems = _dependencies.GetConfigProblems();
+        _engine.RecordSeedMetrics(_dependencies.GetDiskUsage(), Now, isDatabaseUp: !_dependencies.Journal.IsFailing, problems.Count);
+        if (string.Join("; ", problems) is var warning && warning != _configWarning)
+        {
+            _configWarning = warning;
+            _dependencies.Fleet.Tell(new WarningRaised("seed-config", warning), Self);
         }
     }
 

@@ -262,7 +262,7 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
             _ =>
             {
                 ReloadRules();
-                _engine.RecordSeedMetrics(_dependencies.GetDiskUsage(), Now, isDatabaseUp: !_dependencies.Journal.IsFailing);
+                RecordSeedMetrics();
                 RunScheduledTasks(Now);
                 PollRunningActions();
                 _engine.Sweep(Now);

@@ -1,5 +1,6 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Configuration.Mirroring;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Storage;
@@ -41,6 +42,11 @@ internal sealed class ActorSystemService(
             reserve.ReleaseIfNeeded();
             await SeedTrustManager.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
             services.GetRequiredService<ConfigStore>().Refresh();
+            if (options.HasPeers)
+            {
+                services.GetRequiredService<FileMirrorService>().Poll();
+            }
+
             await StartActorsAsync(services.GetRequiredService<ActorSystem>()).ConfigureAwait(false);
         }
         catch (UserError e)

@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Query;
@@ -75,6 +76,8 @@ internal static class MonitoringServiceCollectionExtensions
             {
                 Peers = context.Peers,
                 Journal = provider.GetRequiredService<JournalHealth>(),
+                GetConfigProblems = () => ConfigProblems.GetAll(
+                    provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 Checks = context.SelectActor(SeedPaths.Checks),
                 Reports = context.SelectActor(SeedPaths.Reports),
                 Actions = context.SelectActor(SeedPaths.Dashboards),

@@ -60,6 +60,7 @@ internal sealed class SeedHost : IAsyncDisposable
         builder.Services
             .AddActorSystem()
             .AddConfigRefresh(options)
+            .AddFileMirroring(options)
             .AddStartupCallback(events.OnListening)
             .AddListeningMessage()
             .AddEmbeddedAgent(options)

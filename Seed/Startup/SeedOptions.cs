@@ -31,6 +31,9 @@ internal sealed record SeedOptions(MonitorSettings Settings, DataFolder Folder, 
 
     public string RulesFile => Settings.GetOptionalString("monitor.seed.alerts.file") ?? Folder.RulesFile;
 
+    /// <summary>Gets a value indicating whether this seed has joined a monitor or knows of other seeds.</summary>
+    public bool HasPeers => !Folder.HasCaKey || Seeds.Current.Seeds.Length > 1;
+
     public bool IsEmbeddedAgentEnabled => Settings.GetBoolean("monitor.seed.agent");
 
     /// <summary>The name of the node on the seed's host, or an empty string if the host is not monitored.</summary>

@@ -34,7 +34,6 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
     private SeedsKnown _knownSeeds = new();
     private HistorySizeReport _historySize = new(0, 0);
     private string _warnings = "";
-    private string _fileMismatchWarning = "";
 
     /// <param name="name">The name that identifies the group of seeds to agents.</param>
     /// <param name="joinedAtMs">The time at which this seed joined the group, in Unix milliseconds.</param>
@@ -73,7 +72,6 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
                 },
                 Self);
             PublishSeedList();
-            CheckConfigConsistency(address.ToString());
             PublishSeedReports();
         });
         Receive<JournalLoaded>(loaded => _startupGate.MarkLoaded(loaded.PersistenceId));
@@ -207,20 +205,6 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         {
             _historySize = history;
             _monitoringScope.Fleet.Tell(history, Self);
-        }
-    }
-
-    /// <summary>Warns when configuration files differ between seeds, because each seed has its own copy.</summary>
-    private void CheckConfigConsistency(string localAddress)
-    {
-        var mismatches = _linkEvidence.GetConfigMismatches(localAddress);
-        var text = mismatches.Count == 0 ? ""
-            : string.Join("; ", mismatches.Select(u => $"{u.File} differs on seed {u.SeedAddress}"))
-                + $"; copy the active version from {localAddress}, or a failover may change the configuration";
-        if (text != _fileMismatchWarning)
-        {
-            _fileMismatchWarning = text;
-            _monitoringScope.Fleet.Tell(new WarningRaised("files of seeds", text), Self);
         }
     }
 

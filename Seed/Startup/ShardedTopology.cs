@@ -91,21 +91,16 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
         var listenerProps = Props.Create(() => new ClusterListener(AkkaConfig.SeedRole));
         var localName = options.Name;
-        var files = new ConfigFileHasher(new Dictionary<string, string>
-        {
-            ["rules.conf"] = options.RulesFile,
-            ["checks.conf"] = options.Folder.ChecksFile,
-        });
         var (links, downAgent) = (new LinkActivityProvider(system), new Func<Address, bool>(AgentClusterManager.Get(system).TryMarkDown));
         var agents = system.ActorOf(
             Props.Create(
-                () => new AgentProxyManager(identity, singleton, region, listenerProps, downAgent, links, files, localName, health, clock)),
+                () => new AgentProxyManager(identity, singleton, region, listenerProps, downAgent, links, localName, health, clock)),
             SeedPaths.Nodes);
         var jobNode = options.IsEmbeddedAgentEnabled ? localName : name;
         var requestRouter = system.ActorOf(
             Props.Create(() => new RequestRouterProxy(singleton, agents, configHandler, jobNode)), SeedPaths.Dashboards);
 
-        // Certificates, rules and receivers are stored in per-seed files, so peers need the seed's own name.
+        // Certificates are stored in per-seed files, so peers need the seed's own name.
         var localIdentity = identity with { Name = localName };
         var peers = new SeedPeersDependencies(
             trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey, services.GetRequiredService<ConfigStore>());

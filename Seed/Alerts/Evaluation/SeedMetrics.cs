@@ -9,12 +9,13 @@ internal static class SeedMetrics
         MetricDescriptor.Of("monitor.collectors.failed", "{collector}", MetricKind.Gauge, 0),
     ]);
 
-    /// <summary>The seed's own metrics: data disk utilization, sample processing lag and database availability.</summary>
+    /// <summary>The seed's own metrics: data disk utilization, sample processing lag, database availability and config errors.</summary>
     public static MetricSchema SeedSchema { get; } = new(
     [
         MetricDescriptor.Of("monitor.seed.disk.utilization", "1", MetricKind.Gauge, -4),
         MetricDescriptor.Of("monitor.seed.lag", "s", MetricKind.Gauge, -3),
         MetricDescriptor.Of("monitor.seed.database.up", "{database}", MetricKind.Gauge, 0),
+        MetricDescriptor.Of("monitor.seed.config.failing", "{seed}", MetricKind.Gauge, 0),
     ]);
 
     public static Sample CreateNodeSample(long timeMs, long skewMs, int failedCollectors) =>
@@ -22,6 +23,14 @@ internal static class SeedMetrics
 
     /// <param name="diskUsage">The used fraction of the disk, from 0 to 1, or NaN if unknown.</param>
     /// <param name="lagMs">The maximum delay between receiving a sample and evaluating it, in milliseconds.</param>
-    public static Sample CreateSeedSample(long timeMs, double diskUsage, long lagMs, bool isDatabaseUp) => new(
-        timeMs, [double.IsNaN(diskUsage) ? MetricValue.Missing : (long)Math.Round(diskUsage * 10_000), lagMs, isDatabaseUp ? 1 : 0], []);
+    /// <param name="misconfiguredSeeds">The number of seeds that report a problem with their config files.</param>
+    public static Sample CreateSeedSample(long timeMs, double diskUsage, long lagMs, bool isDatabaseUp, int misconfiguredSeeds) => new(
+        timeMs,
+        [
+            double.IsNaN(diskUsage) ? MetricValue.Missing : (long)Math.Round(diskUsage * 10_000),
+            lagMs,
+            isDatabaseUp ? 1 : 0,
+            misconfiguredSeeds,
+        ],
+        []);
 }

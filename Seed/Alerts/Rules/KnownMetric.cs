@@ -88,6 +88,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         CreateRatio("monitor.seed.disk.utilization"),
         new("monitor.seed.lag", "s"),
         new("monitor.seed.database.up", "{database}"),
+        new("monitor.seed.config.failing", "{seed}"),
     ]).ToFrozenDictionary(m => m.Name, StringComparer.Ordinal);
 
     private static KnownMetric CreateRatio(string name, params string[] attributes) => new(name, "1", attributes) { MaxValue = 1 };

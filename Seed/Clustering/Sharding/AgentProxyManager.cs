@@ -30,7 +30,6 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     private readonly IActorRef _singleton;
     private readonly Props _listenerProps;
     private readonly IPeerActivityProvider _linkActivity;
-    private readonly ConfigFileHasher _configHashes;
     private readonly SeedHealthTracker _health;
     private readonly Func<Address, bool> _markMemberDown;
     private readonly TimeProvider _clock;
@@ -44,7 +43,6 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
     /// <param name="listenerProps">The props of a child actor that forwards link and cluster events to its parent.</param>
     /// <param name="downMember">Removes an agent from its cluster. Returns false if the agent is not a member of any cluster.</param>
     /// <param name="links">Provides the time since the last message from each agent.</param>
-    /// <param name="configHashes">The configuration files that should be identical on all seeds.</param>
     /// <param name="localNodeName">The name of the node that this seed runs on.</param>
     public AgentProxyManager(
         SeedIdentity self,
@@ -53,7 +51,6 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         Props listenerProps,
         Func<Address, bool> downMember,
         IPeerActivityProvider links,
-        ConfigFileHasher configHashes,
         string localNodeName,
         SeedHealthTracker health,
         TimeProvider clock)
@@ -62,7 +59,6 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         _singleton = singleton;
         _listenerProps = listenerProps;
         _linkActivity = links;
-        _configHashes = configHashes;
         _health = health;
         _markMemberDown = downMember;
         _clock = clock;
@@ -195,11 +191,6 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
             HistoryBytes = _historySize.Bytes,
             HistoryExpectedBytes = _historySize.ExpectedBytes,
         };
-        foreach (var (name, hash) in _configHashes.GetHashes())
-        {
-            report.Files.Add(name, hash);
-        }
-
         foreach (var (id, agent) in _agents.ToList())
         {
             if (agent.DisconnectedTimestamp is { } endedAt && _clock.GetElapsedTime(endedAt) > DisconnectedAgentRetention)

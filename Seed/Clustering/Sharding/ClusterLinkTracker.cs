@@ -49,21 +49,6 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
     /// <inheritdoc/>
     public bool AreAgentReconnectsDelayed => _seeds.Any(s => s.Value.Gaps.Any(l => IsRecent(l.LastReportTimestamp)));
 
-    /// <summary>
-    /// Returns the configuration files that differ between the specified seed and any other seed. Each entry includes the address of a seed
-    /// that has a different version of the file.
-    /// </summary>
-    public IReadOnlyList<(string File, string SeedAddress)> GetConfigMismatches(string seedAddress)
-    {
-        var files = _seeds.Values.FirstOrDefault(s => s.Endpoint == seedAddress)?.FileHashes.ToList() ?? [];
-        var mismatches =
-            from file in files
-            from seed in _seeds.Values
-            where seed.FileHashes.TryGetValue(file.Key, out var hash) && hash != file.Value
-            select (file.Key, seed.Endpoint);
-        return [.. mismatches.Order()];
-    }
-
     /// <summary>Returns the proxy manager on the seed that the agent is connected to, or null if that seed has expired.</summary>
     public IActorRef? GetProxyManager(Address agent) => GetReportForAgent(agent)?.Reporter;
 
@@ -124,7 +109,6 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
 
         _seeds[seed] = new SeedReportState(reporter, report.Address, clock.GetTimestamp(), silentAgents)
         {
-            FileHashes = report.Files,
             Warnings = report.Warnings,
             HistorySize = new HistorySizeReport(report.HistoryBytes, report.HistoryExpectedBytes),
             Gaps = previous?.Gaps ?? [],
@@ -250,8 +234,6 @@ internal sealed class ClusterLinkTracker(TimeProvider clock) : IPeerActivityProv
     private sealed record SeedReportState(
         IActorRef Reporter, string Endpoint, long ReceivedAt, IReadOnlyDictionary<Address, long> SilentAgents)
     {
-        public required IReadOnlyDictionary<string, ulong> FileHashes { get; init; }
-
         public required IReadOnlyList<string> Warnings { get; init; }
 
         public required HistorySizeReport HistorySize { get; init; }

@@ -139,6 +139,7 @@ internal sealed class AlertsTestKit : AkkaTestKit
             Peers = Peers,
             Reports = ReportProbe.Ref,
             Journal = new JournalHealth(),
+            GetConfigProblems = () => [],
             Actions = nobody,
             Checks = nobody,
         };

@@ -180,19 +180,6 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     }
 
     [Fact]
-    public void Reports_config_files_that_differ_from_the_reference_seed()
-    {
-        ReceiveLocalReport();
-        var other = new SeedSight { Address = "b:4053" };
-        other.Files.Add("rules.conf", 8);
-        other.Files.Add("checks.conf", 1);
-        _evidence.RecordReport(new RemoteActorRefStub(), other);
-        Assert.Equal([("rules.conf", "b:4053")], _evidence.GetConfigMismatches("a:4053"));
-        Assert.Equal([("rules.conf", "a:4053")], _evidence.GetConfigMismatches("b:4053"));
-        Assert.Empty(_evidence.GetConfigMismatches("c:4053"));
-    }
-
-    [Fact]
     public void Lists_members_of_all_seeds_without_the_previous_address_of_a_moved_agent()
     {
         var (other, moved) = (new RemoteActorRefStub().Path.Address, AgentAddress.WithPort(40002));
@@ -228,8 +215,6 @@ public sealed class ClusterLinkTrackerTests : IDisposable
     {
         var report = new SeedSight { Address = "a:4053" };
         report.Silent.Add(silentAgents);
-        report.Files.Add("rules.conf", 7);
-        report.Files.Add("checks.conf", 1);
         _evidence.RecordReport(_localReporter, report);
     }
 

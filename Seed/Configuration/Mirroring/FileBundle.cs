@@ -1,0 +1,98 @@
+using System.Security.Cryptography;
+using ClusterMonitor.Seed.Outbound;
+
+namespace ClusterMonitor.Seed.Configuration.Mirroring;
+
+/// <summary>
+/// The content of a config file and of the includes and secret files that it references in or below its directory. Paths are relative, so a
+/// bundle can be written to a different directory on another seed.
+/// </summary>
+/// <param name="Files">The text of each file by relative path. The config file itself has the empty path.</param>
+internal sealed record FileBundle(ImmutableSortedDictionary<string, string> Files)
+{
+    /// <summary>The maximum total length in characters, which keeps an entry below the frame size of links between seeds.</summary>
+    public const int MaxLength = 1_000_000;
+
+    private const string DirectoryPlaceholder = "file:{directory}/";
+
+    public string Hash { get; } = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(
+        string.Concat(Files.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => $"{f.Key}\n{f.Value.Length}\n{f.Value}")))), 0, 16);
+
+    /// <summary>Reads a config file, even if it is malformed.</summary>
+    /// <param name="references">The secret references in the file, including those that are not part of the bundle.</param>
+    /// <returns>The bundle, or null if the file does not exist.</returns>
+    /// <exception cref="UserError">The files exceed <see cref="MaxLength"/>.</exception>
+    public static FileBundle? Read(string path, Func<string, string?> environment, out IReadOnlyList<Secret> references)
+    {
+        references = [];
+        if (!File.Exists(path))
+        {
+            return null;
+        }
+
+        var paths = new List<string> { path };
+        try
+        {
+            references = [.. FindSecrets(HoconFile.ReadChecked(path, environment, fallback: null, paths.Add)).Distinct()];
+            paths.AddRange(references.Select(s => s.FilePath).OfType<string>().Where(File.Exists));
+        }
+        catch (HoconException)
+        {
+            // A malformed file still counts as a local change. Validation reports the error before the bundle is shared.
+        }
+
+        var files = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
+        foreach (var file in paths.Select(Path.GetFullPath).Distinct())
+        {
+            var key = file == Path.GetFullPath(path) ? "" : Path.GetRelativePath(GetDirectory(path), file).Replace('\\', '/');
+            if (IsContained(key))
+            {
+                var text = TextFile.Read(file, MaxLength - files.Values.Sum(t => t.Length))
+                    ?? throw new UserError($"the file and its includes exceed the limit of {MaxLength:N0} characters");
+                files[key] = text.Replace(GetSecretPrefix(path), DirectoryPlaceholder, StringComparison.Ordinal);
+            }
+        }
+
+        return new FileBundle(files.ToImmutable());
+    }
+
+    public IEnumerable<string> GetPaths(string path) => Files.Keys.Select(key => GetPath(path, key));
+
+    /// <summary>Writes the files. The config file is written last, because its timestamp triggers the reload.</summary>
+    /// <param name="suffix">Appended to each file name, or an empty string to replace the files.</param>
+    public void Write(string path, string suffix = "")
+    {
+        foreach (var (key, text) in Files.Where(f => IsContained(f.Key)).OrderByDescending(f => f.Key, StringComparer.Ordinal))
+        {
+            var file = new FileInfo(GetPath(path, key) + suffix);
+            var target = file.LinkTarget is null ? file.FullName : file.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
+            if (!Directory.Exists(Path.GetDirectoryName(target)))
+            {
+                FileModes.CreateFolder(Path.GetDirectoryName(target)!, FileModes.OwnerFolder);
+            }
+
+            FileModes.WriteAtomically(
+                target,
+                Encoding.UTF8.GetBytes(text.Replace(DirectoryPlaceholder, GetSecretPrefix(path), StringComparison.Ordinal)),
+                File.Exists(target) && !OperatingSystem.IsWindows() ? File.GetUnixFileMode(target) : FileModes.OwnerFile);
+        }
+    }
+
+    private static bool IsContained(string key) => !Path.IsPathRooted(key) && !key.Split('/', '\\').Contains("..");
+
+    private static string GetDirectory(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
+
+    private static string GetPath(string path, string key) => key.Length == 0 ? path : Path.Combine(GetDirectory(path), key);
+
+    // Backslashes are escaped in quoted HOCON strings.
+    private static string GetSecretPrefix(string path) =>
+        $"file:{GetDirectory(path)}{Path.DirectorySeparatorChar}".Replace(@"\", @"\\", StringComparison.Ordinal);
+
+    private static IEnumerable<Secret> FindSecrets(HoconValue value) => value switch
+    {
+        HoconObject block => block.Fields.SelectMany(f => FindSecrets(f.Value)),
+        HoconArray list => list.Items.SelectMany(FindSecrets),
+        HoconScalar scalar when Secret.TryParse(scalar.Text) is { } secret => [secret],
+        _ => [],
+    };
+}

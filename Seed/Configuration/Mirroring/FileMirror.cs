@@ -1,0 +1,188 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Outbound;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Configuration.Mirroring;
+
+/// <param name="Name">The name that identifies the file on all seeds.</param>
+/// <param name="Validate">Throws a <see cref="HoconException"/> if the file is invalid.</param>
+internal sealed record MirroredFile(string Name, string Path, Action Validate);
+
+/// <summary>Keeps one hand-written config file identical on all seeds by mirroring it through the store. Not thread-safe.</summary>
+internal sealed class FileMirror(
+    MirroredFile file, DataFolder folder, ConfigStore store, Func<string, string?> environment, ILogger logger)
+{
+    public const string Kind = "files";
+
+    private const string RejectedSuffix = ".rejected";
+    private const int MaxAncestors = 50;
+
+    private readonly JsonFileStore<MirrorState> _state = new(
+        Path.Combine(folder.SeedDirectory, $"{file.Name}.synced"),
+        MirrorJsonContext.Default.MirrorState,
+        new MirrorState(null, null),
+        "delete the file");
+
+    private IReadOnlyList<string> _paths = [file.Path];
+    private IReadOnlyList<FileStamp>? _lastStamps;
+    private (IReadOnlyList<FileStamp> Stamps, ConfigEntry? Entry, ConfigSnapshot Snapshot)? _reconciled;
+    private IReadOnlyList<Secret> _secrets = [];
+    private string? _error;
+
+    /// <summary>Returns what would prevent this seed from working like the others if it took over.</summary>
+    public IEnumerable<string> GetProblems()
+    {
+        var conflict = File.Exists(file.Path + RejectedSuffix)
+            ? $"a local change to {file.Name} conflicted with another seed's version; merge and delete {file.Path}{RejectedSuffix}"
+            : null;
+        return _secrets.Select(GetSecretError).Prepend(conflict).Prepend(_error).OfType<string>();
+    }
+
+    /// <summary>Reconciles the file with the store if either has changed.</summary>
+    public void Poll(MirrorSeed seed)
+    {
+        // Editors may truncate or rename a file before writing it, so wait until two consecutive polls see the same state.
+        var stamps = GetStamps();
+        var isStable = _lastStamps?.SequenceEqual(stamps) ?? true;
+        _lastStamps = stamps;
+        var snapshot = store.Current;
+        var entry = snapshot.Find(Kind, file.Name);
+
+        // Any stored change can make an invalid file valid, for example by adding a receiver that a route names.
+        if (!isStable || (_reconciled is { } last && last.Entry == entry && last.Stamps.SequenceEqual(stamps)
+            && (_error is null || last.Snapshot == snapshot)))
+        {
+            return;
+        }
+
+        try
+        {
+            _error = null;
+            _reconciled = null;
+            if (Reconcile(entry, seed, stamps))
+            {
+                _reconciled = (stamps, entry, snapshot);
+            }
+        }
+        catch (HoconException e)
+        {
+            _error = $"{file.Name} is invalid: {e.Message}";
+            _reconciled = (stamps, entry, snapshot);
+        }
+        catch (Exception e) when (e is UserError or IOException or UnauthorizedAccessException or JsonException)
+        {
+            _error = $"cannot synchronize {file.Path} with the other seeds: {e.Message}";
+        }
+    }
+
+    /// <returns>True if the file and the store agree. False if this call changed one of them, or if another writer did.</returns>
+    private bool Reconcile(ConfigEntry? entry, MirrorSeed seed, IReadOnlyList<FileStamp> stamps)
+    {
+        var local = FileBundle.Read(file.Path, environment, out _secrets);
+        var (sharedBundle, shared) = entry is null ? default : Parse(entry);
+        if (!GetStamps().SequenceEqual(stamps))
+        {
+            return false;
+        }
+
+        _paths = [.. (local?.GetPaths(file.Path) ?? [file.Path]).Union(_secrets.Select(s => s.FilePath).OfType<string>())];
+        var (synced, syncedLocalHash) = _state.Read();
+        switch (MirrorPolicy.Decide(local is not null && local.Hash == syncedLocalHash ? synced?.Hash : local?.Hash, synced, shared, seed))
+        {
+            case MirrorAction.None:
+                if (synced?.Revision != shared?.Revision)
+                {
+                    SaveState(shared, local);
+                }
+
+                // A file that is valid on its author's seed can still be invalid here, for example if an include is missing.
+                if (local is not null && seed.HasPeers)
+                {
+                    file.Validate();
+                }
+
+                return true;
+            case MirrorAction.Publish:
+                Publish(local, entry, shared, seed);
+                return false;
+            case var action:
+                if (action == MirrorAction.Reject)
+                {
+                    local!.Write(file.Path, RejectedSuffix);
+                }
+
+                sharedBundle!.Write(file.Path);
+                SaveState(shared, FileBundle.Read(file.Path, environment, out _));
+                logger.LogInformation("Updated {File} to the version from seed {Seed}", file.Path, shared!.Author);
+                return false;
+        }
+    }
+
+    private void Publish(FileBundle? local, ConfigEntry? expected, FileVersion? replaced, MirrorSeed seed)
+    {
+        string? body = null;
+        if (local is not null)
+        {
+            file.Validate();
+
+            // A version that overrides another one unseen does not descend from it, so its author keeps a copy.
+            ImmutableArray<string> ancestors = replaced is null || _state.Read().Synced is null
+                ? []
+                : [.. replaced.Ancestors.Prepend(replaced.Hash).Take(MaxAncestors)];
+            body = JsonSerializer.Serialize(new SharedFile(local.Files, ancestors), MirrorJsonContext.Default.SharedFile);
+        }
+
+        var published = store
+            .Update(seed.Name, snapshot => snapshot.Find(Kind, file.Name) == expected ? [new ConfigChange(Kind, file.Name, body)] : [])
+            .Find(Kind, file.Name);
+        if (published?.Body == body)
+        {
+            SaveState(published is null ? null : Parse(published).Version, local);
+        }
+    }
+
+    private static (FileBundle Bundle, FileVersion Version) Parse(ConfigEntry entry)
+    {
+        var shared = JsonSerializer.Deserialize(entry.Body!, MirrorJsonContext.Default.SharedFile) ?? throw new JsonException();
+        var bundle = new FileBundle(shared.Files);
+        return (bundle, new FileVersion(bundle.Hash, entry.Revision, entry.Author, shared.Ancestors));
+    }
+
+    private void SaveState(FileVersion? version, FileBundle? local) =>
+        _state.Update(_ => (new MirrorState(version is null ? null : version with { Ancestors = [] }, local?.Hash), true));
+
+    private List<FileStamp> GetStamps() => [.. _paths.Select(FileStamp.FromPath)];
+
+    private string? GetSecretError(Secret secret)
+    {
+        try
+        {
+            secret.Read(environment);
+            return null;
+        }
+        catch (SecretException e)
+        {
+            return $"{file.Name}: {e.Message}";
+        }
+    }
+}
+
+internal sealed record SharedFile(ImmutableSortedDictionary<string, string> Files, ImmutableArray<string> Ancestors);
+
+/// <param name="Synced">The version that this seed last published or adopted.</param>
+/// <param name="LocalHash">The hash of that version as read on this seed. It can differ if the file includes absolute paths.</param>
+internal sealed record MirrorState(FileVersion? Synced, string? LocalHash) : IVersionedDocument
+{
+    public int Version { get; init; } = 1;
+}
+
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(SharedFile))]
+[JsonSerializable(typeof(MirrorState))]
+internal sealed partial class MirrorJsonContext : JsonSerializerContext;

@@ -1,0 +1,65 @@
+namespace ClusterMonitor.Seed.Configuration.Mirroring;
+
+internal enum MirrorAction
+{
+    None,
+
+    /// <summary>Store the local version as the shared one.</summary>
+    Publish,
+
+    /// <summary>Replace the local version with the shared one.</summary>
+    Adopt,
+
+    /// <summary>Save a copy of the local version, which conflicts with the shared one, and then replace it.</summary>
+    Reject,
+}
+
+/// <summary>A version of a file in the store.</summary>
+/// <param name="Author">The seed that published it.</param>
+/// <param name="Ancestors">The hashes of the versions that it replaced, newest first.</param>
+internal sealed record FileVersion(string Hash, long Revision, string Author, ImmutableArray<string> Ancestors);
+
+/// <param name="IsFirst">Whether this seed has the CA key.</param>
+/// <param name="HasPeers">Whether other seeds are known.</param>
+internal sealed record MirrorSeed(string Name, bool IsFirst, bool HasPeers);
+
+/// <summary>Decides how to reconcile a seed's config file with the shared version. A local edit is never lost without a copy.</summary>
+internal static class MirrorPolicy
+{
+    /// <param name="localHash">The hash of the local file, or null if it does not exist.</param>
+    /// <param name="synced">The version that this seed last published or adopted, or null if there is none.</param>
+    /// <param name="shared">The version in the store, or null if there is none.</param>
+    public static MirrorAction Decide(string? localHash, FileVersion? synced, FileVersion? shared, MirrorSeed seed)
+    {
+        if (localHash == shared?.Hash)
+        {
+            return MirrorAction.None;
+        }
+
+        if (shared is null)
+        {
+            return MirrorAction.Publish;
+        }
+
+        // With several seeds, a missing file must not delete the rules of all of them.
+        if (localHash is null)
+        {
+            return !seed.HasPeers && synced is not null && shared.Revision <= synced.Revision ? MirrorAction.Publish : MirrorAction.Adopt;
+        }
+
+        if (synced is null)
+        {
+            // After an upgrade, every seed has its own file. The first seed's file wins, whichever seed is upgraded first.
+            return shared.Author == seed.Name || (seed.IsFirst && shared.Ancestors.IsEmpty) ? MirrorAction.Publish : MirrorAction.Reject;
+        }
+
+        if (shared.Revision <= synced.Revision || shared.Hash == synced.Hash)
+        {
+            return MirrorAction.Publish;
+        }
+
+        // Seeds with separate databases can both publish while they are disconnected.
+        var wasOverwritten = synced.Author == seed.Name && !shared.Ancestors.Contains(synced.Hash);
+        return localHash == synced.Hash && !wasOverwritten ? MirrorAction.Adopt : MirrorAction.Reject;
+    }
+}

@@ -1,0 +1,22 @@
+namespace ClusterMonitor.Seed.Configuration.Store;
+
+/// <summary>The problems that each seed has with its config files, which are stored so that the leader can raise an alert.</summary>
+internal static class ConfigProblems
+{
+    private const string Kind = "problems";
+
+    /// <summary>A report expires unless it is renewed, so that a seed that is gone does not keep the alert firing.</summary>
+    private const long LifetimeMs = 10 * 60_000;
+
+    public static IReadOnlyList<string> GetAll(ConfigSnapshot snapshot, long nowMs) =>
+        [.. snapshot.GetAll(Kind).Values.Where(e => e.ExpiresMs > nowMs).Select(e => $"seed {e.Name}: {e.Body}")];
+
+    /// <param name="problems">The seed's current problems, or an empty string if there are none.</param>
+    /// <returns>The change that updates the seed's report, or null if the report is current.</returns>
+    public static ConfigChange? GetChange(ConfigSnapshot snapshot, string seedName, string problems, long nowMs)
+    {
+        var entry = snapshot.Find(Kind, seedName);
+        var isCurrent = entry is null ? problems.Length == 0 : entry.Body == problems && entry.ExpiresMs - nowMs > LifetimeMs / 2;
+        return isCurrent ? null : new ConfigChange(Kind, seedName, problems.Length == 0 ? null : problems, nowMs + LifetimeMs);
+    }
+}
