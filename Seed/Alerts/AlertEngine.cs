@@ -216,8 +216,7 @@ internal sealed class AlertEngine
             var suppressions = RefreshSuppressions(now);
             foreach (var alert in State.OpenAlerts.Values.ToList())
             {
-                if (AutoRemediation.GetAnnotation(alert, suppressions, now) is { } annotation
-                    && !alert.Text.EndsWith(annotation, StringComparison.Ordinal))
+                if (AutoRemediation.GetAnnotation(alert, suppressions, now) is { } annotation)
                 {
                     Lifecycle.Annotate(alert, annotation, now);
                 }

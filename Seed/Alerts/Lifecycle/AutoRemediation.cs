@@ -54,7 +54,10 @@ internal static class AutoRemediation
                 Alert = alert.Id,
             };
 
-    /// <summary>Returns a suffix for the alert text that explains why remediation failed or was skipped, or null if none applies.</summary>
+    /// <summary>
+    /// Returns a suffix for the alert text that explains why remediation failed or was skipped, or null if none applies or the text already
+    /// has it.
+    /// </summary>
     public static string? GetAnnotation(AlertInfo alert, AlertSuppressions suppressions, ClockReading now)
     {
         var state = suppressions.State;
@@ -64,17 +67,27 @@ internal static class AutoRemediation
             return null;
         }
 
-        return FindRemediation(alert, config, suppressions) switch
+        // An alert that was open during an upgrade can already end with the legacy wording of the same annotation.
+        var (annotation, legacyAnnotation) = FindRemediation(alert, config, suppressions) switch
         {
-            { EndedMs: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} failed: timed out)",
-            { ExitCode: 0 } remediation => $" ({remediation.Verb} of {remediation.Target} did not resolve the alert)",
-            { } remediation => $" ({remediation.Verb} of {remediation.Target} failed: {remediation.Outcome})",
-            null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop =>
+            { EndedMs: 0 } action => (
+                $" ({action.Verb} of {action.Target} failed: timed out)",
+                $" ({action.Verb} of {action.Target} failed: it takes too long)"),
+            { ExitCode: 0 } action => (
+                $" ({action.Verb} of {action.Target} did not resolve the alert)",
+                $" ({action.Verb} of {action.Target} did not help)"),
+            { } action => ($" ({action.Verb} of {action.Target} failed: {action.Outcome})", null),
+            null when IsRecentlyFired(alert, now) && FindOperatorStop(alert, config, state) is { } stop => (
                 $" ({config.ActionName} of {config.Target} skipped: stopped by {stop.Word.Who})",
-            null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) =>
+                $" (no {config.ActionName} of {config.Target}: {stop.Word.Who} has stopped it)"),
+            null when IsRecentlyFired(alert, now) && IsRateLimited(alert, config, state, now) => (
                 $" ({config.ActionName} of {config.Target} skipped: limit of {config.MaxAttemptsPerHour} per hour reached)",
-            null => null,
+                $" (no {config.ActionName} of {config.Target}: the limit of {config.MaxAttemptsPerHour} an hour is reached)"),
+            null => default((string?, string?)),
         };
+        return IsPresent(annotation) || IsPresent(legacyAnnotation) ? null : annotation;
+
+        bool IsPresent(string? suffix) => suffix is not null && alert.Text.EndsWith(suffix, StringComparison.Ordinal);
     }
 
     /// <summary>

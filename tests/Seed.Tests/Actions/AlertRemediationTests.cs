@@ -85,7 +85,6 @@ public sealed class AlertRemediationTests
     [Fact]
     public void Annotation_from_an_earlier_release_does_not_repeat_the_remediation_or_the_notification()
     {
-        const string Annotation = " (restart of nginx.service did not resolve the alert)";
         var scenario = AlertScenario.WithOpsRoute(RestartRule).AddNodes("a").Advance(2)
             .SetCheckState("shop", AvailabilityDown, node: "a").Advance(3).CompleteRemediation().Advance(70);
         Assert.Single(scenario.Notifications);
@@ -97,7 +96,7 @@ public sealed class AlertRemediationTests
 
         Assert.Single(GetRemediations(scenario));
         Assert.Single(scenario.Notifications);
-        Assert.Equal(LegacyText + Annotation, scenario.GetAlert("a1").Text);
+        Assert.Equal(LegacyText, scenario.GetAlert("a1").Text);
     }
 
     [Fact]
