@@ -95,6 +95,10 @@ public static class Quantity
         };
     }
 
+    /// <summary>Formats a count with a noun that has a regular plural, for example <c>1 sample</c> or <c>25 samples</c>.</summary>
+    public static string FormatCount(long count, string singularNoun) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count} {Pluralize(singularNoun, count)}");
+
     private static string FormatNumber(double value) => FormatNumber(value, Math.Abs(value) >= 100 ? "0" : "0.##");
 
     private static string FormatNumber(double value, string format) => value.ToString(format, CultureInfo.InvariantCulture);

@@ -48,4 +48,13 @@ internal static class LegacyCommandLine
 
         return result;
     }
+
+    /// <summary>Rewrites an error message to use the legacy option names that appear in the arguments.</summary>
+    public static string RestoreLegacyNames(string message, IReadOnlyList<string> args)
+    {
+        var names = args.TakeWhile(arg => arg != "--").Where(arg => arg.StartsWith('-')).Select(arg => arg.Split('=', ':')[0]).ToList();
+        return CurrentNamesByLegacyName
+            .Where(rename => names.Contains(rename.Key) && !names.Contains(rename.Value))
+            .Aggregate(message, (text, rename) => text.Replace(rename.Value, rename.Key, StringComparison.Ordinal));
+    }
 }

@@ -60,7 +60,8 @@ public sealed class ProgramRunner
     public void AddExample(string line, string description) => _examples.Add(new CommandExample(line, description));
 
     /// <summary>Parses a command line without running it. Returns the error message, or null if the command line is valid.</summary>
-    public string? Validate(IReadOnlyList<string> args) => GetParseError(Parse(args));
+    public string? Validate(IReadOnlyList<string> args) =>
+        GetParseError(Parse(args)) is { } error ? LegacyCommandLine.RestoreLegacyNames(error, args) : null;
 
     /// <summary>Runs the command line. This method can only be called once and does not throw.</summary>
     /// <returns>One of the <see cref="ExitCodes"/> values, or the exit code returned by the command handler.</returns>
@@ -69,7 +70,7 @@ public sealed class ProgramRunner
         var parseResult = Parse(args);
         if (GetParseError(parseResult) is { } error)
         {
-            return ReportUsageError(parseResult, error);
+            return ReportUsageError(parseResult, LegacyCommandLine.RestoreLegacyNames(error, args));
         }
 
         try
@@ -89,7 +90,7 @@ public sealed class ProgramRunner
         }
         catch (UsageError e)
         {
-            return ReportUsageError(parseResult, e.Message);
+            return ReportUsageError(parseResult, LegacyCommandLine.RestoreLegacyNames(e.Message, args));
         }
         catch (Exception e) when (e is UserError or HoconException or ConfigurationException)
         {

@@ -16,6 +16,8 @@ public class ConfigBlock(HoconObject block, string path)
 
     public HoconOrigin Origin => block.Origin;
 
+    private string DisplayPath => block.Origin.OriginalPath ?? path;
+
     public bool Contains(string key) => Find(key) is not null;
 
     public bool IsBlock(string key) => Find(key) is HoconObject;
@@ -126,7 +128,7 @@ public class ConfigBlock(HoconObject block, string path)
             {
                 throw new HoconException(
                     value.Origin,
-                    $"unknown key \"{GetFullPath(key)}\"{SpellingSuggester.FormatHint(key, _knownKeys)} (valid keys: "
+                    $"unknown key \"{GetDisplayPath(key, value)}\"{SpellingSuggester.FormatHint(key, _knownKeys)} (valid keys: "
                         + $"{string.Join(", ", _knownKeys)})");
             }
         }
@@ -142,7 +144,7 @@ public class ConfigBlock(HoconObject block, string path)
         {
             if (SpellingSuggester.FormatHint(key, keys) is { Length: > 0 } hint)
             {
-                return new HoconException(value.Origin, $"unknown key \"{GetFullPath(key)}\"{hint}");
+                return new HoconException(value.Origin, $"unknown key \"{GetDisplayPath(key, value)}\"{hint}");
             }
         }
 
@@ -150,7 +152,7 @@ public class ConfigBlock(HoconObject block, string path)
     }
 
     public HoconException CreateMissingKeyError(string key, string expected = "set") =>
-        new(block.Origin, $"{path}: missing key \"{key}\", which must be {expected}");
+        new(block.Origin, $"{DisplayPath}: missing key \"{key}\", which must be {expected}");
 
     public HoconException CreateInvalidValueError(string key, string expected) =>
         Find(key) is { } value
@@ -161,11 +163,11 @@ public class ConfigBlock(HoconObject block, string path)
     /// <param name="message">The text that follows the key in the error message.</param>
     public HoconException CreateError(string key, string message) => CreateError(key, Find(key) ?? block, message);
 
-    public HoconException CreateError(string message) => new(block.Origin, $"{path}: {message}");
+    public HoconException CreateError(string message) => new(block.Origin, $"{DisplayPath}: {message}");
 
     /// <summary>Creates an error located at a specific value, such as one item of a list.</summary>
     protected HoconException CreateError(string key, HoconValue value, string message) =>
-        new(value.Origin, $"{GetFullPath(key)} {message}");
+        new(value.Origin, $"{GetDisplayPath(key, value)} {message}");
 
     /// <summary>Returns a single scalar or the items of a list. The sequence is empty if the key is not set.</summary>
     protected IEnumerable<HoconScalar> GetScalars(string key) => Find(key) switch
@@ -199,7 +201,12 @@ public class ConfigBlock(HoconObject block, string path)
         _ => $"{time.TotalMilliseconds}ms",
     };
 
-    private string GetFullPath(string key) => path.Length == 0 ? key : $"{path}.{key}";
+    private string GetFullPath(string key) => path.Length == 0 ? key : $"{DisplayPath}.{key}";
+
+    /// <summary>Returns the path of a key as the user wrote it, which may include legacy names.</summary>
+    /// <param name="value">The value of the key, or the enclosing block if the key is not set.</param>
+    private string GetDisplayPath(string key, HoconValue value) =>
+        (ReferenceEquals(value, block) ? null : value.Origin.OriginalPath) ?? GetFullPath(key);
 
     private HoconObject? FindObject(string key) => Find(key) switch
     {

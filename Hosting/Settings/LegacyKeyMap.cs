@@ -2,7 +2,8 @@ namespace ClusterMonitor.Hosting.Settings;
 
 /// <summary>
 /// Translates the configuration keys of earlier releases (see docs/COMPATIBILITY.md). Keys are renamed after substitutions have been
-/// resolved and before values are read, so readers and their error messages use only the current names.
+/// resolved and before values are read, so readers use only the current names. Renamed values keep their
+/// <see cref="HoconOrigin.OriginalPath"/> for error messages.
 /// </summary>
 public sealed class LegacyKeyMap
 {
@@ -58,7 +59,10 @@ public sealed class LegacyKeyMap
     public HoconObject Upgrade(HoconObject block, string[] path, HoconObject? defaults = null) => _renames.Aggregate(
         block,
         (current, rename) => Visit(
-            current, path, rename.Parent, (parent, at) => RenameKey(parent, at, rename.Legacy, rename.Current, defaults)));
+            current,
+            path,
+            rename.Parent,
+            (parent, at) => RenameKey(RecordLegacyPaths(parent, at, rename, defaults), at, rename.Legacy, rename.Current, defaults)));
 
     /// <summary>Replaces current keys with their legacy names, for a block that is sent to a seed of an earlier release.</summary>
     /// <param name="path">The location of the block in its file.</param>
@@ -90,6 +94,37 @@ public sealed class LegacyKeyMap
             .Select(f => f.Value is HoconObject child ? new(f.Key, Visit(child, [.. path, f.Key], pattern, transform)) : f)
             .ToList();
         return fields.Select(f => f.Value).SequenceEqual(block.Fields.Select(f => f.Value)) ? block : new HoconObject(fields, block.Origin);
+    }
+
+    private static HoconObject RecordLegacyPaths(HoconObject block, string[] path, KeyRename rename, HoconObject? defaults)
+    {
+        if (!block.TryGet(rename.Legacy, out var value))
+        {
+            return block;
+        }
+
+        var recorded = WithOriginalPath(value, [.. path, rename.Legacy], defaults?.Find([.. path, rename.Current]));
+        return new HoconObject([.. block.Fields.Select(f => f.Key == rename.Legacy ? new(f.Key, recorded) : f)], block.Origin);
+    }
+
+    /// <summary>Records the path of a value and its descendants. Defaults are not copied because they are compared by reference.</summary>
+    private static HoconValue WithOriginalPath(HoconValue value, string[] path, HoconValue? defaultValue)
+    {
+        if (IsDefault(value, defaultValue))
+        {
+            return value;
+        }
+
+        var origin = value.Origin with { OriginalPath = value.Origin.OriginalPath ?? HoconPath.Render(path) };
+        return value switch
+        {
+            HoconScalar scalar => new HoconScalar(scalar.Text, quoted: !scalar.IsNull, origin),
+            HoconArray list => new HoconArray([.. list.Items.Select(item => WithOriginalPath(item, path, null))], origin),
+            _ => new HoconObject([.. ((HoconObject)value).Fields.Select(f => KeyValuePair.Create(f.Key, VisitField(f)))], origin),
+        };
+
+        HoconValue VisitField(KeyValuePair<string, HoconValue> field) =>
+            WithOriginalPath(field.Value, [.. path, field.Key], (defaultValue as HoconObject)?.Find([field.Key]));
     }
 
     private static HoconObject RenameKey(HoconObject block, string[] path, string from, string to, HoconObject? defaults)
@@ -127,8 +162,9 @@ public sealed class LegacyKeyMap
             ? legacy
             : throw new HoconException(
                 legacy.Origin,
-                $"{HoconPath.Render(legacyPath)} is the former name of {HoconPath.Render(path)}, which is set to a different value at "
-                    + $"{current.Origin}; remove one of them");
+                $"{legacy.Origin.OriginalPath ?? HoconPath.Render(legacyPath)} is the former name of "
+                    + $"{current.Origin.OriginalPath ?? HoconPath.Render(path)}, which is set to a different value at {current.Origin}; "
+                    + "remove one of them");
     }
 
     // Merging preserves the identity of scalars and lists but copies blocks.

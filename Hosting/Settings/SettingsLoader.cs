@@ -93,7 +93,8 @@ public static class SettingsLoader
             : ("", "");
         return unit.Length == 0 || defaultValue.Text.All(char.IsAsciiDigit)
             ? null
-            : $"{value.Origin}: {key} = {value.Text} is interpreted as {value.Text} {unit}; specify a unit, such as {value.Text}{example}";
+            : $"{value.Origin}: {value.Origin.OriginalPath ?? key} = {value.Text} is interpreted as {value.Text} {unit}; "
+                + $"specify a unit, such as {value.Text}{example}";
     }
 
     private static HoconObject ExpandHomePath(HoconObject settings, string key, IReadOnlyDictionary<string, string> environment)
@@ -141,7 +142,7 @@ public static class SettingsLoader
     /// </summary>
     private static HoconScalar CreateScalar(string key, string text, HoconOrigin origin) => text is ['\u201c' or '\u201d' or '\u201e', ..]
         ? throw new UserError(
-            $"{origin}: invalid value for {key}: {(SeedStorageOptions.IsSecret(key) ? "(redacted)" : text)}; "
+            $"{origin}: invalid value {(SeedStorageOptions.IsSecret(key) ? "(redacted)" : text)}; "
                 + $"use straight quotes instead of curly quotes")
         {
             ExitCode = ExitCodes.Usage,
@@ -155,10 +156,10 @@ public static class SettingsLoader
         {
             if (!LabelParser.TryParse(text, out var label, out var error))
             {
-                throw new UserError($"{origin}: invalid value \"{text}\" for {key}: {error}") { ExitCode = ExitCodes.Usage };
+                throw new UserError($"{origin}: invalid value \"{text}\": {error}") { ExitCode = ExitCodes.Usage };
             }
 
-            fields[label.Key] = CreateScalar($"{key}.{label.Key}", label.Value, origin);
+            fields[label.Key] = CreateScalar($"{key}.{label.Key}", label.Value, origin with { OriginalPath = label.Key });
         }
 
         return new HoconObject([.. fields], origin);
@@ -230,14 +231,16 @@ public static class SettingsLoader
             var name = HoconPath.Render(keyPath);
             if (!ObsoleteKeys.Contains(name))
             {
-                throw new HoconException(value.Origin, $"unknown setting \"{name}\"{SpellingSuggester.FormatHint(name, GetKeys())}");
+                throw new HoconException(
+                    value.Origin,
+                    $"unknown setting \"{value.Origin.OriginalPath ?? name}\"{SpellingSuggester.FormatHint(name, GetKeys())}");
             }
         }
     }
 
     private static void ValidateValueType(HoconValue value, HoconValue defaultValue, string[] path)
     {
-        var name = HoconPath.Render(path);
+        var name = value.Origin.OriginalPath ?? HoconPath.Render(path);
         switch (defaultValue, value)
         {
             case (HoconScalar, HoconScalar { IsNull: true }):

@@ -165,7 +165,8 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
 
         return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} "
             + $"expires in {FormatDays(remaining)}, "
-            + $"on {FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $" (min-days-valid is {expected.Days})")}";
+            + $"on "
+            + $"{FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $" (threshold: {Quantity.FormatCount(expected.Days, "day")})")}";
     }
 
     /// <summary>

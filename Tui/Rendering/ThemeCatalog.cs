@@ -119,8 +119,8 @@ internal sealed class ThemeCatalog
             : throw CreateInvalidValueError(value, key, "a quoted color such as \"#73daca\"");
 
     private static UserError CreateInvalidValueError(HoconValue value, string key, string expected) =>
-        new($"{value.Origin}: invalid value {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)} for {ConfigKey}.{key}; "
-            + $"expected {expected}")
+        new($"{value.Origin}: invalid value {(value is HoconScalar scalar ? $"\"{scalar.Text}\"" : value.Kind)} for "
+            + $"{value.Origin.OriginalPath ?? $"{ConfigKey}.{key}"}; expected {expected}")
         {
             ExitCode = ExitCodes.Usage,
         };

@@ -145,7 +145,7 @@ internal static class RuleLinter
             foreach (var warning in value switch
             {
                 HoconScalar duration when DurationKeys.Contains(key) && LintDuration(duration.Text) is { } problem =>
-                    [FormatWarning(duration, $"{keyPath} is {duration.Text}, {problem}")],
+                    [FormatWarning(duration, $"{duration.Origin.OriginalPath ?? keyPath} is {duration.Text}, {problem}")],
                 HoconObject inner when !UserDefinedBlocks.Contains(key) => LintDurations(inner, keyPath),
                 HoconArray list =>
                     list.Items.SelectMany((item, i) => item is HoconObject inner ? LintDurations(inner, $"{keyPath}[{i}]") : []),

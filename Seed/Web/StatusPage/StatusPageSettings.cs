@@ -23,11 +23,12 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
             return null;
         }
 
-        var groups = settings.GetObject(GroupsKey).Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(g.Key, g.Value))).ToList();
+        var block = settings.GetObject(GroupsKey);
+        var groups = block.Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(g.Key, g.Value))).ToList();
         var page = new StatusPageSettings(settings.GetString("monitor.seed.web.status-page.title"), groups);
         return page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate
             ? throw new UserError(
-                $"duplicate component \"{duplicate.Key}\" in {GroupsKey}; component names must be unique")
+                $"duplicate component \"{duplicate.Key}\" in {block.Origin.OriginalPath ?? GroupsKey}; component names must be unique")
             { ExitCode = ExitCodes.Usage }
             : page;
     }
@@ -68,9 +69,8 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 
     private static UserError CreateConfigError(HoconValue value, string name, string expected) =>
         new(
-            $"{value.Origin}: invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for \"{name}\" in {GroupsKey}; "
-                + $"expected "
-                + $"{expected}")
+            $"{value.Origin}: invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for "
+                + $"{value.Origin.OriginalPath ?? $"\"{name}\" in {GroupsKey}"}; expected {expected}")
         {
             ExitCode = ExitCodes.Usage,
         };

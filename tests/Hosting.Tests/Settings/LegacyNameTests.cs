@@ -72,6 +72,28 @@ public sealed class LegacyNameTests : IDisposable
         Assert.StartsWith("environment variable MONITOR_SEED_WEB_PUBLIC_TITLE: ", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("monitor.agent.deeds.end", "monitor.agent.actions.kill")]
+    [InlineData("monitor.agent.actions.end", "monitor.agent.actions.kill")]
+    [InlineData("monitor.agent.actions.kill", "monitor.agent.actions.kill")]
+    [InlineData("monitor.seed.web.public.enabled", "monitor.seed.web.status-page.enabled")]
+    [InlineData("monitor.seed.web.status-page.enabled", "monitor.seed.web.status-page.enabled")]
+    public void Errors_use_the_name_in_the_file(string name, string key)
+    {
+        var error = Assert.Throws<UserError>(() => Load($"monitor.seed.web.public.title = Shop\n{name} = maybe").GetBoolean(key));
+        Assert.Contains($": {name} must be ", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("MONITOR_AGENT_DEEDS", "end", "invalid value \"end\": ")]
+    [InlineData("MONITOR_AGENT_DEEDS", "end=maybe", "end must be ")]
+    [InlineData("MONITOR_AGENT_ACTIONS", "kill=maybe", "kill must be ")]
+    public void Errors_use_the_names_in_the_environment_variable(string name, string value, string expected)
+    {
+        var error = Assert.Throws<UserError>(() => Load("", (name, value)).GetBoolean("monitor.agent.actions.kill"));
+        Assert.StartsWith($"environment variable {name}: {expected}", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Legacy_settings_are_not_suggested()
     {

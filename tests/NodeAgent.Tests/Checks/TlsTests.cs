@@ -42,7 +42,7 @@ public sealed class TlsTests : IDisposable
             DateTimeOffset.FromUnixTimeMilliseconds(result.CertificateUntilMs),
             TimeSpan.FromMinutes(5));
         await ProbeAsync(server, t => t.Days = 31)
-            .AssertFailedAsync($"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (min-days-valid is 31)");
+            .AssertFailedAsync($"certificate expires in 30 days, on {DateTime.UtcNow.AddDays(30.5):yyyy-MM-dd} (threshold: 31 days)");
     }
 
     [Theory]
@@ -155,7 +155,7 @@ public sealed class TlsTests : IDisposable
         await ProbeAsync(server, t => t.Days = 120)
             .AssertFailedAsync(
                 $"CA certificate \"test CA\" expires in 99 days, on {_ca.NotAfter.ToUniversalTime():yyyy-MM-dd} "
-                    + "(min-days-valid is 120)");
+                    + "(threshold: 120 days)");
     }
 
     [Fact]

@@ -101,12 +101,36 @@ public sealed class LegacyNameTests : IDisposable
     }
 
     [Theory]
-    [InlineData("flapping.calm = 30", "flapping.stable-for")]
+    [InlineData("flapping.calm = 30", "flapping.calm")]
     [InlineData("flapping.stable-for = 30", "flapping.stable-for")]
-    [InlineData("rules.web { service = down, repair-wait = 30 }", "rules.web.remediate-wait")]
+    [InlineData("rules.web { service = down, repair-wait = 30 }", "rules.web.repair-wait")]
     [InlineData("rules.web { service = down, remediate-wait = 30 }", "rules.web.remediate-wait")]
-    public void Durations_without_a_unit_are_reported_under_the_current_name(string text, string key) =>
+    public void Durations_without_a_unit_are_reported_under_the_name_in_the_file(string text, string key) =>
         Assert.Equal(key, Assert.Single(ReadRules(text).Warnings).Split(' ')[1]);
+
+    [Theory]
+    [InlineData("days = soon", "shop.days must be ")]
+    [InlineData("min-days-valid = soon", "shop.min-days-valid must be ")]
+    [InlineData("agree = 9", "shop.agree (9) must not exceed ")]
+    [InlineData("answer-headers { Server = [] }", "shop.answer-headers.Server must be ")]
+    public void Check_errors_use_the_name_in_the_file(string setting, string expected)
+    {
+        var file = HoconReader.Read($"shop {{ http = \"https://shop.example/\", {setting} }}", "checks.conf");
+        Assert.StartsWith(expected, Assert.Throws<HoconException>(() => CheckReader.Read(file)).Problem, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("rules.web { service = down, repair = nginx }", "rules.web.repair must be ")]
+    [InlineData("sign-of-life = 1", "sign-of-life must be ")]
+    [InlineData("sign-of-life { url = \"https://ping.example/\", every = 1s }", "sign-of-life.every must be ")]
+    public void Rules_file_errors_use_the_name_in_the_file(string text, string expected) =>
+        Assert.StartsWith(expected, Assert.Throws<HoconException>(() => ReadRules(text)).Problem, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("--why")]
+    [InlineData("--reason")]
+    public void Usage_errors_use_the_option_name_on_the_command_line(string option) =>
+        Assert.Contains(option, Build(TestCli.CreateContext("Tui")).Validate(["ack", "a1", option]), StringComparison.Ordinal);
 
     [Fact]
     public void Different_values_under_both_names_are_rejected() => Assert.StartsWith(
