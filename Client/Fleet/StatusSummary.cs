@@ -31,9 +31,10 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
         if (input.Unavailable > 0)
         {
             var (singular, plural) = input.IsHistorical ? ("was", "were") : ("is", "are");
+            var state = input.Down == input.Unavailable ? "down" : input.Down == 0 ? "unreachable" : "unavailable";
             var subject = input.UnavailableNodeName.Length > 0
-                ? $"{input.UnavailableNodeName} {singular} down"
-                : $"{input.Unavailable} of {input.Total} nodes {plural} down";
+                ? $"{input.UnavailableNodeName} {singular} {state}"
+                : $"{input.Unavailable} of {input.Total} nodes {plural} {state}";
             var labelText = input.CommonLabel.Key is { } key ? $", all in {key} {input.CommonLabel.Value}," : "";
             var acknowledgment = !input.AreAlertsLoaded
                 ? ""
@@ -104,6 +105,9 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
     /// <summary>Gets a value indicating whether alerts have been received from the seed.</summary>
     public bool AreAlertsLoaded { get; init; }
 
+    /// <summary>Gets the number of unavailable nodes that are down. The others are unreachable.</summary>
+    public int Down { get; init; }
+
     /// <summary>Gets the name of the unavailable node if there is exactly one.</summary>
     public string UnavailableNodeName { get; init; } = "";
 
@@ -136,6 +140,7 @@ internal readonly record struct StatusSummaryInput(int Total, int Up, int Unavai
         {
             IsHistorical = alerts is null,
             AreAlertsLoaded = alerts is { IsLoaded: true },
+            Down = fleet.GetCount(AvailabilityState.AvailabilityDown),
             UnavailableNodeName = fleetCounts.UnavailableNodeName,
             CommonLabel = fleetCounts.CommonLabel,
             UnavailableSinceMs = fleetCounts.UnavailableSinceMs,

@@ -106,7 +106,10 @@ public sealed class BrowserTests : ChromiumTestBase
         await WaitForExpressionAsync(
             "[...document.querySelectorAll('tbody tr')].some(event => /ann.*silenced.*moving the rack/.test(event.textContent))");
         await VerifyPageAsync();
-        await WaitForExpressionAsync("document.querySelector('#answer').textContent === '1 node was down, 1 check was down'");
+
+        // The node goes from unreachable to down after down-after, which can elapse during this test.
+        await WaitForExpressionAsync(
+            "/^1 node was (unreachable|down), 1 check was down$/.test(document.querySelector('#answer').textContent)");
 
         // A check event links to the per-location results.
         await Page.EvaluateExpressionAsync("[...document.querySelectorAll('td.name a')].find(link => link.textContent === 'shop').click()");

@@ -34,9 +34,14 @@ function countOf(changes, states, ofServices) {
 
 // The first sentences: what was away, and since when that is known.
 function answer(changes) {
-  const away = countOf(changes, ['down', 'unreachable'], false);
+  const downNodes = countOf(changes, ['down'], false);
+  // A node that went from unreachable to down is counted once, as down.
+  const unreachableNodes = countOf(changes, ['down', 'unreachable'], false) - downNodes;
   const down = countOf(changes, ['down'], true);
-  const nodes = `${away || 'No'} ${away === 1 ? 'node was' : 'nodes were'} down`;
+  const nodes = [[downNodes, 'down'], [unreachableNodes, 'unreachable']]
+    .filter(([count]) => count)
+    .map(([count, state]) => `${count} ${count === 1 ? 'node was' : 'nodes were'} ${state}`)
+    .join(', ') || 'No nodes were down or unreachable';
   const services = down ? `, ${down} ${down > 1 ? 'checks were' : 'check was'} down` : '';
   const since = olderQuery ? ` since ${moment(Date.parse(changes.at(-1).time))}` : '';
   const range = chosen('range');

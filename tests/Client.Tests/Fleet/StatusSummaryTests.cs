@@ -65,6 +65,17 @@ public sealed class StatusSummaryTests
     }
 
     [Fact]
+    public void Does_not_describe_unreachable_nodes_as_down()
+    {
+        ApplyAlerts();
+        ApplyFleet(unavailableCount: 1, unavailableState: AvailabilityUnreachable);
+        Assert.Equal("n0 is unreachable since 17:52; unacknowledged", GetSummary());
+
+        var mixed = StatusSummaryInput.From(_fleet, _alerts) with { Unavailable = 2, Down = 1, UnavailableNodeName = "" };
+        Assert.Equal("2 of 4 nodes are unavailable since 17:52; unacknowledged", StatusSummary.From(mixed).Format(_clock));
+    }
+
+    [Fact]
     public void Shows_a_firing_check_alert_in_addition_to_a_down_node()
     {
         ApplyFleet(unavailableCount: 1);
