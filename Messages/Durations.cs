@@ -7,7 +7,7 @@ public static class Durations
 {
     /// <summary>
     /// Formats a duration for messages, for example <c>2.7s</c>, <c>48s</c>, <c>2m 05s</c>, <c>3h 12m</c> or <c>17d 4h</c>. Durations under
-    /// ten seconds include tenths.
+    /// ten seconds include tenths. The second unit is omitted if it is zero, as in <c>2h</c>.
     /// </summary>
     public static string Say(long ms)
     {
@@ -17,10 +17,11 @@ public static class Durations
         }
 
         Span<char> buffer = stackalloc char[Quantity.BufferSize];
-        return Write(TimeSpan.FromMilliseconds(ms), buffer).ToString();
+        var text = Write(TimeSpan.FromMilliseconds(ms), buffer).ToString();
+        return text.Split(' ') is [var largest, "00s" or "00m" or "0h"] ? largest : text;
     }
 
-    /// <summary>Formats a duration for a live display. The format matches <see cref="Say"/>, but uses whole seconds.</summary>
+    /// <summary>Formats a duration for a live display. Unlike <see cref="Say"/>, uses whole seconds and keeps a zero second unit.</summary>
     public static ReadOnlySpan<char> Write(TimeSpan time, Span<char> buffer)
     {
         var duration = time < TimeSpan.Zero ? TimeSpan.Zero : time;

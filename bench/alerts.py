@@ -96,7 +96,7 @@ def play_together():
         until("a page for three dead agents", lambda: len(c.pages()) > before)
         time.sleep(8)
         new = c.pages()[before:]
-        print("three agents killed at once: %d page(s): %s" % (len(new), new[0][2]))
+        print("three agents killed at once: pages: %d, first: %s" % (len(new), new[0][2]))
         return len(new) == 1 and "3 nodes" in new[0][2]
 
 
@@ -123,7 +123,7 @@ def play_kills():
             new = c.pages()[before:]
             keys = [{p[0] for p in new if p[1] == kind} for kind in ("firing", "resolved")]
             held += len(keys[0]) == 1 and len(keys[1]) == 1
-            print("kill %d: %s; then %d page(s) under %d key, %d end(s) under %d" % (
+            print("kill %d: %s; then pages: %d (keys: %d), resolutions: %d (keys: %d)" % (
                 i + 1, "sent before" if at_death else "not sent yet", sum(p[1] == "firing" for p in new), len(keys[0]),
                 sum(p[1] == "resolved" for p in new), len(keys[1])), flush=True)
         print("%d of %d kills held" % (held, rounds))
@@ -212,7 +212,7 @@ def play_many():
         status = c.status()
         late = [time.time() - parsed(n["last_sample"]) for n in status["nodes"] if n["last_sample"]]
         r = c.tui("alerts", "--json")
-        print("%s after %.1f s, %d page(s); %d alerts listed; live samples at most %.1f s old; %.2f cores, %d MiB; load average %.1f" % (
+        print("%s after %.1f s, pages: %d; %d alerts listed; live samples at most %.1f s old; %.2f cores, %d MiB; load average %.1f" % (
             pages[0][2], paged, len(pages), len(r.stdout.splitlines()), max(late), (cpu_seconds(seed.pid) - cpu) / (time.time() - began), rss_mib(seed.pid), os.getloadavg()[0]))
         return len(pages) == 1 and max(late) < 5
 
@@ -258,7 +258,7 @@ def make_day(c, nodes):
     with open(quick, "w") as f:
         f.write("monitor.seed.history { compact-every = 20s, compact-after = 0s }\n")
     seed = c.seed("--no-agent", "--config", quick)
-    donors = c.load("--nodes", str(few), "--metrics", "120", "--backlog", "86000", "--prefix", "day", "--dice", "2")
+    donors = c.load("--nodes", str(few), "--metrics", "120", "--backlog", "86000", "--prefix", "day", "--random-seed", "2")
     until("their day in the archive", lambda: count(c, "SELECT COUNT(*) FROM history_row WHERE tier = 1") >= few * 22, 900, 2)
     for p in (donors, seed):
         p.terminate()

@@ -25,7 +25,7 @@ BENCHMARKS = os.path.join(ROOT, "tests", "Benchmarks")
 def make(cluster):
     seed = cluster.seed("--no-agent")
     for wave in range(NODES // WAVE):
-        load = cluster.load("--nodes", str(WAVE), "--prefix", "w%d" % wave, "--dice", str(wave + 1))
+        load = cluster.load("--nodes", str(WAVE), "--prefix", "w%d" % wave, "--random-seed", str(wave + 1))
         up = lambda: sum(name.startswith("w%d-" % wave) and state == "up" for name, state in cluster.states().items())  # noqa: E731
         until("wave %d" % wave, lambda: up() == WAVE, 150, 3)
         time.sleep(10)  # its first block

@@ -97,7 +97,7 @@ def main():
         while flood.poll() is None and time.time() - began < 300:
             most = max(most, rss_mib(seed.pid))
             if late is None and time.time() - began > 2:
-                late, late_began = c.load("--nodes", "1", "--prefix", "late", "--dice", "2"), time.time()
+                late, late_began = c.load("--nodes", "1", "--prefix", "late", "--random-seed", "2"), time.time()
             if late_up is None and late is not None and c.states().get("late-0001") == "up":
                 late_up = time.time() - late_began
             time.sleep(0.1)

@@ -28,7 +28,7 @@ def main():
         c.seed("--no-agent")
         c.load("--nodes", str(nodes), "--metrics", "120", "--seconds", str(seconds + 120), "--probe")
         if option("--flood", 0):
-            c.load("--nodes", "1", "--prefix", "flood", "--dice", "2", "--flood", str(option("--flood", 0)), "--seconds", str(seconds + 120))
+            c.load("--nodes", "1", "--prefix", "flood", "--random-seed", "2", "--flood", str(option("--flood", 0)), "--seconds", str(seconds + 120))
             nodes += 1
         until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 60)
         screen = Screen([program("Tui"), "--seed", "%s:%d" % (c.host, c.port), "--data", c.data], 160, 40)

@@ -58,12 +58,12 @@ def ready(port, path):
 
 def queries(what, port, names, start, seconds, nodes):
     """One metric of one node, as dashboards ask for it."""
-    dice = random.Random(7)
+    rng = random.Random(7)
     for label, span, step in (("an hour at 1 s", 3600, 1), ("all of it at 1 min", seconds, 60)):
         took = []
         for round_ in range(-5, 200):
-            begin = start + dice.randrange(max(1, seconds - span + 1))
-            ask = urllib.parse.urlencode({"query": '%s{node="n%03d"}' % (dice.choice(names), dice.randrange(nodes)), "start": begin, "end": begin + span - 1, "step": step})
+            begin = start + rng.randrange(max(1, seconds - span + 1))
+            ask = urllib.parse.urlencode({"query": '%s{node="n%03d"}' % (rng.choice(names), rng.randrange(nodes)), "start": begin, "end": begin + span - 1, "step": step})
             t = time.perf_counter()
             status, body = get(port, "/api/v1/query_range?" + ask)
             if status != 200 or b'"values"' not in body:

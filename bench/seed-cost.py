@@ -27,7 +27,7 @@ def main():
         seed = c.seed("--no-agent")
         report, started = {"nodes": nodes, "metrics": metrics}, time.time()
         with shares(lambda: {"seed": [seed.pid], "load": [load.pid for load in loads]}, report):
-            loads = [c.load("--nodes", str(min(PER_LOAD, nodes - first)), "--metrics", str(metrics), "--prefix", "l%d" % first, "--dice", str(first + 1))
+            loads = [c.load("--nodes", str(min(PER_LOAD, nodes - first)), "--metrics", str(metrics), "--prefix", "l%d" % first, "--random-seed", str(first + 1))
                      for first in range(0, nodes, PER_LOAD)]
             until("%d nodes up" % nodes, lambda: list(c.states().values()).count("up") == nodes, 300, 2)
             report["all_up_s"] = round(time.time() - started, 1)

@@ -127,7 +127,7 @@ def main():
         stores = [stack.enter_context(Store(int(n))) for n in option("--counts", "1,2,3").split(",")]
         for store in reversed(stores):
             for n in range(len(store.seeds)):
-                store.load("--nodes", str(EACH), "--prefix", "l%d" % n, "--dice", str(n + 1))
+                store.load("--nodes", str(EACH), "--prefix", "l%d" % n, "--random-seed", str(n + 1))
             until("all nodes up", lambda: list(store.states().values()).count("up") == len(store.seeds) * EACH, 600, 5)
         seen = [[]]
         until("the agents to spread", lambda: seen.append(links(stores[-1])) or seen[-1] == seen[-2], 600, 20)

@@ -152,7 +152,7 @@ internal sealed class SeedLink : IAsyncDisposable
             var error = await _errorTracker.Ask<ConnectionError>(GetConnectionError.Instance, DefaultTimeout).ConfigureAwait(false);
             var detail = error.Text.Length > 0 ? $": {error.Text}" : "";
             throw new UserError(
-                $"no response from seed {seed} within {effectiveTimeout.TotalSeconds:0} s{detail}; check that the seed is running, "
+                $"no response from seed {seed} within {effectiveTimeout.TotalSeconds:0}s{detail}; check that the seed is running, "
                     + $"or specify its address "
                     + "with --seed HOST:PORT");
         }

@@ -22,7 +22,7 @@ internal static class AlertFormatter
     /// </summary>
     public static string FormatMuteReason(AlertInfo alert) => alert switch
     {
-        { SilencedUntilMs: > 0 } => $"silence {alert.SilenceId}",
+        { SilencedUntilMs: > 0 } => $"silenced (ID {alert.SilenceId})",
         { Held: true } => "maintenance",
         { Cause.Length: > 0 } => $"inhibited by {alert.Cause}",
         _ => "",

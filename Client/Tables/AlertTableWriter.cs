@@ -48,7 +48,7 @@ internal static class AlertTableWriter
         {
             var reason = silence.Set?.Why.Length > 0 ? $": {silence.Set.Why}" : "";
             var until = FormatTime(silence.UntilMs, clock);
-            yield return $"silence {silence.Id} ({AlertFormatter.Format(silence)}) until {until}, created by {silence.Set?.Who}{reason}";
+            yield return $"silenced {AlertFormatter.Format(silence)} (ID {silence.Id}) until {until} by {silence.Set?.Who}{reason}";
         }
 
         foreach (var receiverError in currentFrame.Troubles)

@@ -105,7 +105,7 @@ internal static class CheckTableWriter
         }).ToList();
         ReportTableWriter.Write(
             context,
-            ["LOCATION", "RESULT", "DNS", "CONNECT", "TLS", "FIRST BYTE", "TOTAL", "REASON"],
+            ["LOCATION", "RESULT", "DNS", "CONNECT", "TLS", "TTFB", "TOTAL", "REASON"],
             rows,
             firstNumericColumn: 2,
             lastNumericColumn: 6);

@@ -14,6 +14,7 @@ internal static class LegacyCommandLine
         ["--why"] = "--reason",
         ["--with"] = "--grep",
         ["--service"] = "--component",
+        ["--dice"] = "--random-seed",
     };
 
     /// <summary>

@@ -70,7 +70,7 @@ public static class EnrollmentClient
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw CreateError(options, $"timed out after {EnrollmentTimeout.TotalSeconds:0} s; check that no firewall blocks the port", e);
+            throw CreateError(options, $"timed out after {EnrollmentTimeout.TotalSeconds:0}s; check that no firewall blocks the port", e);
         }
         catch (SocketException e)
         {

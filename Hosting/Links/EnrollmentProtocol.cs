@@ -19,7 +19,7 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
     {
         if (!_limiter.TryAcquire(remoteAddress))
         {
-            onRejected($"connection from {remoteAddress} rejected: too many concurrent enrollments");
+            onRejected($"Connection from {remoteAddress} rejected: too many concurrent enrollments");
             await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, "too many concurrent enrollments; try again in a few seconds")
                 .ConfigureAwait(false);
             return;
@@ -33,7 +33,7 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
             onRejected(
-                $"connection from {remoteAddress} rejected: no client certificate and no enrollment request: "
+                $"Connection from {remoteAddress} rejected: no client certificate and no enrollment request: "
                     + $"{(e is OperationCanceledException ? "timed out" : e.Message)}");
         }
         finally
@@ -52,7 +52,7 @@ internal sealed class EnrollmentProtocol(Action<string> onRejected)
         if (request.Kind != FrameKind.Enrollment)
         {
             const string Reason = "no client certificate; the node must join the cluster first";
-            onRejected($"connection from {remoteAddress} rejected: {Reason}");
+            onRejected($"Connection from {remoteAddress} rejected: {Reason}");
             await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, Reason).ConfigureAwait(false);
             return;
         }

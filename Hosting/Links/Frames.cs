@@ -316,7 +316,7 @@ internal sealed class FrameWriter(Stream stream, Action<string> onFailure)
                 _drained.TrySetResult();
             }
 
-            onFailure(e is TimeoutException ? $"write timed out after {WriteTimeout.TotalSeconds:0} s" : e.GetBaseException().Message);
+            onFailure(e is TimeoutException ? $"write timed out after {WriteTimeout.TotalSeconds:0}s" : e.GetBaseException().Message);
         }
     }
 }

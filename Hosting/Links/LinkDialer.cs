@@ -57,7 +57,7 @@ internal sealed class LinkDialer(LinkSettings settings, Func<DateTimeOffset> now
                     OperationCanceledException when cancellationToken.IsCancellationRequested =>
                         $"connection attempt to {seed} was canceled",
                     OperationCanceledException =>
-                        $"connection to {seed} timed out after {settings.HandshakeTimeout.TotalSeconds:0.#} s: {stage}",
+                        $"connection to {seed} timed out after {settings.HandshakeTimeout.TotalSeconds:0.#}s: {stage}",
                     AuthenticationException =>
                         $"cannot connect to {seed}: TLS handshake failed: {e.GetBaseException().Message}; "
                             + $"check that the server supports TLS 1.3",

@@ -53,7 +53,7 @@ internal sealed class LinkListener : IDisposable
             catch (SocketException e)
             {
                 // The error may be transient (descriptor or memory exhaustion, or an aborted connection), so keep accepting.
-                _onRejected($"failed to accept a connection: {e.Message}");
+                _onRejected($"Failed to accept a connection: {e.Message}");
                 using var delayTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
                 await delayTimer.WaitForNextTickAsync().ConfigureAwait(false);
             }
@@ -73,7 +73,7 @@ internal sealed class LinkListener : IDisposable
         if (!_limiter.TryAcquire(remoteAddress))
         {
             socket.Dispose();
-            _onRejected($"connection from {remoteAddress} rejected: too many concurrent handshakes");
+            _onRejected($"Connection from {remoteAddress} rejected: too many concurrent handshakes");
             return;
         }
 
@@ -109,10 +109,10 @@ internal sealed class LinkListener : IDisposable
         {
             // Untrusted input can cause any exception during the handshake, so catch and report all of them.
             var reason = e is OperationCanceledException
-                ? $"no {(peer is null ? "TLS handshake" : "hello")} within {_settings.HandshakeTimeout.TotalSeconds:0.#} s"
+                ? $"no {(peer is null ? "TLS handshake" : "hello")} within {_settings.HandshakeTimeout.TotalSeconds:0.#}s"
                 : e.GetBaseException().Message;
             _onRejected(
-                $"connection from {peer?.Name ?? ""}{(peer is null ? remoteAddress : $" ({peer.Description})")} rejected: {reason}");
+                $"Connection from {peer?.Name ?? ""}{(peer is null ? remoteAddress : $" ({peer.Description})")} rejected: {reason}");
             if (stream is not null && e is InvalidDataException)
             {
                 await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, reason).ConfigureAwait(false);
@@ -138,7 +138,7 @@ internal sealed class LinkListener : IDisposable
             catch (Exception e) when (e is IOException or InvalidDataException or ObjectDisposedException)
             {
                 // The peer advertised an invalid address or disconnected before the hello response was sent.
-                _onRejected($"connection from {peer!.Name} ({peer.Description}) rejected: {e.Message}");
+                _onRejected($"Connection from {peer!.Name} ({peer.Description}) rejected: {e.Message}");
                 await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, e.Message).ConfigureAwait(false);
             }
         }
@@ -148,7 +148,7 @@ internal sealed class LinkListener : IDisposable
         }
         else
         {
-            _onRejected($"connection from {peer.Name} ({peer.Description}) rejected: {rejection}");
+            _onRejected($"Connection from {peer.Name} ({peer.Description}) rejected: {rejection}");
             await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, rejection!).ConfigureAwait(false);
         }
     }

@@ -170,7 +170,7 @@ public sealed class LinkTransport : Transport
     /// <returns>Always false, so that the payload is dropped.</returns>
     private bool HandleRejection(Link link, FilterResult result)
     {
-        Links.RejectionLog.Add($"message from {link.Peer.Name} ({link.Peer.Description}) rejected: {result.Reason}");
+        Links.RejectionLog.Add($"Message from {link.Peer.Name} ({link.Peer.Description}) rejected: {result.Reason}");
         if (result.ShouldCloseLink)
         {
             throw new InvalidDataException(result.Reason);

@@ -360,7 +360,7 @@ public sealed partial class PeerLinkManager : Setup, IExtension, ILinkOwner
         var address = LinkAddress.Parse(hello.SenderAddress);
         if (GetAddressConflict(peer, address) is { } reason)
         {
-            RejectionLog.Add($"connection from {peer.Name} ({peer.Description}) rejected: {reason}");
+            RejectionLog.Add($"Connection from {peer.Name} ({peer.Description}) rejected: {reason}");
             await stream.SendGoodbyeAndCloseAsync(GoodbyeCode.Rejected, reason).ConfigureAwait(false);
             return;
         }

@@ -109,7 +109,7 @@ internal sealed class ActionRun(DoAction action, TimeProvider timeProvider)
             after = after < 0 ? _lines.NextLineNumber : Math.Min(after, _lines.NextLineNumber);
             if (after < _lines.FirstLineNumber)
             {
-                output.Lines.Add($"({_lines.FirstLineNumber - after} line(s) dropped from the agent's buffer)");
+                output.Lines.Add($"({Quantity.FormatCount(_lines.FirstLineNumber - after, "line")} dropped from the agent's buffer)");
                 after = _lines.FirstLineNumber;
             }
 

@@ -45,7 +45,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             logWarning(
-                $"Failed to save the outbox; {state.Blocks.Sum(b => b.Samples)} undelivered sample(s) lost: "
+                $"Failed to save the outbox; {Quantity.FormatCount(state.Blocks.Sum(b => b.Samples), "undelivered sample")} lost: "
                     + $"{DataFolder.CreateIOError(FilePath, "write", e).Message}");
             return false;
         }
@@ -210,7 +210,7 @@ internal sealed class OutboxFile(string folder, string nodeId, Action<string> lo
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logWarning(DataFolder.CreateIOError(FilePath, "rename", e).Message);
+            logWarning($"Failed to move the invalid outbox: {DataFolder.CreateIOError(FilePath, "rename", e).Message}");
         }
     }
 }

@@ -137,7 +137,7 @@ internal static class AgentCommand
             {
                 log.Info(
                     AgentHost.LogSource,
-                    $"Saved {unsent.Blocks.Sum(b => b.Samples)} undelivered sample(s) for the next start, from "
+                    $"Saved {Quantity.FormatCount(unsent.Blocks.Sum(b => b.Samples), "undelivered sample")} for the next start, from "
                         + $"{FormatTimestamp(unsent.Blocks[0].FirstMs)} to {FormatTimestamp(unsent.Blocks[^1].LastMs)}");
             }
         }

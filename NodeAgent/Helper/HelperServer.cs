@@ -46,13 +46,13 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         }
         catch (UserError e)
         {
-            log($"{task.Name} failed: {e.Message}");
+            log($"Task {task.Name} failed: {e.Message}");
             return FailedPrefix + e.Message;
         }
 
         if (operatorTask is null && !config.AllowedTasks.Contains(task.Name))
         {
-            log($"refused {task.Name}: not listed in {HelperCatalog.AllowedTasksKey}");
+            log($"Refused task {task.Name}: not listed in {HelperCatalog.AllowedTasksKey}");
             return $"{RefusedPrefix}the task is not allowed on this node; add {task.Name} to {HelperCatalog.AllowedTasksKey}";
         }
 
@@ -75,12 +75,12 @@ internal sealed class HelperServer(Func<HelperConfig> loadConfig, TimeProvider t
         }
         catch (NotAllowedException e)
         {
-            log($"refused: {e.Message}");
+            log($"Refused task {task.Name}: {e.Message}");
             return RefusedPrefix + e.Message;
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            log($"{task.Name} failed: {e.Message}");
+            log($"Task {task.Name} failed: {e.Message}");
             return FailedPrefix + e.Message;
         }
         finally

@@ -116,12 +116,12 @@ internal static class ReadDiskHealthTask
         catch (OperationCanceledException) when (!request.CancellationToken.IsCancellationRequested)
         {
             // Some USB bridges hang on SMART commands even though the disk is healthy.
-            request.Log($"smartctl timed out for {disk}");
+            request.Log($"Timed out waiting for smartctl on {disk}");
             return isRemovable ? null : DiskHealth.CreateUnresponsive(disk);
         }
         catch (JsonException e)
         {
-            request.Log($"smartctl returned invalid JSON for {disk}: {e.Message}");
+            request.Log($"Received invalid JSON from smartctl for {disk}: {e.Message}");
             return null;
         }
 

@@ -21,7 +21,7 @@ internal sealed record AgentOptions(
             .. settings.GetPort("monitor.agent.port") == 0 ? [] : new[] { "monitor.agent.port (--port)" },
         ];
         return obsoleteKeys.Select(
-            key => $"{key} is ignored because agents only make outbound connections; remove it from the configuration");
+            key => $"Setting {key} is ignored because agents only make outbound connections; remove it from the configuration");
     }
 
     /// <summary>Merges the configured labels with those saved at join time. Configured labels take precedence.</summary>

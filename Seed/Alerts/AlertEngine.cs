@@ -12,8 +12,6 @@ namespace ClusterMonitor.Seed.Alerts;
 /// </summary>
 internal sealed class AlertEngine
 {
-    private const string RuleChangedReason = "rule no longer applies";
-
     private readonly SortedDictionary<string, ReceiverTrouble> _receiverErrors = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _staleSinceMsByAlertId = new(StringComparer.Ordinal);
     private readonly Dictionary<string, long> _bootTimes = new(StringComparer.Ordinal);
@@ -66,8 +64,14 @@ internal sealed class AlertEngine
     public void ResolveOrphanedAlerts(ClockReading now)
     {
         var rules = Evaluator.Rules;
-        ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && rules.Find(a.Rule) is null, "rule removed", now);
-        ResolveWhere(a => a.Rule != Rule.ReceiverFailureRuleName && !Evaluator.RuleAppliesTo(a), RuleChangedReason, now);
+        foreach (var alert in State.OpenAlerts.Values.Where(a => a.Rule != Rule.ReceiverFailureRuleName).ToList())
+        {
+            if (rules.Find(alert.Rule) is null || !Evaluator.RuleAppliesTo(alert))
+            {
+                ResolveAfterRuleChange(alert, now);
+            }
+        }
+
         ResolveWhere(
             a => a.Rule == Rule.ReceiverFailureRuleName
                 && !rules.Receivers.ContainsKey(a.Attributes.GetValueOrDefault(AlertLifecycle.ReceiverAttribute, "")),
@@ -171,7 +175,7 @@ internal sealed class AlertEngine
             {
                 // The node's name or labels have changed.
                 _staleSinceMsByAlertId.Remove(alert.Id);
-                Lifecycle.Resolve(alert, RuleChangedReason, now);
+                ResolveAfterRuleChange(alert, now);
                 _hasChanges = true;
             }
             else if (isEvaluated is not false)
@@ -251,6 +255,13 @@ internal sealed class AlertEngine
         }
 
         return response;
+    }
+
+    private void ResolveAfterRuleChange(AlertInfo alert, ClockReading now)
+    {
+        var change = Evaluator.Rules.Find(alert.Rule) is null ? "removed" : "no longer applies";
+        Lifecycle.Resolve(alert, $"rule {change}", now, $"rule {alert.Rule} {change}");
+        _hasChanges = true;
     }
 
     private void ResolveWhere(Func<AlertInfo, bool> predicate, string reason, ClockReading now)

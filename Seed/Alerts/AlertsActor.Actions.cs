@@ -43,7 +43,7 @@ internal sealed partial class AlertsActor
 
     private void PersistAction(MachineAction action, Action onCommitted)
     {
-        _log.Info("{Who} {Action}", action.Word.Who, ActionWords.Say(action));
+        _log.Info("Action by {Who}: {Action}", action.Word.Who, ActionWords.Say(action));
         PersistEvents();
         _engine.Lifecycle.Emit(action, Now);
         _engine.MarkChanged();

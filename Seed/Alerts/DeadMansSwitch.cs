@@ -95,7 +95,7 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         {
             if (!_hasLoggedSuccess || _consecutiveFailures > 1)
             {
-                _log.Info("Sending a heartbeat to {0} every {1}", _config.Url.DisplayText, Durations.Say(
+                _log.Info("Sending a heartbeat to {Url} every {Interval}", _config.Url.DisplayText, Durations.Say(
                     (long)_config.Interval.TotalMilliseconds));
                 SetWarning("");
             }
@@ -109,7 +109,7 @@ internal sealed class DeadMansSwitch : ReceiveActor, IWithTimers
         // A single failure is not reported, because the retry normally succeeds before the external monitor times out.
         if (++_consecutiveFailures == 2)
         {
-            _log.Warning("Failed to send heartbeat to {0}: {1}", _config.Url.DisplayText, result.Error);
+            _log.Warning("Failed to send heartbeat to {Url}: {Error}", _config.Url.DisplayText, result.Error);
         }
 
         if (_consecutiveFailures > 1)

@@ -40,7 +40,7 @@ internal static class CertificateAuthorityStore
             using var newAuthority = CertificateAuthority.Create(key, time);
             FileModes.WriteAtomically(
                 certificateFile, Encoding.ASCII.GetBytes(newAuthority.Certificate.ExportCertificatePem() + "\n"), FileModes.GroupFile);
-            log($"created the cluster CA with fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
+            log($"Created the cluster CA with fingerprint {Convert.ToHexStringLower(newAuthority.Fingerprint)}");
         }
 
         var authority = KeyFileHelper.Read(certificateFile, "restore it from a backup", path =>

@@ -53,7 +53,7 @@ internal static class KeyFileHelper
             try
             {
                 File.SetUnixFileMode(path, mode);
-                log($"restricted the permissions of {path}, which was readable by other users; on a shared host, "
+                log($"Restricted the permissions of {path}, which was readable by other users; on a shared host, "
                     + $"treat the key as compromised");
             }
             catch (UnauthorizedAccessException e)

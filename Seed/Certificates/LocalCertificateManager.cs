@@ -147,7 +147,7 @@ internal static class LocalCertificateManager
                 return false;
             }
 
-            Log($"replacing {files.Certificate}: {reason}");
+            Log($"Replacing {files.Certificate}: {reason}");
             return true;
         }
 

@@ -201,7 +201,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
             if (checks.Count > 0 || _engine.Services.Count > 0)
             {
-                _log.Info("Loaded {Count} check(s)", checks.Count);
+                _log.Info("Loaded {Checks}", Quantity.FormatCount(checks.Count, "check"));
             }
 
             _configError = "";

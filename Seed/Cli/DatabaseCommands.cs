@@ -157,7 +157,8 @@ internal static class DatabaseCommands
             SqliteConnection.ClearAllPools();
             File.Move(folder.SeedDatabaseFile, folder.SeedDatabaseFile + ".moved");
             run.Context.Out.WriteLine(
-                $"Migrated {rows} row(s). The seed will use PostgreSQL on its next start. You can delete {folder.SeedDatabaseFile}.moved");
+                $"Migrated {Quantity.FormatCount(rows, "row")}. The seed will use PostgreSQL on its next start. "
+                    + $"You can delete {folder.SeedDatabaseFile}.moved");
             if (SqliteToPostgresMigrator.GetStandbyInstructions(folder) is { } advice)
             {
                 run.Context.Out.WriteLine(advice);
@@ -201,7 +202,8 @@ internal static class DatabaseCommands
             [
                 .. report.Notes.Select(note => $"note: {ControlCharEscaper.Escape(note)}"),
                 .. report.Problems.Select(problem => $"problem: {ControlCharEscaper.Escape(problem)}"),
-                $"Checked {report.EventCount} event(s), {report.RowCount} archived row(s), {report.SampleCount} sample(s): "
+                $"Checked {Quantity.FormatCount(report.EventCount, "event")}, {Quantity.FormatCount(report.RowCount, "archived row")}, "
+                    + $"{Quantity.FormatCount(report.SampleCount, "sample")}: "
                     + $"{Reports.ReportFormatter.FormatCount(report.Problems.Count, "problem")} found",
             ]));
         return Task.FromResult(report.Problems.Count == 0 ? ExitCodes.Success : ExitCodes.Failure);

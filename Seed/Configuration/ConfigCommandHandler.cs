@@ -99,7 +99,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
             request.Name,
             block,
             $"{FormatCurrentTime()}, added by {request.Who} from the dashboard{(request.Remark.Length > 0 ? $": {request.Remark}" : "")}");
-        _log.Info("{User} added rule {Rule}", request.Who, request.Name);
+        _log.Info("User {User} added rule {Rule}", request.Who, request.Name);
         return $"Added rule {request.Name} to {_dependencies.RulesFile}; the rule is now active"
             + (rules.Receivers.IsEmpty ? ". Add a receiver to get notifications" : "");
     }
@@ -108,7 +108,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
     {
         _rulesWriter.Add("receivers", request.Name, RemoteReceiverPolicy.ParseAndValidate(
             request.Name, request.Receiver), $"{FormatCurrentTime()}, added by {request.Who} from the dashboard");
-        _log.Info("{User} added receiver {Receiver}", request.Who, request.Name);
+        _log.Info("User {User} added receiver {Receiver}", request.Who, request.Name);
         return $"Added receiver {request.Name} to {_dependencies.RulesFile}; the receiver is now active";
     }
 
@@ -117,14 +117,14 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         if (request.Maintenance.Length == 0)
         {
             _rulesWriter.Remove("maintenance", request.Name, $"{FormatCurrentTime()}, removed by {request.Who}");
-            _log.Info("{User} removed recurring maintenance {Name}", request.Who, request.Name);
+            _log.Info("User {User} removed recurring maintenance {Name}", request.Who, request.Name);
             return $"Removed recurring maintenance {request.Name}. An active window suppresses alerts until it ends. "
                 + "Run `Seed maintenance` to list the affected nodes, or `Seed maintenance NODE --for 0s` to end the window for a node";
         }
 
         var rules = _rulesWriter.Add("maintenance", request.Name, HoconReader.Read(
             request.Maintenance, request.Name), $"{FormatCurrentTime()}, added by {request.Who}");
-        _log.Info("{User} added recurring maintenance {Name}", request.Who, request.Name);
+        _log.Info("User {User} added recurring maintenance {Name}", request.Who, request.Name);
         var nowMs = _dependencies.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var nextWindow = rules.MaintenanceSchedules.Single(m => m.Name == request.Name).ToProto(nowMs);
         return nextWindow.FromMs == 0
@@ -174,7 +174,7 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         var tokenRequest = new TokenRequest(role, request.Names.Length > 0 ? request.Names : "*", 1, lifetime);
         var joinCommand = await JoinCommandFactory.CreateAsync(
             _dependencies.Folder, _dependencies.Settings, _dependencies.Time, tokenRequest, notes.Add).ConfigureAwait(false);
-        _log.Info("{User} created a join token for {Role}", request.Who, PeerRoles.FormatWithArticle(role));
+        _log.Info("User {User} created a join token for {Role}", request.Who, PeerRoles.FormatWithArticle(role));
         return string.Join('\n', notes.Prepend(joinCommand));
     }
 

@@ -113,15 +113,15 @@ internal sealed class OutputRunner
         var isFailing = text.Length > 0;
         if (isFailing)
         {
-            _dependencies.Logger.LogWarning("{Output}: {Error}", _output.Name, text);
+            _dependencies.Logger.LogWarning("Output {Output} reported an error: {Error}", _output.Name, text);
         }
         else
         {
             var droppedSuffix = Samples.DroppedCount > 0
-                ? $"; {Samples.DroppedCount} {(Samples.DroppedCount == 1 ? "sample" : "samples")} dropped since the seed started"
+                ? $"; {Quantity.FormatCount(Samples.DroppedCount, "sample")} dropped since the seed started"
                 : "";
             _dependencies.Logger.LogInformation(
-                "{Output}: {Destination} recovered{DroppedSamples}", _output.Name, _output.Destination.Description, droppedSuffix);
+                "Output {Output} ({Destination}) recovered{DroppedSamples}", _output.Name, _output.Destination.Description, droppedSuffix);
         }
 
         var source = $"output {_output.Name}";
@@ -146,7 +146,7 @@ internal sealed class OutputRunner
             }
             catch (UserError e)
             {
-                _dependencies.Logger.LogWarning("{Output}: failed to save progress: {Error}", _output.Name, e.Message);
+                _dependencies.Logger.LogWarning("Failed to save the progress of output {Output}: {Error}", _output.Name, e.Message);
             }
         }
     }

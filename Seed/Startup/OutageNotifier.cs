@@ -170,7 +170,8 @@ internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logger.LogWarning("{Error}", DataFolder.CreateIOError(_stateFilePath, "access", e).Message);
+            logger.LogWarning(
+                "Failed to track the database outage: {Error}", DataFolder.CreateIOError(_stateFilePath, "access", e).Message);
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed class OutputsService(ImmutableArray<Output> outputs, OutputDepen
                 if (text != lastWarning)
                 {
                     lastWarning = text;
-                    dependencies.Logger.LogWarning("{Text}", text);
+                    dependencies.Logger.LogWarning("Failed to start outputs: {Error}", e.Message);
                     dependencies.Fleet.Tell(new WarningRaised("outputs", text), ActorRefs.NoSender);
                 }
             }

@@ -43,12 +43,12 @@ internal static class SqliteFileInitializer
         if (freeBytes < requiredBytes)
         {
             log(
-                $"cannot enable auto-vacuum for {path}: {FormatMebibytes(requiredBytes)} of free disk space is required, but only "
+                $"Cannot enable auto-vacuum for {path}: {FormatMebibytes(requiredBytes)} of free disk space is required, but only "
                     + $"{FormatMebibytes(freeBytes)} is available; deleted history will not release disk space");
             return;
         }
 
-        log($"rewriting {path} ({FormatMebibytes(bytes)}) once to enable auto-vacuum");
+        log($"Rewriting {path} ({FormatMebibytes(bytes)}) once to enable auto-vacuum");
         try
         {
             HistoryDatabase.Execute(connection, "PRAGMA auto_vacuum = INCREMENTAL");
@@ -59,7 +59,7 @@ internal static class SqliteFileInitializer
         }
         catch (SqliteException e)
         {
-            log($"failed to enable auto-vacuum for {path}; continuing without it: {DatabaseErrors.Describe(e)}");
+            log($"Failed to enable auto-vacuum for {path}; continuing without it: {DatabaseErrors.Describe(e)}");
         }
     }
 

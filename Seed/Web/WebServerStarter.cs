@@ -52,7 +52,8 @@ internal sealed class WebServerStarter(
         }
         catch (UserError e)
         {
-            logger.LogWarning("{Error}; `Seed web invite` may print a link with the wrong address", e.Message);
+            logger.LogWarning(
+                "Failed to save the web UI address: {Error}; `Seed web invite` may print a link with the wrong address", e.Message);
         }
     }
 
@@ -80,7 +81,7 @@ internal sealed class WebServerStarter(
                 if (e.Message != lastError)
                 {
                     lastError = e.Message;
-                    logger.LogWarning("{Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
+                    logger.LogWarning("Web UI unavailable: {Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
                 }
             }
 

@@ -10,8 +10,8 @@ internal static class AckCommand
         var id = new Argument<string>("ID") { Description = "Alert ID (a17) or alert group ID (i3)" };
         var reason = new Option<string>(
             "--reason")
-        { HelpName = "TEXT", Description = "Reason to show with the acknowledgement", DefaultValueFactory = _ => "" };
-        var undo = new Option<bool>("--undo") { Description = "Remove the acknowledgement" };
+        { HelpName = "TEXT", Description = "Reason to show with the acknowledgment", DefaultValueFactory = _ => "" };
+        var undo = new Option<bool>("--undo") { Description = "Remove the acknowledgment" };
         command.Add(id, reason, undo);
         command.SetHandler(run => OperatorCommandRunner.RunAsync(run, userName => new AckAlert
         {

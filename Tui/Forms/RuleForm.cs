@@ -97,12 +97,14 @@ internal sealed class RuleForm : Form
         }
 
         var firingsByNode = replay.Firings.GroupBy(f => f.Node).OrderByDescending(g => g.Count()).ToList();
-        var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} {g.Count()}x"))
+        var topNodes = string.Join(", ", firingsByNode.Take(3).Select(g => $"{g.Key} ({FormatTimes(g.Count())})"))
             + (firingsByNode.Count > 3 ? " and more" : "");
-        return $"Would have fired {(replay.Total == 1 ? "once" : $"{replay.Total} times")} in the last 24 hours on {firingsByNode.Count} "
+        return $"Would have fired {FormatTimes(replay.Total)} in the last 24 hours on {firingsByNode.Count} "
             + $"of {replay.Nodes} {(replay.Nodes == 1 ? "node" : "nodes")}: {topNodes}."
             + (replay.Total > 20 ? " This rule may be too noisy." : "");
     }
+
+    private static string FormatTimes(long count) => count == 1 ? "once" : $"{count} times";
 
     private void Save(AppState state)
     {

@@ -16,7 +16,7 @@ def option(name, default):
     return type(default)(sys.argv[sys.argv.index(name) + 1]) if name in sys.argv else default
 
 
-NODES, DICE = option("--nodes", 10), option("--dice", 1)
+NODES, RANDOM_SEED = option("--nodes", 10), option("--random-seed", option("--dice", 1))
 ROUNDS, SECONDS = option("--rounds", 0), option("--seconds", 0)
 PATIENCE = 120
 
@@ -27,7 +27,7 @@ class Play:
     def __init__(self, cluster, nodes=NODES, prefix=(), seed_prefix=()):
         self.c, self.nodes, self.prefix, self.seed_prefix = cluster, nodes, list(prefix), list(seed_prefix)
         self.truths, self.process = [], None
-        self.dice = random.Random(DICE)
+        self.rng = random.Random(RANDOM_SEED)
         self.violations = []
 
     def load(self):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plays a fault with real processes, then compares what the agents sampled with what the seed's history says.
 
-usage: bench/faults/run.py FAULT [--nodes 10] [--rounds N] [--seconds T] [--dice N] [--logs DIR] [--no-publish | --built Release]
+usage: bench/faults/run.py FAULT [--nodes 10] [--rounds N] [--seconds T] [--random-seed N] [--logs DIR] [--no-publish | --built Release]
        bench/faults/run.py list
 
 One line of result per fault; exit code 1 when something acked is lost, something was made up, or a time limit is not kept.
@@ -32,7 +32,7 @@ def seed_kill():
         p.begin()
         for _ in range(rounds):
             # Also while it starts and recovers: half of the lives are shorter than a start.
-            time.sleep(p.dice.uniform(0.1, 6))
+            time.sleep(p.rng.uniform(0.1, 6))
             p.kill_seed()
             p.start_seed()
         up = p.all_up()
@@ -47,12 +47,12 @@ def agent_kill():
         p = Play(c)
         p.begin()
         for _ in range(rounds):
-            time.sleep(p.dice.uniform(5, 12))
+            time.sleep(p.rng.uniform(5, 12))
             p.kill_load()
             p.load()
             p.all_up()
         # One that does not come back: sealed when it is down.
-        time.sleep(p.dice.uniform(5, 12))
+        time.sleep(p.rng.uniform(5, 12))
         p.kill_load()
         until("all down", lambda: list(c.states().values()).count("down") == p.nodes, 60, 0.5)
         # The sample that was being taken when the process ended may have left nobody.
@@ -66,7 +66,7 @@ def both_kill():
         p = Play(c)
         p.begin()
         for _ in range(rounds):
-            time.sleep(p.dice.uniform(5, 15))
+            time.sleep(p.rng.uniform(5, 15))
             p.kill_load()
             p.kill_seed()
             p.start_seed()
@@ -199,11 +199,11 @@ def archive_kill():
         p.begin()
         backups, whole, planted = 0, None, 0
         for n in range(rounds):
-            time.sleep(p.dice.uniform(0.1, 8))
+            time.sleep(p.rng.uniform(0.1, 8))
             if n % 2:
                 backup = os.path.join(c.dir, "backup%d" % n)
                 process = c.start(program("Seed"), "backup", backup, "--data", c.data, log="backup.log")
-                time.sleep(p.dice.uniform(0.1, 1.5))
+                time.sleep(p.rng.uniform(0.1, 1.5))
                 if n % 4 == 1:
                     process.kill()
                 process.wait(60)
@@ -357,7 +357,7 @@ def short():
             p.begin()
             rounds = ROUNDS or 20
             for _ in range(rounds):
-                time.sleep(p.dice.uniform(0.1, 1.8))
+                time.sleep(p.rng.uniform(0.1, 1.8))
                 p.kill_seed()
                 p.start_seed()
             p.all_up()
@@ -365,7 +365,7 @@ def short():
             p.kill_load()
             p.load()
             p.all_up()
-            time.sleep(p.dice.uniform(0.5, 2))
+            time.sleep(p.rng.uniform(0.5, 2))
             p.kill_load()
             p.kill_seed()
             p.start_seed()

@@ -2,7 +2,7 @@
 """Several seeds with one PostgreSQL database: kills, cuts off, pauses, drains and restarts them at random, and stops the database.
 Then it compares what the agents sampled with the history.
 
-usage: bench/faults/seeds.py [--seeds 3] [--nodes 30] [--seconds 600] [--dice N] [--logs DIR] [--no-publish | --built Release]
+usage: bench/faults/seeds.py [--seeds 3] [--nodes 30] [--seconds 600] [--random-seed N] [--logs DIR] [--no-publish | --built Release]
 
 A few machines really go down meanwhile. Exit code 1 unless every acked sample is there once, the ledger has their outages and no other,
 and people got one message for each. Needs root, python3, iproute2, the .NET SDK and PostgreSQL's programs. All runs in a network of its own.
@@ -195,30 +195,30 @@ class Store(Cluster):
             yield key, bytes.fromhex(message)
 
 
-def fault(store, dice, faults):
+def fault(store, rng, faults):
     """One seed at a time: the others must be able to go on."""
-    name = dice.choice(list(store.seeds))
+    name = rng.choice(list(store.seeds))
     process = store.seeds[name][1]
     what = FAULTS[sum(faults.values()) % len(FAULTS)]
     faults[what] += 1
     print("%s  %s %s" % (time.strftime("%X"), name, what), file=sys.stderr, flush=True)
     if what == "cut off":
         with store.cut(name):
-            time.sleep(dice.uniform(3, 20))
+            time.sleep(rng.uniform(3, 20))
         time.sleep(5)
     elif what == "database away":
         store.postgres.stop()
-        time.sleep(dice.uniform(5, 30))
+        time.sleep(rng.uniform(5, 30))
         store.postgres.start()
     elif what == "paused":
         process.send_signal(signal.SIGSTOP)
-        time.sleep(dice.uniform(3, 12))
+        time.sleep(rng.uniform(3, 12))
         process.send_signal(signal.SIGCONT)
         time.sleep(5)
     elif what == "killed":
         process.kill()
         process.wait()
-        time.sleep(dice.uniform(0, 10))
+        time.sleep(rng.uniform(0, 10))
     else:
         if what == "drained":
             done = subprocess.run([program("Seed"), "drain", name, "--data", store.folder(name)], capture_output=True, text=True,
@@ -228,7 +228,7 @@ def fault(store, dice, faults):
         process.terminate()
         process.wait(60)
     revive(store)
-    for _ in range(round(dice.uniform(12, 20))):
+    for _ in range(round(rng.uniform(12, 20))):
         time.sleep(1)
         for ended in revive(store):
             print("%s  %s has ended by itself, and is started again" % (time.strftime("%X"), ended), file=sys.stderr, flush=True)
@@ -276,7 +276,7 @@ def main():
         play.all_up()
         began, faults, victims = time.time(), collections.Counter(), []
         while time.time() - began < SECONDS:
-            fault(store, play.dice, faults)
+            fault(store, play.rng, faults)
             revive(store)
             if len(victims) < VICTIMS and time.time() - began > SECONDS * (len(victims) + 1) / (VICTIMS + 1):
                 victims.append(outage(store, len(victims), 5))

@@ -24,14 +24,14 @@ def ip(*arguments):
 class Wire:
     """`host` is this side's address, where a seed listens; commands with `prefix` run on the other side."""
 
-    def __init__(self, tag="w", subnet=91, dice=1):
+    def __init__(self, tag="w", subnet=91, random_seed=1):
         self.namespace = "cm%s%d" % (tag, os.getpid())
         self.host, self.other = "10.77.%d.1" % subnet, "10.77.%d.2" % subnet
         self.prefix = ["ip", "netns", "exec", self.namespace]
         self.delay, self.loss = 0.0, 0.0
         self.cut = set()
         self.carried, self.dropped = 0, 0
-        self.dice = random.Random(dice)
+        self.rng = random.Random(random_seed)
         self.ended = False
 
     def __enter__(self):
@@ -78,7 +78,7 @@ class Wire:
             for fd in select.select([self.near, self.far], [], [], wait)[0]:
                 packet = os.read(fd, 65536)
                 direction, to = (TO_AGENTS, self.far) if fd == self.near else (TO_SEED, self.near)
-                if direction in self.cut or self.dice.random() < self.loss:
+                if direction in self.cut or self.rng.random() < self.loss:
                     self.dropped += 1
                     continue
                 number += 1

@@ -38,7 +38,7 @@ def configured(cluster, text):
 
 def rabbitmq():
     away = float(sys.argv[sys.argv.index("--away") + 1]) if "--away" in sys.argv else 60
-    port, dice = free_port(), random.Random(1)
+    port, rng = free_port(), random.Random(1)
     with Cluster() as cluster:
         # The server is another user, who must get to its folder.
         os.chmod(cluster.dir, 0o711)
@@ -72,14 +72,14 @@ def rabbitmq():
                 """Agents come and go, some in good order and some killed."""
                 end = time.time() + seconds
                 while time.time() < end:
-                    name = dice.choice(list(agents))
+                    name = rng.choice(list(agents))
                     if agents[name]:
-                        agents[name].send_signal(dice.choice([signal.SIGKILL, signal.SIGTERM]))
+                        agents[name].send_signal(rng.choice([signal.SIGKILL, signal.SIGTERM]))
                         agents[name].wait()
                         agents[name] = None
                     else:
                         start(name)
-                    time.sleep(dice.uniform(0.5, 3))
+                    time.sleep(rng.uniform(0.5, 3))
 
             for name in agents:
                 token = cluster.token()

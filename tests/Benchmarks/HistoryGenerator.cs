@@ -49,7 +49,7 @@ internal sealed class HistoryGenerator(string database)
         }
 
         Console.WriteLine(
-            FormattableString.Invariant($"Generated {days} day(s) of history for one node in {stopwatch.Elapsed.TotalSeconds:0} s"));
+            FormattableString.Invariant($"Generated a {days}-day history for one node in {stopwatch.Elapsed.TotalSeconds:0} s"));
         session.GenerateHour(source, end, stepSeconds: 1, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         CopyToAllNodes(end - ((lastHourOnly ? 1 : 28) * ArchiveIntervals.HourMs), lastHourOnly ? [] : session.Blocks);
         Backdate(days);

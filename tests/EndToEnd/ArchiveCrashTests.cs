@@ -38,13 +38,13 @@ public sealed class ArchiveCrashTests
         await Wait.ForAsync(
             "at least one row is archived",
             CheckAsync,
-            c => c.ExitCode == 0 && !c.Out.Contains(" 0 archived row(s)", StringComparison.Ordinal));
+            c => c.ExitCode == 0 && !c.Out.Contains(" 0 archived rows", StringComparison.Ordinal));
 
         // An agent that is not scheduled for a second misses that sample, and logs the number of missed samples on shutdown.
         var summary = Regex.Match((await agent.StopAsync()).Error, "samples collected: [0-9]+, intervals missed: ([0-9]+)");
         var missedSeconds = int.Parse(summary.Groups[1].Value, CultureInfo.InvariantCulture);
         var seconds = await Wait.ForAsync(
-            $"at most {missedSeconds} sample(s) are missing",
+            $"the number of missing samples is at most {missedSeconds}",
             () => GetUptimeAsync(fleet, startTime, endTime, 1),
             points => points.Count >= (endTime - startTime).TotalSeconds - 1 - missedSeconds);
 

@@ -57,7 +57,7 @@ public sealed class RejoinTests
         Assert.True(File.Exists(outbox));
 
         // A busy host may miss samples, so read the expected count and time range from the agent's log.
-        var groups = Regex.Match(a.Transcript, @"Saved (\d+) undelivered sample\(s\) for the next start, from (\S+) to (\S+)").Groups;
+        var groups = Regex.Match(a.Transcript, @"Saved (\d+) undelivered samples? for the next start, from (\S+) to (\S+)").Groups;
         var (count, from, to) = (int.Parse(groups[1].Value, CultureInfo.InvariantCulture), ParseUnixSeconds(groups[2]),
             ParseUnixSeconds(groups[3]));
         Assert.InRange(count, 3, to - from + 1);

@@ -13,7 +13,7 @@ var command = runner.Root.Command;
 var nodes = command.Add("--nodes", "N", "Number of agents", 10);
 var metrics = command.Add("--metrics", "N", "Approximate number of series per agent", 120);
 var seconds = command.Add("--seconds", "S", "Duration in seconds, or 0 to run until interrupted", 0);
-var randomSeed = command.Add("--dice", "N", "Random seed for generating nodes", 1);
+var randomSeed = command.Add("--random-seed", "N", "Random seed for generating nodes", 1);
 var prefix = command.Add("--prefix", "TEXT", "Prefix for node names", "load");
 var probe = new Option<bool>("--probe")
 {

@@ -36,10 +36,20 @@ public sealed class QuantityTests
     [InlineData(2_749, "2.7s")]
     [InlineData(10_000, "10s")]
     [InlineData(125_000, "2m 05s")]
+    [InlineData(300_000, "5m")]
+    [InlineData(7_200_000, "2h")]
+    [InlineData(86_400_000, "1d")]
     [InlineData(11_520_000, "3h 12m")]
     [InlineData(1_483_200_000, "17d 4h")]
     public void Formats_a_duration_using_at_most_its_two_largest_units(long ms, string expected) =>
         Assert.Equal(expected, Durations.Say(ms));
+
+    [Theory]
+    [InlineData(0, "0 samples")]
+    [InlineData(1, "1 sample")]
+    [InlineData(1200, "1200 samples")]
+    public void Formats_a_count_with_a_singular_or_plural_noun(long count, string expected) =>
+        Assert.Equal(expected, Quantity.FormatCount(count, "sample"));
 
     [Theory]
     [InlineData(0, "0%", "0 B", "0 B", "0.00")]

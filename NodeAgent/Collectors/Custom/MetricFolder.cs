@@ -138,7 +138,8 @@ internal sealed class MetricFolder(string path, bool allowPrograms, MetricSource
 
         return skippedCount == 0 ? null : string.Create(
             CultureInfo.InvariantCulture,
-            $"skipped {skippedCount} file(s) after {NameSanitizer.Sanitize(names.Max!, 60)}: the limit is {MaxSources} files");
+            $"skipped {Quantity.FormatCount(skippedCount, "file")} after {NameSanitizer.Sanitize(names.Max!, 60)}: "
+                + $"the limit is {MaxSources} files");
     }
 
     private void UpdateSource(string name, long tick, ref long remainingBytes, CancellationToken cancellationToken)

@@ -50,7 +50,7 @@ internal static class RunActionTask
             throw new IOException("log requests must use the log task");
         }
 
-        request.Log($"{actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}");
+        request.Log($"Action requested by {actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}");
         var (exitCode, result) = await (actionRequest switch
         {
             { Action: ActionNames.Kill } => ProcessTerminator.ExecuteAsync(actionRequest, request),
@@ -58,7 +58,9 @@ internal static class RunActionTask
             _ when ActionPermissions.IsContainer(actionRequest.Target) => ContainerActionHandler.ExecuteAsync(actionRequest, request),
             _ => UnitActionHandler.ExecuteAsync(actionRequest, request),
         }).ConfigureAwait(false);
-        request.Log($"{actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}: {result} (exit code {exitCode})");
+        request.Log(
+            $"Action finished for {actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}: "
+                + $"{result} (exit code {exitCode})");
         await request.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"{exitCode} {result}")).ConfigureAwait(false);
     }
 }
@@ -82,7 +84,7 @@ internal static class ReadLogTask
             throw new IOException("the log task only supports log requests");
         }
 
-        request.Log($"{actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}");
+        request.Log($"Action requested by {actionRequest.RequestedBy}: {actionRequest.Action} {actionRequest.Target}");
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(request.CancellationToken);
         var linkedRequest = request with { CancellationToken = linkedCts.Token };
         var logRequest = actionRequest.Filter.Length > 0 ? actionRequest with { Lines = MaxSearchedLines } : actionRequest;

@@ -81,10 +81,11 @@ internal sealed class AlertLifecycle(AlertsState state)
 
     /// <summary>Resolves an alert for a reason other than its condition clearing.</summary>
     /// <param name="reason">The reason, displayed after the node or receiver name.</param>
-    public void Resolve(AlertInfo alert, string reason, ClockReading now)
+    /// <param name="description">The text to display instead of the reason, or null to display the reason.</param>
+    public void Resolve(AlertInfo alert, string reason, ClockReading now, string? description = null)
     {
         var subject = alert.Attributes.TryGetValue(ReceiverAttribute, out var receiver) ? $"receiver {receiver}" : alert.Node;
-        EmitChange(alert, now, AlertState.Resolved, $"{subject}: {reason}", alert.Value, reason);
+        EmitChange(alert, now, AlertState.Resolved, $"{subject}: {description ?? reason}", alert.Value, reason);
     }
 
     /// <summary>Appends a suffix to the alert text.</summary>

@@ -238,7 +238,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         var text = $"seed {shared} uses a shared database but seed {standby} does not, which would cause duplicate notifications; "
             + $"configure the same "
             + $"{SeedStorageOptions.StoreKey} on both, or remove one with `Seed cert revoke`";
-        _log.Warning("{Text}", text);
+        _log.Warning("Configuration mismatch: {Detail}", text);
         _dependencies.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
         Sender.Tell(CreateHello(), Self);
         if (hello.HasAuthority && !_dependencies.HasCaKey)

@@ -126,7 +126,7 @@ internal sealed class SeedDiscovery(
         {
             var text = $"duplicate seed name {self.Name} at {duplicate!.Address}; if its data directory is a copy, stop that seed and "
                 + "run `Seed join` with an empty data directory";
-            system.Log.Warning("{Text}", text);
+            system.Log.Warning("Configuration conflict: {Detail}", text);
             dependencies.Warnings.Tell(new WarningRaised("seed name", text), ActorRefs.NoSender);
         }
         else if (wasReported && duplicate is null)

@@ -85,8 +85,8 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             if (hour.Key < rawCutoffMs && HasOnlyRollups(hour.Key))
             {
                 logWarning(
-                    $"dropping {hour.Sum(run => run.Count)} late sample(s) from node {job.NodeId} because raw data has expired for the "
-                        + $"hour starting at "
+                    $"Dropping {Quantity.FormatCount(hour.Sum(run => run.Count), "late sample")} from node {job.NodeId} "
+                        + "because raw data has expired for the hour starting at "
                         + $"{DateTimeOffset.FromUnixTimeMilliseconds(hour.Key):yyyy-MM-dd HH}:00 UTC");
                 continue;
             }
@@ -168,7 +168,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
             }
             catch (InvalidDataException e)
             {
-                logWarning($"skipping unreadable block {stored.Sequence} from node {job.NodeId}: {e.Message}");
+                logWarning($"Skipping unreadable block {stored.Sequence} from node {job.NodeId}: {e.Message}");
             }
         }
 
@@ -247,7 +247,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         }
         catch (InvalidDataException e)
         {
-            logWarning($"discarding unreadable rollups for node {job.NodeId}: {e.Message}");
+            logWarning($"Discarding unreadable rollups for node {job.NodeId}: {e.Message}");
             _rollups[key] = RollupMerger.Replace(null, hourMs, buckets, FindSchema);
         }
     }
@@ -267,7 +267,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         }
         catch (InvalidDataException e)
         {
-            logWarning($"discarding unreadable archived samples for node {job.NodeId} at timestamp {hourMs}: {e.Message}");
+            logWarning($"Discarding unreadable archived samples for node {job.NodeId} at timestamp {hourMs}: {e.Message}");
             isComplete = false;
             return [];
         }
@@ -296,7 +296,7 @@ internal sealed class NodeCompactor(IHistorySession session, CompactionJob job, 
         }
         catch (InvalidDataException e)
         {
-            logWarning($"cannot read archived samples for node {job.NodeId} before timestamp {hourMs}; initial rates will be missing: "
+            logWarning($"Cannot read archived samples for node {job.NodeId} before timestamp {hourMs}; initial rates will be missing: "
                 + $"{e.Message}");
         }
 

@@ -77,7 +77,7 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
         }
         catch (InvalidDataException e)
         {
-            logWarning($"skipping corrupt event {sequenceNr} in {persistenceId}: {e.Message}");
+            logWarning($"Skipping corrupt event {sequenceNr} in {persistenceId}: {e.Message}");
             return null;
         }
     }
@@ -203,7 +203,7 @@ internal sealed class SqlHistoryStore(HistoryDatabase database, Action<string> l
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
             {
                 owner.LogWarning(
-                    $"schema {hash:x16} is corrupt; data that uses it is unreadable until the next compaction rewrites the schema: "
+                    $"Schema {hash:x16} is corrupt; data that uses it is unreadable until the next compaction rewrites the schema: "
                         + $"{e.Message}");
                 return null;
             }

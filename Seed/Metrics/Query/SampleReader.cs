@@ -74,7 +74,7 @@ internal sealed class SampleReader(
             }
             catch (InvalidDataException e)
             {
-                logWarning($"skipping unreadable block {stored.Sequence} in {context.PersistenceId}: {e.Message}");
+                logWarning($"Skipping unreadable block {stored.Sequence} in {context.PersistenceId}: {e.Message}");
             }
         }
 
@@ -120,7 +120,7 @@ internal sealed class SampleReader(
         {
             var formattedHour = DateTimeOffset.FromUnixTimeMilliseconds(hour)
                 .ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
-            logWarning($"skipping unreadable archived hour {formattedHour} for node {context.NodeId}: {e.Message}");
+            logWarning($"Skipping unreadable archived hour {formattedHour} for node {context.NodeId}: {e.Message}");
         }
 
         return runs;

@@ -35,7 +35,7 @@ internal sealed class SeriesReader(IHistorySession session, HistoryContext conte
             catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
             {
                 logWarning(
-                    $"skipping unreadable rollups for node {context.NodeId} at "
+                    $"Skipping unreadable rollups for node {context.NodeId} at "
                         + $"{DateTimeOffset.FromUnixTimeMilliseconds(row.StartMs):yyyy-MM-dd HH}:00 UTC: "
                         + $"{e.Message}");
             }

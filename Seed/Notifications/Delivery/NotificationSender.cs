@@ -41,7 +41,7 @@ internal sealed class NotificationSender : ReceiveActor, IWithTimers
         {
             if (_queue.Stop() is > 0 and var droppedCount)
             {
-                _log.Info("Handed over {Count} pending notification(s) to the new leader", droppedCount);
+                _log.Info("Handed over {Notifications} to the new leader", Quantity.FormatCount(droppedCount, "pending notification"));
             }
         });
         Receive<AttemptCompleted>(HandleAttemptCompleted);

@@ -190,7 +190,8 @@ internal sealed record OtlpOutput(
             ExportMetricsServiceResponse.Parser, await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false))
             ?.PartialSuccess;
         return partialSuccess is { RejectedDataPoints: > 0 }
-            ? $"{Description}: server rejected {partialSuccess.RejectedDataPoints} data point(s): {partialSuccess.ErrorMessage}"
+            ? $"{Description}: server rejected {Quantity.FormatCount(partialSuccess.RejectedDataPoints, "data point")}: "
+                + partialSuccess.ErrorMessage
             : "";
     }
 

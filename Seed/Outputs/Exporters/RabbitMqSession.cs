@@ -14,6 +14,7 @@ namespace ClusterMonitor.Seed.Outputs.Exporters;
 internal sealed class RabbitMqSession : IAsyncDisposable
 {
     private const string RequestQueueName = "clustermonitor.ask";
+    private const string ConnectionClosedMessage = "the broker closed the connection unexpectedly";
 
     /// <summary>The maximum length of a routing key, from AMQP 0-9-1, section 4.2.5.3.</summary>
     private const int MaxRoutingKeyBytes = 255;
@@ -34,7 +35,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         _exchange = exchange;
         connection.ConnectionShutdownAsync += (_, e) =>
         {
-            _shutdownReason.TrySetResult(e.ReplyText);
+            _shutdownReason.TrySetResult(GetShutdownMessage(e));
             return Task.CompletedTask;
         };
         connection.ConnectionBlockedAsync += (_, e) =>
@@ -282,12 +283,21 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         AuthenticationFailureException => $"authentication failed ({e.Message})",
         PossibleAuthenticationFailureException =>
             "the broker closed the connection during login; check that the user has access to the vhost",
-        OperationInterruptedException { ShutdownReason.ReplyText: { Length: > 0 } text } => text,
+        OperationInterruptedException { ShutdownReason: { ReplyText.Length: > 0 } reason } => GetShutdownMessage(reason),
         PublishException => "the broker rejected a message",
         BrokerUnreachableException { InnerException: AggregateException { InnerExceptions: [var first, ..] } } =>
             GetErrorMessage(first) ?? Receiver.GetErrorMessage(first),
         BrokerUnreachableException { InnerException: { } inner } => GetErrorMessage(inner) ?? Receiver.GetErrorMessage(inner),
         ConnectFailureException { InnerException: { } inner } => Receiver.GetErrorMessage(inner),
+        _ when e.GetBaseException() is EndOfStreamException => ConnectionClosedMessage,
         _ => null,
+    };
+
+    /// <summary>Returns the broker's reason, or describes the I/O error that made the client library close the connection.</summary>
+    private static string GetShutdownMessage(ShutdownEventArgs shutdown) => shutdown.Exception?.GetBaseException() switch
+    {
+        EndOfStreamException => ConnectionClosedMessage,
+        (IOException or System.Net.Sockets.SocketException) and var cause => $"connection lost: {cause.Message}",
+        _ => shutdown.ReplyText,
     };
 }

@@ -89,7 +89,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warn(DataFolder.CreateIOError(folder.StoreMarkerFile, "write", e).Message);
+            warn($"Failed to record which database is in use: {DataFolder.CreateIOError(folder.StoreMarkerFile, "write", e).Message}");
         }
     }
 

@@ -202,7 +202,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
         foreach (var warning in _warnings.Except(_reportedWarnings))
         {
-            _logger.LogWarning("{Warning}", warning);
+            _logger.LogWarning("Status page warning: {Warning}", warning);
         }
 
         _reportedWarnings = _warnings;

@@ -66,8 +66,14 @@ function answerText() {
   const all = services.length;
   const down = services.filter(({ state }) => state === 'down').length;
   const up = services.filter(({ state }) => state === 'up').length;
-  if (all < 2) {
-    return all ? `1 check is ${services[0].state}` : 'No checks configured';
+  if (!all) {
+    return 'No checks configured';
+  }
+  if (services.every(({ state }) => state === 'joining')) {
+    return 'Waiting for the first check results';
+  }
+  if (all === 1) {
+    return up || down ? `1 check is ${services[0].state}` : `Check state: ${services[0].state}`;
   }
   if (down) {
     return `${down} of ${all} checks ${down === 1 ? 'is' : 'are'} down`;

@@ -65,10 +65,10 @@ internal sealed class AlertsTable
         {
             AlertCategory.Acknowledged => alert.Acknowledged?.Who ?? "",
             AlertCategory.Silenced when alert.SilencedUntilMs > 0 =>
-                $"{AlertFormatter.FormatMuteReason(alert)} until {state.Clock.FormatShortTime(alert.SilencedUntilMs, buffer)}",
+                $"silenced until {state.Clock.FormatShortTime(alert.SilencedUntilMs, buffer)}",
             AlertCategory.Silenced => AlertFormatter.FormatMuteReason(alert),
             AlertCategory.History when alert.ResolvedMs > 0 =>
-                $"after {Durations.Write(TimeSpan.FromMilliseconds(alert.ResolvedMs - alert.FiredMs), buffer)}, {alert.Ended}",
+                $"after {Durations.Say(alert.ResolvedMs - alert.FiredMs)}, {alert.Ended}",
             _ when alert.State != AlertState.Firing => alert.State.Word(),
             _ when alert.Flapping => "flapping",
             _ => string.Join(", ", alert.Told),

@@ -16,7 +16,7 @@ internal sealed class MeshView : IView
                 cell.DrawText(pair.SinceMs > 0 ? Durations.Write(state.Clock.GetAge(pair.SinceMs), cell.Buffer) : "", cell.MutedStyle)
         },
         {
-            new("PREV", 6, 7, 8, 2, RightAligned: true),
+            new("PREVIOUS", 8, 8, 8, 2, RightAligned: true),
             (cell, pair, _) => cell.DrawNumber(CheckTableWriter.FormatLatency(pair.BeforeUs, cell.Buffer), cell.MutedStyle)
         },
         { new("REASON", 12, 40, 400, 3), (cell, pair, _) => cell.DrawText(pair.Reason, cell.MutedStyle) },

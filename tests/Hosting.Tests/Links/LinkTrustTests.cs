@@ -72,7 +72,7 @@ public abstract class LinkTrustTests(LinkCryptoProvider clientSecurity) : IDispo
         var error = await GetConnectErrorAsync(seed, _foreignCa.CreateFiles("web-x", PeerRoles.Agent, trustedCa: _clusterCa));
         Assert.Equal($"cannot connect to {seed}: rejected by the seed: certificate not signed by this cluster's CA", error);
         Assert.Equal(
-            "connection from web-x (agent at 127.0.0.1) rejected: certificate not signed by this cluster's CA",
+            "Connection from web-x (agent at 127.0.0.1) rejected: certificate not signed by this cluster's CA",
             await _rejected.Task.WaitAsync(Timeout));
         Assert.False(_accepted.Task.IsCompleted);
     }
@@ -112,7 +112,7 @@ public abstract class LinkTrustTests(LinkCryptoProvider clientSecurity) : IDispo
         unresponsiveServer.Start();
         var endpoint = new HostPort("127.0.0.1", ((IPEndPoint)unresponsiveServer.LocalEndpoint).Port);
         Assert.Equal(
-            $"connection to {endpoint} timed out after 2 s: TCP connected, no TLS response",
+            $"connection to {endpoint} timed out after 2s: TCP connected, no TLS response",
             await GetConnectErrorAsync(endpoint, _clusterCa.CreateFiles("web-1", PeerRoles.Agent), TimeSpan.FromSeconds(2)));
     }
 

@@ -93,7 +93,7 @@ public sealed class OutboxFileTests : IDisposable
         Directory.CreateDirectory(FilePath);
         Assert.False(CreateOutboxFile().TrySave(77, CreateFilledOutbox().CreateSnapshot()));
         Assert.StartsWith(
-            "Failed to save the outbox; 25 undelivered sample(s) lost: ", Assert.Single(_warnings), StringComparison.Ordinal);
+            "Failed to save the outbox; 25 undelivered samples lost: ", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
     [Theory]

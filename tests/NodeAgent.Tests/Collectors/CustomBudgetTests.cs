@@ -146,7 +146,7 @@ public sealed class CustomBudgetTests : IDisposable
         using var set = await _harness.LoadAsync(["/many", "/metrics"]);
         Assert.Equal(1, CollectValue(set, "real"));
         Assert.EndsWith(
-            "many (skipped 3 file(s) after 199.prom: the limit is 200 files)", Assert.Single(set.Failures), StringComparison.Ordinal);
+            "many (skipped 3 files after 199.prom: the limit is 200 files)", Assert.Single(set.Failures), StringComparison.Ordinal);
     }
 
     [Fact]

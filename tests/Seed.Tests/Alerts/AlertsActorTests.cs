@@ -92,6 +92,7 @@ public sealed class AlertsActorTests : AlertsActorTestBase
         WaitUntil(() => kit.GetFrame() is { RulesProblem: "", Counts.Critical: 0 });
         var resolved = Assert.Single(kit.GetAllAlerts());
         Assert.Equal("rule removed", resolved.Ended);
+        Assert.Equal($"{resolved.Node}: rule {resolved.Rule} removed", resolved.Text);
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         await partialHandshake.GetStream().WriteAsync(new byte[] { 22, 3, 1, 0, 200, 1, 0, 0, 196 });
         await ReadToEndAsync(silent);
         await ReadToEndAsync(partialHandshake);
-        await Seed.WaitForLogAsync("connection from 127.0.0.1 rejected: no TLS handshake within 5 s");
+        await Seed.WaitForLogAsync("Connection from 127.0.0.1 rejected: no TLS handshake within 5s");
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ConnectionFaultTests : TrustTestBase
         using var garbage = await ConnectAsync();
         await garbage.GetStream().WriteAsync("GET / HTTP/1.1\r\nHost: seed\r\n\r\n"u8.ToArray());
         await ReadToEndAsync(garbage);
-        await Seed.WaitForLogAsync("connection from 127.0.0.1 rejected: ");
+        await Seed.WaitForLogAsync("Connection from 127.0.0.1 rejected: ");
     }
 
     [Fact]

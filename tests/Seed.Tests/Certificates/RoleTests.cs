@@ -136,7 +136,7 @@ public sealed class RoleTests : TrustTestBase
         });
         await Seed.WaitForLogAsync("rejected: the certificate of web-1 was revoked");
         Assert.Single(
-            Seed.Logs, n => n.Contains("connection from", StringComparison.Ordinal) && n.Contains("rejected", StringComparison.Ordinal));
+            Seed.Logs, n => n.Contains("Connection from", StringComparison.Ordinal) && n.Contains("rejected", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -138,7 +138,7 @@ def record(r, expected):
     for name, agent in agents.items():
         end(agent)
         # Older releases log the second form.
-        saved = (re.search(r"Saved (\d+) undelivered sample\(s\) for the next start, from (\S+) to (\S+)", r.log(name))
+        saved = (re.search(r"Saved (\d+) undelivered samples? for the next start, from (\S+) to (\S+)", r.log(name))
                  or re.search(r"leaves to the next start what no seed has: (\d+) samples from (\S+) to (\S+)", r.log(name)))
         samples, since, to = saved.groups()
         outboxes[name] = {"samples": int(samples), "from": since, "to": to}

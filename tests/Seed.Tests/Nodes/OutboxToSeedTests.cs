@@ -135,7 +135,7 @@ public sealed class OutboxToSeedTests
             Outbox.Flush();
             for (var rounds = 0; Outbox.Counters.Blocks > 0; rounds++)
             {
-                Assert.True(rounds < 1000, $"{Outbox.Counters.Blocks} block(s) were not delivered");
+                Assert.True(rounds < 1000, $"Undelivered blocks: {Outbox.Counters.Blocks}");
                 Handshake();
                 Send();
                 _toSeed.ForEach(Receive);

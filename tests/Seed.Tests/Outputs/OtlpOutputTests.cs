@@ -162,7 +162,7 @@ public sealed class OtlpOutputTests : AkkaTestKit, IDisposable
         await using var server = new FakeOtlpCollector(
             (_, _) => (200, new ExportMetricsServiceResponse { PartialSuccess = partialSuccess }.ToByteArray()));
         var log = await RunAsync(server, "", () => server.Requests.Count >= 2);
-        Assert.EndsWith("server rejected 3 data point(s): out of order", Assert.Single(log), StringComparison.Ordinal);
+        Assert.EndsWith("server rejected 3 data points: out of order", Assert.Single(log), StringComparison.Ordinal);
     }
 
     /// <summary>Runs the output and feeds it samples until the condition is true, then returns the logged messages.</summary>

@@ -64,7 +64,7 @@ public sealed class OutputRunnerTests : AkkaTestKit, IDisposable
         var running = CreateRunner(new FailingOutput(), fleet).RunAsync(stop.Token);
         var warning = fleet.ExpectMsg<WarningRaised>();
         Assert.Equal("output bus: a bus: *** is wrong\\nhere".Replace("\\n", " ", StringComparison.Ordinal), warning.Text);
-        Assert.Equal("bus: a bus: *** is wrong here", Assert.Single(_log));
+        Assert.Equal("Output bus reported an error: a bus: *** is wrong here", Assert.Single(_log));
         Assert.Equal("a bus: *** is wrong here", OutputCheckpoints.CreateStore(_folder).Read().Outputs["bus"].Error);
         await stop.CancelAsync();
         await running;

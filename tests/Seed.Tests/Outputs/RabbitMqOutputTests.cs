@@ -46,14 +46,30 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
         await using var broker = new FakeAmqpBroker { DeniesQueues = true };
 
         var error = await Assert.ThrowsAsync<OutputException>(
-            () => CreateOutput(broker).TestAsync(new SecretRedactor(_ => null), CancellationToken.None));
+            () => CreateOutput(broker.Port).TestAsync(new SecretRedactor(_ => null), CancellationToken.None));
 
         Assert.Contains("ACCESS_REFUSED", error.Message, StringComparison.Ordinal);
     }
 
-    private static IOutput CreateOutput(FakeAmqpBroker broker)
+    [Fact]
+    public async Task Connection_test_reports_a_connection_that_is_closed_during_the_handshake()
     {
-        var config = HoconReader.Read($"server = \"127.0.0.1:{broker.Port}\", tls = off, samples = 1s, rpc = on", "seed.conf");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var test = CreateOutput(((IPEndPoint)listener.LocalEndpoint).Port).TestAsync(new SecretRedactor(_ => null), CancellationToken.None);
+        using (var client = await listener.AcceptTcpClientAsync())
+        {
+            // Read the protocol header, because closing a socket with unread data resets the connection.
+            await client.GetStream().ReadExactlyAsync(new byte[8]);
+        }
+
+        var error = await Assert.ThrowsAsync<OutputException>(() => test);
+        Assert.Equal("the broker closed the connection unexpectedly", error.Message);
+    }
+
+    private static IOutput CreateOutput(int port)
+    {
+        var config = HoconReader.Read($"server = \"127.0.0.1:{port}\", tls = off, samples = 1s, rpc = on", "seed.conf");
         return RabbitMqOutput.FromConfig(new ReceiverConfigReader("bus", config), ChannelDependencies);
     }
 
@@ -75,7 +91,7 @@ public sealed class RabbitMqOutputTests : AkkaTestKit, IDisposable
             Logger = new TestLogger<OutputRunner>(_log.Enqueue),
         };
         using var stop = new CancellationTokenSource();
-        var running = new OutputRunner(new Output("bus", CreateOutput(broker)), dependencies).RunAsync(stop.Token);
+        var running = new OutputRunner(new Output("bus", CreateOutput(broker.Port)), dependencies).RunAsync(stop.Token);
         await AwaitConditionAsync(() => Task.FromResult(stopCondition()), TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(20));
         await stop.CancelAsync();
         await running;

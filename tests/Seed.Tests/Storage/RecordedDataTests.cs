@@ -46,7 +46,7 @@ public sealed partial class RecordedDataTests : IDisposable
             // The recorded release worded the summary differently, but the counts must match.
             var counts = RecordedCheckSummaryRegex().Match((string)_data.Metadata["check"]!).Groups;
             Assert.Equal(
-                $"Checked {counts[1]} event(s), {counts[2]} archived row(s), {counts[3]} sample(s): no problems found",
+                $"Checked {counts[1]} events, {counts[2]} archived rows, {counts[3]} samples: no problems found",
                 (await RunAsync(SeedCommand.Build, "check")).Trim());
         }
 
