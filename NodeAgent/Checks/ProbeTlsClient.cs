@@ -163,10 +163,9 @@ internal sealed class ProbeTlsClient(TrustedRootStore trustedRoots, TimeProvider
             return null;
         }
 
+        var threshold = usesDefault ? "" : $" (threshold: {Quantity.FormatCount(expected.Days, "day")})";
         return $"{(earliestExpiring.Equals(certificate) ? "certificate" : $"CA certificate {FormatSubjectName(earliestExpiring)}")} "
-            + $"expires in {FormatDays(remaining)}, "
-            + $"on "
-            + $"{FormatDate(GetExpiry(earliestExpiring))}{(usesDefault ? "" : $" (threshold: {Quantity.FormatCount(expected.Days, "day")})")}";
+            + $"expires in {FormatDays(remaining)}, on {FormatDate(GetExpiry(earliestExpiring))}{threshold}";
     }
 
     /// <summary>

@@ -176,7 +176,6 @@ internal sealed class AlertEngine
                 // The node's name or labels have changed.
                 _staleSinceMsByAlertId.Remove(alert.Id);
                 ResolveAfterRuleChange(alert, now);
-                _hasChanges = true;
             }
             else if (isEvaluated is not false)
             {
