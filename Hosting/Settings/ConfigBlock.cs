@@ -157,7 +157,7 @@ public class ConfigBlock(HoconObject block, string path)
     public HoconException CreateInvalidValueError(string key, string expected) =>
         Find(key) is { } value
             ? CreateInvalidValueError(key, value, expected)
-            : new(block.Origin, $"missing key \"{GetFullPath(key)}\", which must be {expected}");
+            : new(block.Origin, $"missing key \"{GetDisplayPath(key, block)}\", which must be {expected}");
 
     /// <summary>Creates an error for a key.</summary>
     /// <param name="message">The text that follows the key in the error message.</param>
@@ -201,12 +201,15 @@ public class ConfigBlock(HoconObject block, string path)
         _ => $"{time.TotalMilliseconds}ms",
     };
 
-    private string GetFullPath(string key) => path.Length == 0 ? key : $"{DisplayPath}.{key}";
+    private string GetFullPath(string key) => path.Length == 0 ? key : $"{path}.{key}";
 
     /// <summary>Returns the path of a key as the user wrote it, which may include legacy names.</summary>
     /// <param name="value">The value of the key, or the enclosing block if the key is not set.</param>
-    private string GetDisplayPath(string key, HoconValue value) =>
-        (ReferenceEquals(value, block) ? null : value.Origin.OriginalPath) ?? GetFullPath(key);
+    private string GetDisplayPath(string key, HoconValue value) => value.Origin.OriginalPath switch
+    {
+        null => GetFullPath(key),
+        var original => ReferenceEquals(value, block) ? $"{original}.{key}" : original,
+    };
 
     private HoconObject? FindObject(string key) => Find(key) switch
     {
