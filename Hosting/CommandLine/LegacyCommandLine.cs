@@ -14,6 +14,7 @@ internal static class LegacyCommandLine
         ["--why"] = "--reason",
         ["--with"] = "--grep",
         ["--service"] = "--component",
+        ["--dice"] = "--random-seed",
     };
 
     /// <summary>
@@ -47,5 +48,14 @@ internal static class LegacyCommandLine
         }
 
         return result;
+    }
+
+    /// <summary>Rewrites an error message to use the legacy option names that appear in the arguments.</summary>
+    public static string RestoreLegacyNames(string message, IReadOnlyList<string> args)
+    {
+        var names = args.TakeWhile(arg => arg != "--").Where(arg => arg.StartsWith('-')).Select(arg => arg.Split('=', ':')[0]).ToList();
+        return CurrentNamesByLegacyName
+            .Where(rename => names.Contains(rename.Key) && !names.Contains(rename.Value))
+            .Aggregate(message, (text, rename) => text.Replace(rename.Value, rename.Key, StringComparison.Ordinal));
     }
 }
