@@ -20,6 +20,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private ChecksEngine _engine;
     private long _publishedVersion;
     private string _configError = "";
+    private string _storedCheckWarning = "";
     private IReadOnlyList<string> _seedsWithDifferentConfig = [];
     private ChecksConfigured? _configuredChecks;
 
@@ -204,10 +205,10 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
                 _log.Info("Loaded {Checks}", Quantity.FormatCount(checks.Count, "check"));
             }
 
-            _configError = "";
-            _engine.UpdateChecks(checks, Now);
-            _configuredChecks = new ChecksConfigured([.. checks.Select(c => c.Name)]);
+            _configError = _dependencies.File.Error;
+            _configuredChecks = new ChecksConfigured([.. _engine.UpdateChecks(checks, Now, _dependencies.File.IsComplete)]);
             _dependencies.Alerts.Tell(_configuredChecks, Self);
+            ReportStoredCheckWarnings(_dependencies.File.Warnings);
         }
         catch (HoconException e)
         {
@@ -219,6 +220,21 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             new WarningRaised(SeedPaths.Checks + "-file", _configError.Length == 0 ? "" : "invalid checks file: " + _configError), Self);
         _engine.IncrementVersion();
         OnTick();
+    }
+
+    private void ReportStoredCheckWarnings(IReadOnlyList<string> warnings)
+    {
+        var text = warnings.Count <= 1 ? string.Concat(warnings)
+            : $"{warnings[0]} (and {warnings.Count - 1} more; run `Seed checks list` for details)";
+        if (text != _storedCheckWarning)
+        {
+            _storedCheckWarning = text;
+            _dependencies.Fleet.Tell(new WarningRaised(SeedPaths.Checks + "-store", text), Self);
+            if (text.Length > 0)
+            {
+                _log.Warning("Checks loaded with a warning: {Warning}", text);
+            }
+        }
     }
 
     private void PublishChanges()

@@ -52,12 +52,21 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     }
 
     /// <summary>Replaces the configured checks. A check whose name is unchanged keeps its state.</summary>
-    public void UpdateChecks(IReadOnlyList<Check> checks, ClockReading now)
+    /// <param name="isComplete">False if the checks file could not be loaded. Checks from an earlier run are then not removed.</param>
+    /// <returns>The names of the checks that still exist.</returns>
+    public IReadOnlySet<string> UpdateChecks(IReadOnlyList<Check> checks, ClockReading now, bool isComplete = true)
     {
         _checks = checks;
         ConfigHash = ComputeHash(checks);
         _needsReassignment = true;
         var names = checks.Select(c => c.Name).ToHashSet(StringComparer.Ordinal);
+        if (!isComplete)
+        {
+            names.UnionWith(state.Services
+                .Where(s => !_services.ContainsKey(s.Key) && s.Value.State != AvailabilityState.AvailabilityLeft)
+                .Select(s => s.Key));
+        }
+
         foreach (var (name, _) in state.Services
             .Where(s => !names.Contains(s.Key) && s.Value.State != AvailabilityState.AvailabilityLeft)
             .ToList())
@@ -81,6 +90,10 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             {
                 _services.Add(check.Name, service = new MonitoredService(check, state.GetOrCreateHistory(check.Name)));
             }
+            else if (ReferenceEquals(service.Check, check))
+            {
+                continue;
+            }
             else if (service.Check.Task.Revision != check.Task.Revision)
             {
                 // Discard results from the previous revision of the check.
@@ -90,6 +103,8 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             service.Check = check;
             IncrementVersion(service);
         }
+
+        return names;
     }
 
     public void Apply(NodeStatusChanged changed) => _needsReassignment |= _locations.Apply(changed);

@@ -58,7 +58,7 @@ internal sealed class AddReceiverCommand
 
     private async Task<int> RunAsync(Func<ChannelField, string?> getOption)
     {
-        var writer = new RulesFileWriter(_run.GetRulesFilePath(), GetEnvironmentVariable, _dependencies);
+        var writer = new RulesFileWriter(_run.GetRulesFilePath(), GetEnvironmentVariable, _dependencies, _run.ReadStoredConfig());
         writer.EnsureNameAvailable("receivers", _name);
         foreach (var field in ChannelCatalog.Types[_type].Fields)
         {

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Cli;
 
 /// <summary>
-/// Implements the <c>Seed checks</c> subcommands. Only <c>test</c> requires a running seed; the others operate on the checks file.
+/// Implements the <c>Seed checks</c> subcommands. Only <c>test</c> requires a running seed; <c>add</c> and <c>remove</c> edit the checks
+/// file.
 /// </summary>
 internal static class ChecksFileCommand
 {
@@ -53,7 +55,12 @@ internal static class ChecksFileCommand
         }
 
         var path = folder.ChecksFile;
-        var existingChecks = File.Exists(path) ? LoadChecks(run, path) : [];
+        if (run.ReadStoredConfig().Current.Find(ChecksFile.Kind, name) is not null)
+        {
+            throw new UserError($"check {name} already exists in the store; use --name to choose a different name");
+        }
+
+        var existingChecks = LoadChecks(new ChecksFile(path, run.Context.Environment.GetValueOrDefault, StaticConfigSource.Empty));
         if (existingChecks.FirstOrDefault(c => c.Name == name) is { } duplicate)
         {
             throw new UserError(
@@ -93,14 +100,14 @@ internal static class ChecksFileCommand
         var path = run.GetDataFolder().ChecksFile;
         if (!File.Exists(path))
         {
-            throw new UserError($"check {name} not found: {path} does not exist; set --data to the seed's data directory");
+            throw CreateNotFoundError($"check {name} not found: {path} does not exist; set --data to the seed's data directory");
         }
 
         try
         {
             if (!ChecksFile.Remove(path, name, run.Context.Environment.GetValueOrDefault, out var otherNames))
             {
-                throw new UserError($"check {name} not found in {path}{SpellingSuggester.FormatHint(name, otherNames)}");
+                throw CreateNotFoundError($"check {name} not found in {path}{SpellingSuggester.FormatHint(name, otherNames)}");
             }
         }
         catch (HoconException e)
@@ -113,6 +120,10 @@ internal static class ChecksFileCommand
         }
 
         return await run.PrintAsync($"Removed check {name} from {path}").ConfigureAwait(false);
+
+        UserError CreateNotFoundError(string message) => new(run.ReadStoredConfig().Current.Find(ChecksFile.Kind, name) is null
+            ? message
+            : $"check {name} is not defined in {path} but in the store; run `Seed config delete checks {name}`");
     }
 
     /// <summary>Returns a hint if the target may not behave as the user expects; otherwise, null.</summary>
@@ -129,7 +140,10 @@ internal static class ChecksFileCommand
         {
             folder.CreateSubdirectory(folder.Path);
             ConfigFileEditor.Append(
-                path, FileHeader, line, proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault).Read());
+                path,
+                FileHeader,
+                line,
+                proposed => new ChecksFile(proposed, run.Context.Environment.GetValueOrDefault, StaticConfigSource.Empty).Read());
         }
         catch (HoconException e)
         {
@@ -145,18 +159,25 @@ internal static class ChecksFileCommand
     private static async Task<int> ListAsync(CommandInvocation run)
     {
         var path = run.GetDataFolder().ChecksFile;
-        if (!File.Exists(path))
+        var file = new ChecksFile(path, run.Context.Environment.GetValueOrDefault, run.ReadStoredConfig());
+        var checks = LoadChecks(file);
+        foreach (var warning in file.Warnings)
+        {
+            run.Context.WriteError(warning);
+        }
+
+        if (checks.Count == 0 && !File.Exists(path))
         {
             return await run.PrintAsync(
                 $"No checks configured ({path} does not exist). Add one with `Seed checks add https://shop.example/`")
                 .ConfigureAwait(false);
         }
 
-        var rows = LoadChecks(run, path).Select(c => new[]
+        var rows = checks.Select(c => new[]
         {
             c.Name,
             c.Task.Kind.Word(),
-            c.Task.Target,
+            c.DisplayTarget,
             Durations.Say(c.Task.IntervalMs),
             c.LocationCount == int.MaxValue ? "all" : $"{c.LocationCount}",
             $"{c.Quorum}",
@@ -174,11 +195,11 @@ internal static class ChecksFileCommand
         return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
     }
 
-    private static IReadOnlyList<Check> LoadChecks(CommandInvocation run, string path)
+    private static IReadOnlyList<Check> LoadChecks(ChecksFile file)
     {
         try
         {
-            return new ChecksFile(path, run.Context.Environment.GetValueOrDefault).Read();
+            return file.Read();
         }
         catch (HoconException e)
         {

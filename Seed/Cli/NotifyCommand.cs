@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Cli;
@@ -15,7 +16,7 @@ internal static class NotifyCommand
     {
         var notify = root.AddCommand("notify", "Manage notifications");
         var testCommand = notify.AddCommand("test", "Send a test notification to a receiver from this host");
-        var name = new Argument<string>("RECEIVER") { Description = "Receiver name from the rules file, or heartbeat" };
+        var name = new Argument<string>("RECEIVER") { Description = "Receiver name, or heartbeat" };
         testCommand.Command.Add(name);
         testCommand.SetHandler(async run =>
         {
@@ -63,7 +64,8 @@ internal static class NotifyCommand
 
     /// <summary>A receiver named <c>heartbeat</c> takes precedence, because the name is not reserved.</summary>
     private static bool IsHeartbeat(CommandInvocation run, string name) => name == LegacyKeyMap.LegacyHeartbeatKey
-        || (name == DeadMansSwitchConfig.Key && ReadRulesFile(run).Find(["receivers", name]) is not HoconObject);
+        || (name == DeadMansSwitchConfig.Key && ReadRulesFile(run).Find(["receivers", name]) is not HoconObject
+            && run.ReadStoredConfig().Current.Find(RulesDocument.ReceiversKey, name) is null);
 
     private static HoconObject ReadRulesFile(CommandInvocation run) => run.GetRulesFilePath() is var path && File.Exists(path)
         ? LegacyKeyMap.RulesFile.Upgrade(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault))
@@ -83,19 +85,8 @@ internal static class NotifyCommand
             : await run.PrintAsync($"Heartbeat sent to {config.Url.DisplayText}").ConfigureAwait(false);
     }
 
-    /// <exception cref="UserError">The receiver is not defined in the rules file.</exception>
-    public static Receiver GetReceiver(CommandInvocation run, string name, ChannelDependencies dependencies)
-    {
-        var path = run.GetRulesFilePath();
-        if (!File.Exists(path))
-        {
-            throw new UserError($"no receivers configured: {path} does not exist; see docs/RECEIVERS.md");
-        }
-
-        var receivers = ReceiverSet.Read(ReadRulesFile(run).Find(["receivers"]), dependencies).ByName;
-        return receivers.GetValueOrDefault(name) ?? throw new UserError(receivers.IsEmpty
-            ? $"no receivers configured in {path}; see docs/RECEIVERS.md"
-            : $"receiver {name} not found in {path}; available receivers: "
-                + $"{string.Join(", ", receivers.Keys)}{SpellingSuggester.FormatHint(name, receivers.Keys)}");
-    }
+    /// <exception cref="UserError">The receiver does not exist.</exception>
+    public static Receiver GetReceiver(CommandInvocation run, string name, ChannelDependencies dependencies) =>
+        new RulesFile(run.GetRulesFilePath(), run.Context.Environment.GetValueOrDefault, dependencies, run.ReadStoredConfig())
+            .ReadReceiver(name);
 }

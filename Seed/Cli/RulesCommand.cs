@@ -18,7 +18,7 @@ internal static class RulesCommand
     public static void AddTo(ProgramCommand root)
     {
         var rules = root.AddCommand("rules", "Manage alert rules");
-        var check = rules.AddCommand("check", "Validate a rules file");
+        var check = rules.AddCommand("check", "Validate a rules file together with the stored entries");
         var file = new Argument<string>(
             "FILE")
         { Description = "Path to the rules file [default: the seed's rules file]", Arity = ArgumentArity.ZeroOrOne };
@@ -106,8 +106,8 @@ internal static class RulesCommand
         var defaultPath = run.GetRulesFilePath();
         var environment = (Func<string, string?>)run.Context.Environment.GetValueOrDefault;
         resolvedPath = path ?? defaultPath;
-        var file = new RulesFile(resolvedPath, environment, new ChannelDependencies(run.Context.Time, environment));
-        return path is null && !File.Exists(defaultPath) ? file.Default : file.Read();
+        var file = new RulesFile(resolvedPath, environment, new ChannelDependencies(run.Context.Time, environment), run.ReadStoredConfig());
+        return path is null ? file.ReadOrDefault() : file.Read();
     }
 
     private static async Task<int> TestAsync(CommandInvocation run, string name, TimeSpan since, string? path)

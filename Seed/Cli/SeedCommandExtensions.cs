@@ -16,6 +16,25 @@ internal static class SeedCommandExtensions
     public static ConfigStore OpenConfigStore(this CommandInvocation run) =>
         ConfigStore.Create(run.OpenControlDatabase(), run.GetDataFolder(), run.Context.Time);
 
+    /// <summary>
+    /// Reads the stored entries for a command that works on files. Does not create the database, and only warns if it is unavailable.
+    /// </summary>
+    public static IConfigSource ReadStoredConfig(this CommandInvocation run)
+    {
+        try
+        {
+            var store = run.OpenConfigStore();
+            return store.IsShared || File.Exists(run.GetDataFolder().ConfigDatabaseFile)
+                ? new StaticConfigSource(store.Refresh())
+                : StaticConfigSource.Empty;
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            run.Context.WriteError($"stored entries are ignored: {e.Message}");
+            return StaticConfigSource.Empty;
+        }
+    }
+
     public static string GetRulesFilePath(this CommandInvocation run) =>
         run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;
 

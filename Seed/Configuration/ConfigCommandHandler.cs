@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Configuration;
@@ -13,6 +14,8 @@ internal sealed record ConfigCommandDependencies(
     Random Random)
 {
     public required ICanTell Peers { get; init; }
+
+    public required IConfigSource Config { get; init; }
 }
 
 /// <summary>
@@ -34,7 +37,8 @@ internal sealed class ConfigCommandHandler : ReceiveActor
         _dependencies = dependencies;
         _channelDependencies = new ChannelDependencies(dependencies.Time, dependencies.GetEnvironmentVariable)
             .WithSettings(dependencies.Settings);
-        _rulesWriter = new RulesFileWriter(dependencies.RulesFile, dependencies.GetEnvironmentVariable, _channelDependencies);
+        _rulesWriter = new RulesFileWriter(
+            dependencies.RulesFile, dependencies.GetEnvironmentVariable, _channelDependencies, dependencies.Config);
         Receive<KeepRule>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
         Receive<KeepReceiver>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));
         Receive<KeepMaintenance>(request => Respond(() => Task.FromResult(Save(request) + ReplicateToPeers(request))));

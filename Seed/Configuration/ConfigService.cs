@@ -44,11 +44,22 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
             .Select(name => Find(kind, name, fileEntries, snapshot)!) } };
     }
 
-    public ConfigItem Get(string kindName, string name)
+    public ConfigItem? Find(string kindName, string name)
     {
         var kind = GetKind(kindName);
         var snapshot = store.Current;
-        return Find(kind, name, kind.GetFileEntries(snapshot), snapshot) ?? throw CreateNotFoundError(kind, name, snapshot);
+        return Find(kind, name, kind.GetFileEntries(snapshot), snapshot);
+    }
+
+    public ConfigItem Get(string kindName, string name) =>
+        Find(kindName, name) ?? throw CreateNotFoundError(GetKind(kindName), name, store.Current);
+
+    /// <summary>Validates a body without accessing the database, and returns it as it would be stored, including its secrets.</summary>
+    public HoconObject Preview(string kindName, string name, string text, Caller caller)
+    {
+        var kind = GetKind(kindName);
+        var prepared = PrepareBody(kind, name, ParseBody(kind, name, text), store.Current, caller);
+        return ParseBody(kind, name, prepared.Changes[0].Body!);
     }
 
     public ConfigResult Put(PutConfig request, Caller caller)
@@ -66,10 +77,7 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         {
             EnsureNotInFile(kind, current);
             CheckPrecondition(kind, name, request.Precondition, current);
-
-            // Parse the body again so that each value has a unique position, which identifies the field in errors.
-            var restored = ParseBody(kind, name, ConfigJson.Serialize(ConfigSecrets.Restore(kind, body, ReadStored(kind, name, snapshot))));
-            var prepared = Prepare(kind, name, restored, snapshot, caller);
+            var prepared = PrepareBody(kind, name, body, snapshot, caller);
             EnsureCapacity(kind, prepared, snapshot);
             return prepared;
         });
@@ -186,6 +194,13 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         {
             throw new ConfigError(QueryRefusal.Unspecified, e.Message, e);
         }
+    }
+
+    private static PreparedChange PrepareBody(IConfigKind kind, string name, HoconObject body, ConfigSnapshot snapshot, Caller caller)
+    {
+        // Parse the body again so that each value has a unique position, which identifies the field in errors.
+        var restored = ConfigJson.Serialize(ConfigSecrets.Restore(kind, body, ReadStored(kind, name, snapshot)));
+        return Prepare(kind, name, ParseBody(kind, name, restored), snapshot, caller);
     }
 
     private static PreparedChange Prepare(IConfigKind kind, string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)

@@ -1,9 +1,10 @@
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Configuration;
 
-internal sealed class RulesFileWriter(string path, Func<string, string?> environment, ChannelDependencies channels)
+internal sealed class RulesFileWriter(string path, Func<string, string?> environment, ChannelDependencies channels, IConfigSource config)
 {
     private const string FileHeader = "# Alert rules and receivers. See docs/ALERTS.md and docs/RECEIVERS.md.\n";
 
@@ -53,6 +54,11 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     /// <exception cref="UserError">The name is already in use.</exception>
     public void EnsureNameAvailable(string section, string name)
     {
+        if (config.Current.Find(section, name) is not null)
+        {
+            throw new UserError($"{section}/{name} already exists; choose a different name or change it with `Seed config set`");
+        }
+
         if (File.Exists(path)
             && HoconFile.Read(path, environment).Find([section, name]) is { } existing and not HoconScalar { IsNull: true })
         {
@@ -66,7 +72,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
         try
         {
             var rules = ConfigFileEditor.Append(
-                path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels).Read());
+                path, FileHeader, buildText(), proposed => new RulesFile(proposed, environment, channels, config).Read());
             foreach (var (file, secret) in secrets ?? ImmutableDictionary<string, string>.Empty)
             {
                 FileModes.WriteAtomically(file, Encoding.UTF8.GetBytes($"{secret}\n"), FileModes.OwnerFile);

@@ -12,7 +12,11 @@ internal sealed record ChannelField(
 /// <summary>Describes a type of notification channel.</summary>
 /// <param name="Read">Creates the channel from the receiver's configuration block.</param>
 internal sealed record ChannelType(
-    string Description, Func<ReceiverConfigReader, ChannelDependencies, IChannel> Read, params ImmutableArray<ChannelField> Fields);
+    string Description, Func<ReceiverConfigReader, ChannelDependencies, IChannel> Read, params ImmutableArray<ChannelField> Fields)
+{
+    /// <summary>Whether the channel runs programs or writes files, in which case it cannot be configured remotely.</summary>
+    public bool AccessesSeedHost { get; init; }
+}
 
 /// <summary>The supported notification channels, keyed by the receiver's <c>type</c> value.</summary>
 internal static class ChannelCatalog
@@ -94,8 +98,14 @@ internal static class ChannelCatalog
             CreateAdvancedField("nick", "Bot nickname"),
             CreateAdvancedField("tls", "Set to off for a server without TLS"),
             CreateSecretField("sasl-password", "SASL password", isOptional: true)),
-        ["atom"] = new("Atom feed file", AtomChannel.Read, CreateRequiredField("file", "Absolute path of the feed file")),
-        ["command"] = new("Custom command", CommandChannel.Read, CreateRequiredField("command", "Absolute path of the executable")),
+        ["atom"] = new("Atom feed file", AtomChannel.Read, CreateRequiredField("file", "Absolute path of the feed file"))
+        {
+            AccessesSeedHost = true,
+        },
+        ["command"] = new("Custom command", CommandChannel.Read, CreateRequiredField("command", "Absolute path of the executable"))
+        {
+            AccessesSeedHost = true,
+        },
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     private static ChannelType CreateChatWebhook(string description, string format) =>

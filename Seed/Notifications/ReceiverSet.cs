@@ -2,7 +2,7 @@ using ClusterMonitor.Seed.Notifications.Channels;
 
 namespace ClusterMonitor.Seed.Notifications;
 
-/// <summary>An immutable set of the receivers defined in the rules file.</summary>
+/// <summary>An immutable set of receivers.</summary>
 internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> ByName)
 {
     public const string TypeKey = "type";
@@ -20,7 +20,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
     public const string TimeZoneKey = "zone";
 
     /// <summary>
-    /// Marks a receiver that was created remotely. Such a receiver is subject to the check egress policy and its server responses are
+    /// Marks a receiver that an operator created. Such a receiver is subject to the check egress policy and its server responses are
     /// hidden, which prevents server-side request forgery.
     /// </summary>
     public const string RestrictedKey = "restricted";
@@ -30,9 +30,17 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
     public static ReceiverSet Read(HoconValue? receivers, ChannelDependencies dependencies) =>
         new((receivers as HoconObject ?? HoconObject.Empty).Fields
             .Where(f => f.Value is not HoconScalar { IsNull: true }) // A null value removes an inherited receiver.
-            .ToImmutableSortedDictionary(f => f.Key, f => ReadReceiver(f.Key, f.Value, dependencies), StringComparer.Ordinal));
+            .ToImmutableSortedDictionary(
+                f => f.Key, f => ReadReceiver(f.Key, f.Value, dependencies, isStored: false), StringComparer.Ordinal));
 
-    private static Receiver ReadReceiver(string name, HoconValue value, ChannelDependencies dependencies)
+    /// <summary>
+    /// Parses a receiver from the configuration store. It cannot access the seed host's programs, files, environment or cloud metadata.
+    /// </summary>
+    /// <exception cref="HoconException">The receiver is invalid.</exception>
+    public static Receiver ReadStored(string name, HoconObject block, ChannelDependencies dependencies) =>
+        ReadReceiver(name, block, dependencies with { ActiveEgressPolicy = EgressPolicy.AllowAll }, isStored: true);
+
+    private static Receiver ReadReceiver(string name, HoconValue value, ChannelDependencies dependencies, bool isStored)
     {
         var block = value as HoconObject
             ?? throw new HoconException(
@@ -43,7 +51,7 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         }
 
         block = LegacyKeyMap.RulesFile.Upgrade(block, ["receivers", name]);
-        var fields = new ReceiverConfigReader(name, block) { UnsavedSecretLabels = dependencies.UnsavedSecretLabels };
+        var fields = new ReceiverConfigReader(name, block) { UnsavedSecretLabels = dependencies.UnsavedSecretLabels, IsStored = isStored };
         var type = fields.GetString(TypeKey);
         if (!ChannelCatalog.Types.TryGetValue(type, out var channelType))
         {
@@ -51,6 +59,11 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
                 TypeKey,
                 $"has invalid value \"{type}\": must be one of {string.Join(", ", ChannelCatalog.Types.Keys)}"
                     + SpellingSuggester.FormatHint(type, ChannelCatalog.Types.Keys));
+        }
+
+        if (isStored && channelType.AccessesSeedHost)
+        {
+            throw fields.CreateError(TypeKey, $"\"{type}\" accesses the seed host and is only allowed in the rules file there");
         }
 
         var timeout = fields.GetDuration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));

@@ -74,6 +74,7 @@ internal static class HostServiceCollectionExtensions
                 new Random(options.Random.Next()))
             {
                 Peers = system.SelectTopLevelActor(SeedPaths.Peers),
+                Config = provider.GetRequiredService<IConfigSource>(),
             };
             return system.ActorOf(Props.Create(() => new ConfigCommandHandler(dependencies)), SeedPaths.Setup);
         });

@@ -19,8 +19,8 @@ internal static class MirroringServiceCollectionExtensions
             var channels = new ChannelDependencies(options.Time, environment).WithSettings(options.Settings);
             MirroredFile[] files =
             [
-                new("rules.conf", options.RulesFile, () => new RulesFile(options.RulesFile, environment, channels).Read()),
-                new("checks.conf", options.Folder.ChecksFile, () => new ChecksFile(options.Folder.ChecksFile, environment).Read()),
+                new("rules.conf", options.RulesFile, () => new RulesFile(options.RulesFile, environment, channels, store).Read()),
+                new("checks.conf", options.Folder.ChecksFile, () => new ChecksFile(options.Folder.ChecksFile, environment, store).Read()),
             ];
             return new FileMirrorService(
                 [.. files.Select(file => new FileMirror(file, options.Folder, store, environment, provider.GetLogger<FileMirror>()))],

@@ -61,7 +61,11 @@ internal static class MonitoringServiceCollectionExtensions
 
     private static IServiceCollection AddAlerts(this IServiceCollection services) => services
         .AddScoped<IRulesFile>((provider, options, _) =>
-            new RulesFile(options.RulesFile, options.GetEnvironmentVariable, provider.GetRequiredService<ChannelDependencies>()))
+            new RulesFile(
+                options.RulesFile,
+                options.GetEnvironmentVariable,
+                provider.GetRequiredService<ChannelDependencies>(),
+                provider.GetRequiredService<IConfigSource>()))
         .AddActor(SeedPaths.Alerts, (provider, options, context) =>
         {
             var dependencies = new AlertDependencies(
@@ -146,7 +150,8 @@ internal static class MonitoringServiceCollectionExtensions
         {
             IsMeshEnabled = options.IsMeshEnabled,
         })
-        .AddScoped((_, options, _) => new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable))
+        .AddScoped((provider, options, _) =>
+            new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable, provider.GetRequiredService<IConfigSource>()))
         .AddActor(SeedPaths.Checks, (provider, options, context) =>
         {
             var dependencies = new ChecksDependencies(

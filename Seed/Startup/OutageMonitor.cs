@@ -1,5 +1,6 @@
 using System.Data.Common;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -14,16 +15,16 @@ internal static class OutageMonitor
     /// Reports a startup failure as an outage if the seed has used the database before. Errors during initial setup do not trigger
     /// notifications.
     /// </summary>
-    public static Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger) =>
+    public static Task OnStartupFailedAsync(SeedOptions options, IConfigSource config, UserError error, ILogger logger) =>
         error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile)
-            ? new OutageNotifier(options, logger).ReportAsync()
+            ? new OutageNotifier(options, config, logger).ReportAsync()
             : Task.CompletedTask;
 
     /// <summary>Runs until the actor system shuts down.</summary>
     public static async Task RunAsync(
-        ActorSystem system, SeedOptions options, SeedHealthTracker health, HistoryDatabase database, ILogger logger)
+        ActorSystem system, SeedOptions options, IConfigSource config, SeedHealthTracker health, HistoryDatabase database, ILogger logger)
     {
-        var notifier = new OutageNotifier(options, logger);
+        var notifier = new OutageNotifier(options, config, logger);
         var cluster = Cluster.Get(system);
         var shutdown = ProgramShutdown.Get(system);
         while (shutdown.Reason is null && !system.WhenTerminated.IsCompleted)

@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
 using Microsoft.Extensions.Logging;
 
@@ -9,7 +10,7 @@ namespace ClusterMonitor.Seed.Startup;
 /// Notifies receivers that alerts are not being evaluated because the shared database is unavailable. Does not depend on the journal or on
 /// actors. State is stored in a file, so that a seed in a restart loop notifies only once. This type is not thread-safe.
 /// </summary>
-internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
+internal sealed class OutageNotifier(SeedOptions options, IConfigSource config, ILogger logger)
 {
     /// <summary>
     /// The default rule that supplies the delay, severity, labels and routes. Disabling the rule disables these notifications.
@@ -91,8 +92,7 @@ internal sealed class OutageNotifier(SeedOptions options, ILogger logger)
     {
         try
         {
-            var file = new RulesFile(options.RulesFile, options.GetEnvironmentVariable, CreateChannelDependencies());
-            return File.Exists(options.RulesFile) ? file.Read() : file.Default;
+            return new RulesFile(options.RulesFile, options.GetEnvironmentVariable, CreateChannelDependencies(), config).ReadOrDefault();
         }
         catch (HoconException e)
         {

@@ -53,6 +53,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddConfigStore(options)
             .AddCertificates()
             .AddConfigCommands()
+            .AddConfigRequests(options)
             .AddMonitoring()
             .AddTopology(options);
 

@@ -105,11 +105,13 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         var peers = new SeedPeersDependencies(
             trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey, services.GetRequiredService<ConfigStore>());
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
-        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, health, database.Database, logger));
+        var storedConfig = services.GetRequiredService<IConfigSource>();
+        _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, storedConfig, health, database.Database, logger));
         return requestRouter;
     }
 
-    public Task OnStartupFailedAsync(UserError error) => OutageMonitor.OnStartupFailedAsync(options, error, logger);
+    public Task OnStartupFailedAsync(UserError error) =>
+        OutageMonitor.OnStartupFailedAsync(options, services.GetRequiredService<IConfigSource>(), error, logger);
 
     public async Task<string?> StopAsync(ActorSystem system)
     {

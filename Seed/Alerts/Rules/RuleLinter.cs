@@ -21,7 +21,7 @@ internal static class RuleLinter
     private static readonly string[] UserDefinedBlocks = ["labels", "attributes", "environment"];
 
     /// <summary>Returns one line per warning, with the source position, key, problem and suggested fix.</summary>
-    public static ImmutableArray<string> Lint(HoconObject file, IEnumerable<Rule> rules) =>
+    public static ImmutableArray<string> LintValues(HoconObject file, IEnumerable<Rule> rules) =>
     [
         .. rules.SelectMany(
             r => file.Find(["rules", r.Name]) is HoconObject block && r is { ProcessCommand: null, Condition: SeriesCondition c }
@@ -31,14 +31,14 @@ internal static class RuleLinter
             ? LintProcess($"rules.{r.Name}.process", process)
             : []),
         .. LintDurations(file, ""),
-        .. LintRuleNames(file),
     ];
 
     /// <summary>Finds patterns in routes and inhibitions that do not match any enabled or disabled rule.</summary>
-    private static IEnumerable<string> LintRuleNames(HoconObject file)
+    /// <param name="otherNames">The names of rules that are defined outside the document.</param>
+    public static IEnumerable<string> LintRuleNames(HoconObject file, IEnumerable<string> otherNames)
     {
         var rules = (file.Find(["rules"]) as HoconObject)?.Fields ?? [];
-        List<string> names = [Rule.ReceiverFailureRuleName, .. rules.Select(r => r.Key)];
+        List<string> names = [Rule.ReceiverFailureRuleName, .. rules.Select(r => r.Key), .. otherNames];
         var routes = GetItems(file.Find(["routes"]))
             .Select((route, i) => (Path: $"routes[{i}].match.rule", Value: (route as HoconObject)?.Find(["match", "rule"])));
         var inhibitions = rules.SelectMany(rule => GetItems((rule.Value as HoconObject)?.Find(["inhibits"]))

@@ -19,6 +19,9 @@ internal sealed record RuleSet(
 
     public ImmutableArray<string> Warnings { get; init; } = [];
 
+    /// <summary>The error in the rules file if its last valid content is used instead, or an empty string.</summary>
+    public string FileError { get; init; } = "";
+
     /// <summary>The report schedules, keyed by receiver name.</summary>
     public ImmutableSortedDictionary<string, ReportSchedule> Reports { get; init; } =
         ImmutableSortedDictionary<string, ReportSchedule>.Empty;
@@ -96,7 +99,11 @@ internal sealed record Route(
     KeyedPatterns Labels,
     ImmutableArray<EscalationStep> Steps,
     long RepeatIntervalMs,
-    bool Continue);
+    bool Continue)
+{
+    /// <summary>Whether this is the implicit route to all receivers, which exists only if no route is configured.</summary>
+    public bool IsDefault { get; init; }
+}
 
 /// <param name="AfterMs">The escalation delay, or 0 for the initial step.</param>
 /// <param name="Receivers">The receiver names. <c>{owner}</c> is replaced with the value of the owner label.</param>

@@ -15,7 +15,11 @@ internal static class RuleSetReader
     };
 
     /// <exception cref="HoconException">The file is invalid. The message includes the source position, key and allowed values.</exception>
-    public static RuleSet Read(HoconObject file)
+    public static RuleSet Read(HoconObject file) => Read(file, []);
+
+    /// <param name="storedReceiverNames">The receivers outside the file that its routes can refer to.</param>
+    /// <inheritdoc cref="Read(HoconObject)"/>
+    public static RuleSet Read(HoconObject file, IEnumerable<string> storedReceiverNames)
     {
         var root = new ConfigBlock(file, "");
         var receivers = ReadBlocks(root, file, "receivers", (name, block) => block);
@@ -25,9 +29,10 @@ internal static class RuleSetReader
             .ToImmutableSortedDictionary(r => r.Name, r => ReadQuietHours(r.Fields), StringComparer.Ordinal);
         var grouping = root.ReadBlock("grouping", ReadGrouping);
         var ruleNames = ((file.Find(["rules"]) as HoconObject)?.Fields ?? []).Select(f => f.Key);
+        var receiverNames = receivers.Keys.Union(storedReceiverNames).ToList();
         var set = new RuleSet(
             [.. ReadBlocks(root, file, "rules", (name, block) => RuleReader.Read(name, block, ruleNames)).Values],
-            [.. root.GetSections("routes").Select(r => ReadRoute(r, grouping, receivers))],
+            [.. root.GetSections("routes").Select(r => ReadRoute(r, grouping, receiverNames))],
             grouping,
             root.ReadBlock("flapping", ReadFlapping),
             receivers,
@@ -42,12 +47,20 @@ internal static class RuleSetReader
         };
         _ = root.Contains(DeadMansSwitchConfig.Key); // Mark the key as known. RulesFile parses its value.
         root.RejectUnknownKeys();
-        EscalationStep[] defaultSteps = [new(0, [.. receivers.Keys])];
-        return !set.Routes.IsEmpty || receivers.IsEmpty ? set : set with
-        {
-            Routes = [new(Patterns.Any, [], KeyedPatterns.Any, [.. defaultSteps], grouping.RepeatIntervalMs, Continue: false)],
-        };
+        return AddDefaultRoute(set);
     }
+
+    /// <summary>Routes all alerts to all receivers if no route is configured.</summary>
+    public static RuleSet AddDefaultRoute(RuleSet set) => !set.Routes.IsEmpty || set.Receivers.IsEmpty ? set : set with
+    {
+        Routes =
+        [
+            new(Patterns.Any, [], KeyedPatterns.Any, [new(0, [.. set.Receivers.Keys])], set.Grouping.RepeatIntervalMs, Continue: false)
+            {
+                IsDefault = true,
+            },
+        ],
+    };
 
     private static ImmutableSortedDictionary<string, T> ReadBlocks<T>(
         ConfigBlock root, HoconObject file, string key, Func<string, HoconObject, T?> read)
@@ -94,7 +107,7 @@ internal static class RuleSetReader
         };
     }
 
-    private static Route ReadRoute(ConfigBlock fields, GroupingConfig grouping, ImmutableSortedDictionary<string, HoconObject> receivers)
+    public static Route ReadRoute(ConfigBlock fields, GroupingConfig grouping, IReadOnlyCollection<string> receivers)
     {
         var (rule, severities, labels) = fields.ReadBlock("match", match => (
             match.ReadPatterns("rule"), match.GetChoices("severity", RuleReader.Severities), match.ReadKeyedPatterns(
@@ -116,14 +129,14 @@ internal static class RuleSetReader
         return route;
     }
 
-    private static ImmutableArray<string> ReadReceiverNames(ConfigBlock fields, ImmutableSortedDictionary<string, HoconObject> receivers)
+    private static ImmutableArray<string> ReadReceiverNames(ConfigBlock fields, IReadOnlyCollection<string> receivers)
     {
         var names = fields.GetStrings("receivers");
-        if (names.FirstOrDefault(n => n != OwnerPlaceholder && !receivers.ContainsKey(n)) is { } unknown)
+        if (names.FirstOrDefault(n => n != OwnerPlaceholder && !receivers.Contains(n)) is { } unknown)
         {
             var hint = receivers.Count == 0
                 ? "no receivers are defined; add receivers { NAME { … } }"
-                : "available receivers: " + string.Join(", ", receivers.Keys);
+                : "available receivers: " + string.Join(", ", receivers);
             throw fields.CreateError("receivers", $"refers to unknown receiver \"{unknown}\"; {hint}");
         }
 
@@ -131,7 +144,7 @@ internal static class RuleSetReader
     }
 
     /// <param name="receiver">The receiver block. Its time zone is the default for quiet hours and reports.</param>
-    private static QuietHours ReadQuietHours(ConfigBlock receiver)
+    public static QuietHours ReadQuietHours(ConfigBlock receiver)
     {
         var zone = ReadZone(receiver, TimeZoneInfo.Utc);
         return new QuietHours(receiver.IsBlock("quiet")
@@ -154,7 +167,7 @@ internal static class RuleSetReader
             ReadZone(report, ReadZone(receiver, TimeZoneInfo.Utc)),
             report.GetBoolean("decimal-comma", defaultValue: false)));
 
-    private static MaintenanceSchedule ReadMaintenance(string name, HoconObject block)
+    public static MaintenanceSchedule ReadMaintenance(string name, HoconObject block)
     {
         var fields = new ConfigBlock(block, $"maintenance.{name}");
         if (!NodeName.IsValid(name))

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Alerts.Rules;
@@ -13,57 +14,137 @@ internal interface IRulesFile
     {
     }
 
+    /// <summary>Gets the rules that apply without a rules file.</summary>
     RuleSet Default { get; }
 }
 
 /// <summary>
-/// Loads the user's rules file and merges it over the default rules. The file is optional and can be created or deleted at runtime.
+/// Combines the default rules, the user's rules file and the stored entries. The file is optional and can be created or deleted at runtime.
+/// While it is invalid, its last valid content stays in use and changes to stored entries are still applied.
 /// </summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
-internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels) : IRulesFile
+internal sealed class RulesFile(string path, Func<string, string?> environment, ChannelDependencies channels, IConfigSource config)
+    : IRulesFile
 {
     private readonly FileChangeDetector _changeDetector = new(path);
+    private readonly StoredRuleMerger _merger = new(channels);
     private IReadOnlyDictionary<string, FileStamp> _secretFileStamps = new Dictionary<string, FileStamp>();
+    private (RuleSet Rules, RulesDocument Document)? _file;
+    private string _fileError = "";
+    private ConfigSnapshot _appliedSnapshot = ConfigSnapshot.Empty;
 
-    public RuleSet Default => DefaultRules.RuleSet;
+    public RuleSet Default => _merger.Merge(DefaultRules.RuleSet, RulesDocument.Default, config.Current);
 
     public RuleSet? ReloadIfChanged()
     {
-        var hasChanged = _changeDetector.HasChanged();
-        if (_changeDetector.HasPendingChange || (!hasChanged && _secretFileStamps.All(s => FileStamp.FromPath(s.Key) == s.Value)))
+        var snapshot = config.Current;
+        var hasFileChanged = HasFileChanged();
+        if (!hasFileChanged && StoredRuleMerger.HasSameEntries(snapshot, _appliedSnapshot))
         {
             return null;
         }
 
-        _secretFileStamps = _secretFileStamps.Keys.ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
-        if (!_changeDetector.Exists)
+        // A stored receiver can make an invalid file valid, because routes in the file can refer to it.
+        if (hasFileChanged || (_fileError.Length > 0 && !_changeDetector.HasPendingChange))
         {
-            return Default;
+            LoadFile(snapshot, shouldThrow: hasFileChanged);
         }
 
-        // Track secret files so that a receiver with invalid credentials is retried as soon as they change.
-        var rules = Read();
-        _secretFileStamps = rules.Channels.ByName.Values
-            .SelectMany(r => r.SecretFiles)
-            .Distinct(StringComparer.Ordinal)
-            .ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
-        return rules;
+        _appliedSnapshot = snapshot;
+        var (rules, document) = _file ?? (DefaultRules.RuleSet, RulesDocument.Default);
+        return _merger.Merge(rules, document, snapshot) with { FileError = _fileError };
     }
 
-    public void Reset() => _changeDetector.Reset();
+    public void Reset()
+    {
+        _changeDetector.Reset();
+        _appliedSnapshot = ConfigSnapshot.Empty;
+    }
 
-    /// <summary>Reads the user's file and merges it over the default rules.</summary>
+    /// <summary>Reads the user's file, which must exist, and combines it with the default rules and stored entries.</summary>
     /// <exception cref="HoconException">The file is invalid.</exception>
     public RuleSet Read()
     {
-        var merged = HoconFile.Read(path, environment, LegacyKeyMap.RulesFile.AddLegacyNames(DefaultRules.Document));
-        var file = DefaultRules.AdjustInheritedClearThresholds(LegacyKeyMap.RulesFile.Upgrade(merged, DefaultRules.Document));
-        var rules = RuleSetReader.Read(file);
-        return rules with
+        var snapshot = config.Current;
+        var (rules, document) = ReadFile(snapshot);
+        return _merger.Merge(rules, document, snapshot);
+    }
+
+    /// <summary>Like <see cref="Read"/>, but treats a missing file as empty.</summary>
+    public RuleSet ReadOrDefault() => File.Exists(path) ? Read() : Default;
+
+    /// <summary>Reads one receiver, without validating the rules. A stored receiver can be read even if the file is invalid.</summary>
+    /// <exception cref="UserError">The receiver does not exist.</exception>
+    /// <exception cref="HoconException">The receiver or the file is invalid.</exception>
+    public Receiver ReadReceiver(string name)
+    {
+        var stored = config.Current.GetAll(RulesDocument.ReceiversKey);
+        var document = RulesDocument.Default;
+        try
+        {
+            document = File.Exists(path) ? RulesDocument.Read(path, environment) : document;
+        }
+        catch (HoconException) when (stored.ContainsKey(name))
+        {
+            // The seed also uses the stored receiver while the file cannot be read.
+        }
+
+        if (!document.Receivers.ContainsKey(name) && stored.TryGetValue(name, out var entry))
+        {
+            return ReceiverSet.ReadStored(name, entry.ParseBody(), channels);
+        }
+
+        var receivers = ReceiverSet.Read(document.Root.Find([RulesDocument.ReceiversKey]), channels).ByName;
+        var names = receivers.Keys.Union(stored.Keys).ToList();
+        return receivers.GetValueOrDefault(name) ?? throw new UserError(
+            names.Count > 0
+                ? $"receiver {name} not found in {path} or the store; available receivers: {string.Join(", ", names)}"
+                    + SpellingSuggester.FormatHint(name, names)
+            : File.Exists(path) ? $"no receivers configured in {path}; see docs/RECEIVERS.md"
+            : $"no receivers configured: {path} does not exist; see docs/RECEIVERS.md");
+    }
+
+    private bool HasFileChanged()
+    {
+        var hasChanged = _changeDetector.HasChanged();
+        return !_changeDetector.HasPendingChange && (hasChanged || _secretFileStamps.Any(s => FileStamp.FromPath(s.Key) != s.Value));
+    }
+
+    private void LoadFile(ConfigSnapshot snapshot, bool shouldThrow)
+    {
+        _secretFileStamps = _secretFileStamps.Keys.ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
+        try
+        {
+            _file = _changeDetector.Exists ? ReadFile(snapshot) : null;
+            _fileError = "";
+        }
+        catch (HoconException e)
+        {
+            _fileError = e.Message;
+            if (shouldThrow)
+            {
+                throw;
+            }
+        }
+
+        // Track secret files so that a receiver with invalid credentials is retried as soon as they change.
+        _secretFileStamps = (_file?.Rules.Channels ?? ReceiverSet.Empty).ByName.Values
+            .SelectMany(r => r.SecretFiles)
+            .Distinct(StringComparer.Ordinal)
+            .ToDictionary(f => f, FileStamp.FromPath, StringComparer.Ordinal);
+    }
+
+    private (RuleSet Rules, RulesDocument Document) ReadFile(ConfigSnapshot snapshot)
+    {
+        var document = RulesDocument.Read(path, environment);
+        var file = DefaultRules.AdjustInheritedClearThresholds(document.Root);
+        var rules = RuleSetReader.Read(file, snapshot.GetAll(RulesDocument.ReceiversKey).Keys);
+        rules = rules with
         {
             Channels = ReceiverSet.Read(file.Find(["receivers"]), channels),
             Heartbeat = DeadMansSwitchConfig.Read(file.Find([DeadMansSwitchConfig.Key]), channels),
-            Warnings = [.. DefaultRules.GetWarnings(file, rules), .. RuleLinter.Lint(file, rules.Rules)],
+            Warnings = [.. DefaultRules.GetWarnings(file, rules), .. RuleLinter.LintValues(file, rules.Rules)],
         };
+        return (rules, document);
     }
 }

@@ -6,6 +6,8 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// </summary>
 internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
 {
+    private const string InvalidFilePrefix = "invalid rules file: ";
+
     private bool _hasRules;
 
     /// <summary>The parse error, including the file, line, column and key, or an empty string if the file is valid.</summary>
@@ -31,13 +33,14 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
                     : "Loaded alert rules (rules: {Rules}, receivers: {Receivers})",
                 rules.Rules.Length,
                 rules.Receivers.Count);
-            Error = "";
-            Warning = ReportWarnings(rules);
+            var warning = ReportWarnings(rules);
+            Error = rules.FileError;
+            Warning = Error.Length > 0 ? InvalidFilePrefix + Error : warning;
         }
         catch (HoconException e)
         {
             Error = e.Message;
-            Warning = "invalid rules file: " + e.Message;
+            Warning = InvalidFilePrefix + e.Message;
             log.Error("Failed to load the rules file; keeping the previous rules: {Error}", e.Message);
             if (!_hasRules)
             {

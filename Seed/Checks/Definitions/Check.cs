@@ -21,5 +21,10 @@ internal sealed record Check(string Name, CheckTask Task)
 
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
+    /// <summary>
+    /// The target as it is shown to users. Tokens are removed from the URL of a stored check, whose secrets are write-only.
+    /// </summary>
+    public string DisplayTarget { get; init; } = Task.Target;
+
     public string Host { get; init; } = "";
 }

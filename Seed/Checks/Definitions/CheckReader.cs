@@ -30,7 +30,9 @@ internal static class CheckReader
     public static bool IsValidName(string name) =>
         name.Length is > 0 and <= MaxNameLength && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
 
-    private static Check? Read(string name, HoconValue value)
+    /// <summary>Parses one check, or returns null if it is disabled.</summary>
+    /// <exception cref="HoconException">The check is invalid.</exception>
+    public static Check? Read(string name, HoconValue value)
     {
         if (!IsValidName(name))
         {

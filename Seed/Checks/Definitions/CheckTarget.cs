@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
 /// <param name="Host">The host in the target, or empty if the target has no host.</param>
-internal readonly record struct CheckTarget(CheckKind Kind, string Text, string Host)
+internal readonly partial record struct CheckTarget(CheckKind Kind, string Text, string Host)
 {
     private const int MaxLength = 2_000;
 
@@ -30,6 +32,9 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
             ? "must start with https:// or http://"
             : "must be a URL (https://shop.example/), HOST:PORT (TCP) or HOST (ping)");
     }
+
+    /// <summary>Masks the values of query parameters whose names suggest a credential, such as <c>token</c> or <c>api_key</c>.</summary>
+    public static string RedactTokens(string url) => TokenParameterRegex().Replace(url, "${name}***");
 
     public static CheckTarget Read(ConfigBlock fields)
     {
@@ -72,4 +77,7 @@ internal readonly record struct CheckTarget(CheckKind Kind, string Text, string 
                 return (new CheckTarget(kind, text, ""), "");
         }
     }
+
+    [GeneratedRegex("(?<name>[?&][^=&?]*(token|key|secret|pass|pwd|auth|sig|credential)[^=&?]*=)[^&]+", RegexOptions.IgnoreCase)]
+    private static partial Regex TokenParameterRegex();
 }

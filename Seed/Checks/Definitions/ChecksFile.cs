@@ -1,26 +1,72 @@
 using ClusterMonitor.Seed.Alerts;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Checks.Definitions;
 
-/// <summary>Loads the user's checks file. The file is optional and can be created or deleted at runtime.</summary>
+/// <summary>
+/// Combines the user's checks file and the stored checks. The file is optional and can be created or deleted at runtime. While it is
+/// invalid, its last valid content stays in use and changes to stored checks are still applied.
+/// </summary>
 /// <param name="environment">Resolves <c>${?…}</c> substitutions, which are used for secrets.</param>
-internal sealed class ChecksFile(string path, Func<string, string?> environment)
+internal sealed class ChecksFile(string path, Func<string, string?> environment, IConfigSource config)
 {
+    public const string Kind = "checks";
+
     private const int MaxLinesPerCheck = 100;
 
     private readonly FileChangeDetector _changeDetector = new(path);
+    private readonly ParsedEntryCache<Check?> _storedChecks = new(Kind, ReadStored);
+    private FileContent? _file;
+    private ConfigSnapshot _appliedSnapshot = ConfigSnapshot.Empty;
 
-    /// <summary>Returns the reloaded checks, or null if the file has not changed since the last call.</summary>
+    /// <summary>Gets the error in the file at the last reload, or an empty string if it was valid.</summary>
+    public string Error { get; private set; } = "";
+
+    /// <summary>Gets a warning for each stored check that is missing from the last result.</summary>
+    public IReadOnlyList<string> Warnings { get; private set; } = [];
+
+    /// <summary>Gets whether the last result includes the file's checks. It does not if the file has never been valid.</summary>
+    public bool IsComplete => _file is not null;
+
+    /// <summary>Returns the reloaded checks, or null if nothing has changed since the last call.</summary>
     /// <exception cref="HoconException">The file is invalid. Thrown once per change.</exception>
     public IReadOnlyList<Check>? ReloadIfChanged()
     {
-        return !_changeDetector.HasChanged() ? null
-            : _changeDetector.Exists ? Read()
-            : [];
+        var snapshot = config.Current;
+        if (_changeDetector.HasChanged())
+        {
+            try
+            {
+                _file = _changeDetector.Exists ? ReadFile() : FileContent.Empty;
+                Error = "";
+            }
+            catch (HoconException e)
+            {
+                Error = e.Message;
+                throw;
+            }
+        }
+        else if (ReferenceEquals(snapshot.GetAll(Kind), _appliedSnapshot.GetAll(Kind)))
+        {
+            return null;
+        }
+
+        _appliedSnapshot = snapshot;
+        return Merge(_file ?? FileContent.Empty, snapshot);
     }
 
     /// <summary>Resets change detection so that the next call reloads the checks.</summary>
-    public void Reset() => _changeDetector.Reset();
+    public void Reset()
+    {
+        _changeDetector.Reset();
+        _appliedSnapshot = ConfigSnapshot.Empty;
+        _file = null;
+    }
+
+    /// <summary>Returns the entries of a file as blocks, including disabled checks. An address is expanded to a block.</summary>
+    public static Dictionary<string, HoconObject> GetEntries(HoconObject file) => LegacyKeyMap.ChecksFile.Upgrade(file).Fields
+        .Where(field => field.Value is HoconObject or HoconScalar { IsNull: false })
+        .ToDictionary(field => field.Key, field => field.Value as HoconObject ?? ExpandAddress((HoconScalar)field.Value));
 
     /// <summary>
     /// Removes a check by deleting its lines, provided that no other check is affected. A check that shares a line with another check or
@@ -63,5 +109,39 @@ internal sealed class ChecksFile(string path, Func<string, string?> environment)
             path, "", $"{HoconPath.Render([name])} = null\n", file => Serialize(ReadFields(file)).SetEquals(remaining));
     }
 
-    public IReadOnlyList<Check> Read() => CheckReader.Read(HoconFile.Read(path, environment));
+    /// <summary>Reads the file, if it exists, and combines it with the stored checks.</summary>
+    /// <exception cref="HoconException">The file is invalid.</exception>
+    public IReadOnlyList<Check> Read() => Merge(Path.Exists(path) ? ReadFile() : FileContent.Empty, config.Current);
+
+    private static Check? ReadStored(string name, HoconObject body) =>
+        CheckReader.Read(name, body) is { } check ? check with { DisplayTarget = CheckTarget.RedactTokens(check.Task.Target) } : null;
+
+    private static HoconObject ExpandAddress(HoconScalar address) =>
+        new([new((CheckTarget.ParseAddress(address.Text).Target?.Kind ?? CheckKind.Http).Word(), address)], address.Origin);
+
+    private FileContent ReadFile()
+    {
+        var file = HoconFile.Read(path, environment);
+        var checks = CheckReader.Read(file);
+
+        // Only the positions are needed later, so the syntax tree is not kept in memory.
+        return new FileContent(checks, GetEntries(file).ToDictionary(e => e.Key, e => new HoconObject([], e.Value.Origin)));
+    }
+
+    private List<Check> Merge(FileContent file, ConfigSnapshot snapshot)
+    {
+        var warnings = new List<string>();
+        var stored = _storedChecks.GetAll(snapshot, file.Entries, warnings).Select(entry => entry.Value).OfType<Check>().ToList();
+        var capacity = CheckReader.MaxChecks - file.Checks.Count;
+        warnings.AddRange(
+            stored.Skip(capacity)
+                .Select(check => _storedChecks.FormatSkipped(check.Name, $"too many checks (max {CheckReader.MaxChecks})")));
+        Warnings = warnings;
+        return [.. file.Checks.Concat(stored.Take(capacity)).OrderBy(check => check.Name, StringComparer.Ordinal)];
+    }
+
+    private sealed record FileContent(IReadOnlyList<Check> Checks, IReadOnlyDictionary<string, HoconObject> Entries)
+    {
+        public static FileContent Empty { get; } = new([], ImmutableDictionary<string, HoconObject>.Empty);
+    }
 }

@@ -60,7 +60,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
         {
             Name = Check.Name,
             Kind = Check.Task.Kind,
-            Target = Check.Task.Target,
+            Target = Check.DisplayTarget,
             Standing = ToStatus(nowMs),
             IntervalMs = Check.Task.IntervalMs,
             Agree = Check.Quorum,

@@ -4,6 +4,8 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// <param name="reason">Determines the HTTP status code. <see cref="QueryRefusal.Unspecified"/> indicates invalid input.</param>
 internal sealed class ConfigError(QueryRefusal reason, string message, Exception? cause = null) : UserError(message, cause)
 {
+    public QueryRefusal Reason => reason;
+
     /// <summary>Gets the path of the invalid value within the body, or an empty string if the error has no specific field.</summary>
     public string Field { get; init; } = "";
 

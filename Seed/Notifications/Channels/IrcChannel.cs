@@ -25,6 +25,9 @@ internal sealed partial record IrcChannel(
     /// <summary>Leaves room for the server's prefix within the 512-byte line limit (RFC 2812, section 2.3).</summary>
     private const int MaxLineBytes = 400;
 
+    /// <summary>The egress policy, or null if the receiver is unrestricted.</summary>
+    public EgressPolicy? EgressPolicy { get; init; }
+
     public string Destination => $"IRC {Target} at {Server}";
 
     public static IChannel Read(ReceiverConfigReader fields, ChannelDependencies dependencies)
@@ -56,7 +59,10 @@ internal sealed partial record IrcChannel(
             fields.GetInt32("lines", 8, 1, 30),
             new IrcConnectionCache(
                 fields.GetDuration("idle-timeout", TimeSpan.FromMinutes(10), TimeSpan.Zero, TimeSpan.FromDays(1)), dependencies.Clock),
-            dependencies.Clock);
+            dependencies.Clock)
+        {
+            EgressPolicy = dependencies.ActiveEgressPolicy,
+        };
     }
 
     public async Task<DeliveryResult> SendAsync(Notification notification, SecretRedactor redactor, CancellationToken cancellationToken)
@@ -104,7 +110,7 @@ internal sealed partial record IrcChannel(
 
     private async Task<IrcSession> ConnectAsync(SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        var session = await IrcSession.OpenAsync(Server, Tls, Clock, cancellationToken).ConfigureAwait(false);
+        var session = await IrcSession.OpenAsync(Server, Tls, EgressPolicy, Clock, cancellationToken).ConfigureAwait(false);
         try
         {
             var credentials = ResolveSecret(SaslPassword, redactor) is { } secret ? IrcSession.EncodeSaslPlain(SaslUser, secret) : null;

@@ -22,8 +22,8 @@ internal sealed class IrcSession(LineConnection connection, TimeProvider clock) 
     private Task<IrcMessage>? _pendingRead;
 
     public static async Task<IrcSession> OpenAsync(
-        HostPort server, TlsTrustOptions? tls, TimeProvider clock, CancellationToken cancellationToken) =>
-            new(await LineConnection.OpenAsync(server, tls, cancellationToken).ConfigureAwait(false), clock);
+        HostPort server, TlsTrustOptions? tls, EgressPolicy? egressPolicy, TimeProvider clock, CancellationToken cancellationToken) =>
+            new(await LineConnection.OpenAsync(server, tls, egressPolicy, cancellationToken).ConfigureAwait(false), clock);
 
     /// <summary>Registers the connection. Underscores are appended to the nickname if it is already in use.</summary>
     /// <param name="credentials">

@@ -26,12 +26,17 @@ internal sealed class LineConnection : IDisposable
     }
 
     /// <param name="trust">The TLS settings, or null for an unencrypted connection.</param>
-    public static async Task<LineConnection> OpenAsync(HostPort server, TlsTrustOptions? trust, CancellationToken cancellationToken)
+    public static async Task<LineConnection> OpenAsync(
+        HostPort server, TlsTrustOptions? trust, EgressPolicy? egressPolicy, CancellationToken cancellationToken)
     {
         var client = new TcpClient { NoDelay = true };
         try
         {
-            await client.ConnectAsync(server.Host, server.Port, cancellationToken).ConfigureAwait(false);
+            var addresses = await (egressPolicy is null
+                ? Dns.GetHostAddressesAsync(server.Host, cancellationToken)
+                : RestrictedConnector.ResolveAllowedAddressesAsync(server.Host, server.Port, egressPolicy, cancellationToken))
+                .ConfigureAwait(false);
+            await client.ConnectAsync(addresses, server.Port, cancellationToken).ConfigureAwait(false);
             if (trust is null)
             {
                 return new LineConnection(server, client.GetStream());

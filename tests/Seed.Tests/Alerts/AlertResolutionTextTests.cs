@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Routing;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications.Formatting;
 using ClusterMonitor.Seed.Tests.Notifications;
 
@@ -56,7 +57,7 @@ public sealed class AlertResolutionTextTests
     [Fact]
     public void Every_default_metric_rule_defines_clear_text()
     {
-        var file = new RulesFile("/does/not/exist", _ => null, NotificationTestData.CreateDependencies());
+        var file = new RulesFile("/does/not/exist", _ => null, NotificationTestData.CreateDependencies(), StaticConfigSource.Empty);
 
         Assert.All(
             file.Default.Rules.Where(r => r.Condition is SeriesCondition),

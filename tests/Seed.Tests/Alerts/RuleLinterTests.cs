@@ -105,6 +105,6 @@ public sealed class RuleLinterTests
     private static IEnumerable<string> Lint(string text)
     {
         var file = HoconReader.Read(text, "rules.conf");
-        return RuleLinter.Lint(file, RuleSetReader.Read(file).Rules);
+        return [.. RuleLinter.LintValues(file, RuleSetReader.Read(file).Rules), .. RuleLinter.LintRuleNames(file, [])];
     }
 }

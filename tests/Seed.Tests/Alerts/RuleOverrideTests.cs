@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts.Backtesting;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
@@ -162,6 +163,6 @@ public sealed class RuleOverrideTests : IDisposable
     private RuleSet LoadRules(string text)
     {
         File.WriteAllText(_path, text);
-        return new RulesFile(_path, _ => null, new ChannelDependencies(TimeProvider.System, _ => null)).Read();
+        return new RulesFile(_path, _ => null, new ChannelDependencies(TimeProvider.System, _ => null), StaticConfigSource.Empty).Read();
     }
 }

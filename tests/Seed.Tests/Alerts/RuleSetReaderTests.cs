@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Tests.Alerts;
 
@@ -109,7 +110,7 @@ public sealed class RuleSetReaderTests
     [Fact]
     public void Uses_the_default_rules_when_the_rules_file_is_missing()
     {
-        var file = new RulesFile("no-such-file.conf", _ => null, new(TimeProvider.System, _ => null));
+        var file = new RulesFile("no-such-file.conf", _ => null, new(TimeProvider.System, _ => null), StaticConfigSource.Empty);
         var rules = file.Default;
         Assert.Contains(rules.Rules, r => r.Name == "node-unreachable");
         Assert.Contains(rules.Rules, r => r.Name == "filesystem-full-soon" && r.Condition is TrendCondition);
@@ -123,7 +124,7 @@ public sealed class RuleSetReaderTests
     {
         var path = Path.GetTempFileName();
         File.WriteAllText(path, "receivers.push { type = ntfy, topic = x }");
-        var file = new RulesFile(path, _ => null, new(TimeProvider.System, _ => null));
+        var file = new RulesFile(path, _ => null, new(TimeProvider.System, _ => null), StaticConfigSource.Empty);
         Assert.Single(file.ReloadIfChanged()!.Receivers);
         File.WriteAllText(path, "");
         Assert.Null(file.ReloadIfChanged());

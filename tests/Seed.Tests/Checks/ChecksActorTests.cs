@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Tests.Checks;
 
@@ -59,7 +60,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
     [Fact]
     public void Reloads_the_file_only_after_it_stops_changing()
     {
-        var file = new ChecksFile(Path.Combine(Folder.Path, "checks.conf"), _ => null);
+        var file = new ChecksFile(Path.Combine(Folder.Path, "checks.conf"), _ => null, StaticConfigSource.Empty);
         Assert.Single(file.ReloadIfChanged()!);
         WriteChecksFile("");
         Assert.Null(file.ReloadIfChanged());
@@ -110,7 +111,7 @@ public sealed class ChecksActorTests : DataFolderTestBase
         {
             (Nodes, Alerts) = (CreateTestProbe(), CreateTestProbe());
             var membership = CreateTestProbe();
-            var file = new ChecksFile(Path.Combine(folder, "checks.conf"), _ => null);
+            var file = new ChecksFile(Path.Combine(folder, "checks.conf"), _ => null, StaticConfigSource.Empty);
             var dependencies = new ChecksDependencies(membership.Ref, Nodes.Ref, Alerts.Ref, ActorRefs.Nobody, file, TimeProvider.System)
             {
                 Peers = null,

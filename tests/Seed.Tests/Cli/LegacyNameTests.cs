@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Cli;
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Tests.Notifications;
 using ClusterMonitor.Tui.Commands;
 
@@ -154,7 +155,8 @@ public sealed class LegacyNameTests : IDisposable
         var sent = HoconReader.Read(command.Maintenance, command.Name);
         Assert.Equal(["nodes", "days", "from", "to", "zone", "why"], sent.Fields.Select(f => f.Key));
 
-        new RulesFileWriter(RulesPath, _ => null, NotificationTestData.CreateDependencies()).Add("maintenance", command.Name, sent, "");
+        new RulesFileWriter(RulesPath, _ => null, NotificationTestData.CreateDependencies(), StaticConfigSource.Empty)
+            .Add("maintenance", command.Name, sent, "");
         var saved = Assert.IsType<HoconObject>(HoconFile.Read(RulesPath, _ => null).Find("maintenance.weekly"));
         Assert.Equal(["nodes", "days", "from", "to", "zone", "why"], saved.Fields.Select(f => f.Key));
     }
@@ -191,6 +193,6 @@ public sealed class LegacyNameTests : IDisposable
     private RuleSet ReadRules(string text)
     {
         File.WriteAllText(RulesPath, text);
-        return new RulesFile(RulesPath, _ => null, NotificationTestData.CreateDependencies()).Read();
+        return new RulesFile(RulesPath, _ => null, NotificationTestData.CreateDependencies(), StaticConfigSource.Empty).Read();
     }
 }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Startup;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -71,5 +72,6 @@ public sealed class OutageNotifierTests : DataFolderTestBase
     private OutageNotifier CreateNotifier() => new(
         TestSeed.CreateOptions(
             SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), Folder, "a", _clock, new Random(1)),
+        StaticConfigSource.Empty,
         NullLogger.Instance);
 }

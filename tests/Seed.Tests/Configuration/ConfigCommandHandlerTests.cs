@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Tests.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
@@ -205,6 +206,7 @@ public sealed class ConfigCommandHandlerTests : AkkaTestKit
             _folder, settings, _folder.RulesFile, _ => null, TimeProvider.System, new Random(1))
         {
             Peers = _peers.Ref,
+            Config = StaticConfigSource.Empty,
         };
         return Sys.ActorOf(Props.Create(() => new ConfigCommandHandler(dependencies)));
     }

@@ -236,7 +236,7 @@ public sealed class IrcChannelTests
     private static async Task LogInAsync(ScriptedServer server, string password)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        using var session = await IrcSession.OpenAsync(new("127.0.0.1", server.Port), null, TimeProvider.System, timeout.Token);
+        using var session = await IrcSession.OpenAsync(new("127.0.0.1", server.Port), null, null, TimeProvider.System, timeout.Token);
         await session.RegisterAsync("monitor", null, IrcSession.EncodeSaslPlain("ann", password), timeout.Token);
     }
 

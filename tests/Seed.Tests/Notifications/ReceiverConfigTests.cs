@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Outbound;
 
 namespace ClusterMonitor.Seed.Tests.Notifications;
@@ -99,7 +100,7 @@ public sealed class ReceiverConfigTests
         var (rules, secret) = (Path.GetTempFileName(), Path.GetTempFileName());
         File.WriteAllText(secret, "old");
         File.WriteAllText(rules, $"receivers.push {{ type = ntfy, topic = x, token = \"file:{secret}\" }}");
-        var file = new RulesFile(rules, _ => null, NotificationTestData.CreateDependencies());
+        var file = new RulesFile(rules, _ => null, NotificationTestData.CreateDependencies(), StaticConfigSource.Empty);
         var before = file.ReloadIfChanged()!.Channels.ByName["push"];
         Assert.Null(file.ReloadIfChanged());
 

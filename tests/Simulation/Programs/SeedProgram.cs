@@ -6,6 +6,7 @@ using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Common;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Nodes;
@@ -103,7 +104,8 @@ internal sealed class SeedProgram : ILinkEndpoint
             .AddSingleton(new NodeRegistrySettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
             .AddSingleton(new MembershipSettings(Host, incarnation, timing) { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } })
-            .AddSingleton(new ChecksFile(Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable))
+            .AddSingleton(new ChecksFile(
+                Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable, StaticConfigSource.Empty))
             .AddSingleton<IRulesFile>(new FakeRulesFile(_fleet.NotificationChannel))
             .AddSingleton<INodeJournal>(new UnsupportedNodeJournal())
             .BuildServiceProvider();

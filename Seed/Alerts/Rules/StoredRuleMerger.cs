@@ -1,0 +1,79 @@
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Maintenance;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Alerts.Rules;
+
+/// <summary>Adds the stored rules, receivers, routes and maintenance schedules to those of the rules file.</summary>
+internal sealed class StoredRuleMerger(ChannelDependencies channels)
+{
+    private static readonly string[] Kinds =
+        [RulesDocument.RulesKey, RulesDocument.ReceiversKey, RulesDocument.RoutesKey, RulesDocument.MaintenanceKey];
+
+    private readonly ParsedEntryCache<StoredRule> _rules = new(RulesDocument.RulesKey, StoredRuleReader.ReadRule);
+    private readonly ParsedEntryCache<StoredRoute> _routes = new(RulesDocument.RoutesKey, StoredRuleReader.ReadRouteOrder);
+    private readonly ParsedEntryCache<MaintenanceSchedule> _maintenance = new(RulesDocument.MaintenanceKey, RuleSetReader.ReadMaintenance);
+    private readonly ParsedEntryCache<StoredReceiver> _receivers =
+        new(RulesDocument.ReceiversKey, (name, body) => StoredRuleReader.ReadReceiver(name, body, channels));
+
+    public static bool HasSameEntries(ConfigSnapshot first, ConfigSnapshot second) =>
+        Kinds.All(kind => ReferenceEquals(first.GetAll(kind), second.GetAll(kind)));
+
+    /// <param name="fileRules">The result of parsing <paramref name="file"/>.</param>
+    public RuleSet Merge(RuleSet fileRules, RulesDocument file, ConfigSnapshot snapshot)
+    {
+        List<string> warnings =
+        [
+            .. fileRules.Warnings,
+            .. RuleLinter.LintRuleNames(file.Root, snapshot.GetAll(RulesDocument.RulesKey).Keys),
+        ];
+        var rules = _rules.GetAll(snapshot, file.Rules, warnings);
+        warnings.AddRange(rules.SelectMany(rule => rule.Value.Warnings));
+        var overridden = rules.Select(rule => rule.Name).ToHashSet();
+        var schedules = _maintenance.GetAll(snapshot, file.Maintenance, warnings).Select(schedule => schedule.Value);
+        var merged = _receivers.GetAll(snapshot, file.Receivers, warnings).Aggregate(fileRules, AddReceiver);
+        var routes = ReadRoutes(merged, snapshot, warnings);
+        return RuleSetReader.AddDefaultRoute(merged with
+        {
+            Rules =
+            [
+                .. fileRules.Rules.Where(rule => !overridden.Contains(rule.Name))
+                    .Concat(rules.Select(rule => rule.Value.Rule).OfType<Rule>())
+                    .OrderBy(rule => rule.Name, StringComparer.Ordinal),
+            ],
+            Routes = [.. fileRules.Routes.Where(route => !route.IsDefault), .. routes],
+            MaintenanceSchedules = [.. fileRules.MaintenanceSchedules.Concat(schedules).OrderBy(s => s.Name, StringComparer.Ordinal)],
+            Warnings = [.. warnings],
+        });
+    }
+
+    private static RuleSet AddReceiver(RuleSet rules, (string Name, StoredReceiver Value) stored) => rules with
+    {
+        Receivers = rules.Receivers.Add(stored.Name, stored.Value.Block),
+        Channels = new ReceiverSet(rules.Channels.ByName.Add(stored.Name, stored.Value.Receiver)),
+        QuietHoursByReceiver =
+            stored.Value.QuietHours is { } quiet ? rules.QuietHoursByReceiver.Add(stored.Name, quiet) : rules.QuietHoursByReceiver,
+        Reports = stored.Value.Report is { } report ? rules.Reports.Add(stored.Name, report) : rules.Reports,
+    };
+
+    // Routes depend on the receivers and grouping of the file, so only their syntax trees are cached.
+    private List<Route> ReadRoutes(RuleSet rules, ConfigSnapshot snapshot, List<string> warnings)
+    {
+        var receiverNames = rules.Receivers.Keys.ToHashSet();
+        var routes = new List<Route>();
+        foreach (var (name, route) in _routes.GetAll(snapshot, ImmutableDictionary<string, HoconObject>.Empty, warnings)
+            .OrderBy(route => route.Value.Order))
+        {
+            try
+            {
+                routes.Add(StoredRuleReader.ReadRoute(name, route, rules.Grouping, receiverNames));
+            }
+            catch (HoconException e)
+            {
+                warnings.Add(_routes.FormatSkipped(name, e.Problem));
+            }
+        }
+
+        return routes;
+    }
+}

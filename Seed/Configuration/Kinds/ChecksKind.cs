@@ -1,0 +1,59 @@
+using System.Collections.Frozen;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration.Kinds;
+
+internal sealed class ChecksKind(string filePath, Func<string, string?> environment) : IConfigKind
+{
+    /// <summary>All other keys are write-only, which includes <c>headers</c> and misspelled keys in a file.</summary>
+    private static readonly FrozenSet<string> PublicKeys =
+    [
+        .. Enum.GetValues<CheckKind>().Where(kind => kind != CheckKind.Unspecified).Select(kind => kind.Word()),
+        "enabled", "every", "timeout", "from", "locations", "quorum", "slower-than", "runs-on", "labels", "min-days-valid",
+        "tls-skip-verify", "name", "type", "server", "values", "match", "current-version", "text", "json", "method", "min-size", "max-size",
+        "response-headers", "status",
+    ];
+
+    private readonly ConfigFileCache<Dictionary<string, HoconObject>> _file =
+        new(filePath, () => ChecksFile.GetEntries(HoconFile.Read(filePath, environment)), () => []);
+
+    public string Name => ChecksFile.Kind;
+
+    public Permission ReadPermission => Permission.Read;
+
+    public Permission WritePermission => Permission.Configure;
+
+    /// <summary>Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>.</summary>
+    public IEnumerable<string> DestinationKeys => ["http", "version", "tls-skip-verify", "any-chain"];
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => _file.Get();
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is ["http" or "version"]
+        ? body.Find(path) is HoconScalar url && CheckTarget.RedactTokens(url.Text) != url.Text
+        : !PublicKeys.Contains(path[0]) && LegacyKeyMap.ChecksFile.Upgrade(body, [Name]).TryGet(path[0], out _);
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (body is null)
+        {
+            return KindHelpers.CreateChange(Name, name, null);
+        }
+
+        body = LegacyKeyMap.ChecksFile.Upgrade(body, [name]);
+        CheckReader.Read(name, body);
+        if (CheckReader.Read(name, body.WithoutEnabledKey())!.Task.Kind == CheckKind.Command)
+        {
+            KindHelpers.RequireRunActions(caller, "command");
+        }
+
+        var stored = snapshot.GetAll(Name);
+        return stored.ContainsKey(name) || stored.Count + _file.Get().Keys.Count(key => !stored.ContainsKey(key)) < CheckReader.MaxChecks
+            ? KindHelpers.CreateChange(Name, name, body)
+            : throw new ConfigError(QueryRefusal.Conflict, $"too many checks (max {CheckReader.MaxChecks}); delete unused checks first");
+    }
+
+    public string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) =>
+        new HoconObject([.. entries.Select(entry => KeyValuePair.Create(entry.Key, (HoconValue)entry.Value))], default).ToHocon();
+}

@@ -1,0 +1,29 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration.Kinds;
+
+internal sealed class MaintenanceKind(ConfigFileCache<RulesDocument> file) : IConfigKind
+{
+    public string Name => RulesDocument.MaintenanceKey;
+
+    public Permission ReadPermission => Permission.Read;
+
+    public Permission WritePermission => Permission.Operate;
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get().Maintenance;
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (body is not null)
+        {
+            body = LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]);
+            RuleSetReader.ReadMaintenance(name, body);
+        }
+
+        return KindHelpers.CreateChange(Name, name, body);
+    }
+}

@@ -1,0 +1,88 @@
+using System.Collections.Frozen;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Notifications;
+
+namespace ClusterMonitor.Seed.Configuration.Kinds;
+
+internal sealed class ReceiversKind(ConfigFileCache<RulesDocument> file, RoutesKind routes, ChannelDependencies channels) : IConfigKind
+{
+    /// <summary>All other keys are write-only, which includes misspelled keys in a file and the keys of a new channel.</summary>
+    private static readonly FrozenSet<string> PublicKeys =
+    [
+        "type", "timeout", "restricted", "quiet", "report", "zone", "server", "tls", "tls-ca", "from", "to", "subject", "format", "topic",
+        "chat", "room", "account", "device", "emergency", "nick", "sasl-user", "lines", "idle-timeout", "stay", "max-length", "file",
+        "title", "entries",
+    ];
+
+    public string Name => RulesDocument.ReceiversKey;
+
+    public Permission ReadPermission => Permission.Read;
+
+    public Permission WritePermission => Permission.Configure;
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get().Receivers;
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path)
+    {
+        var type = (body.Find([ReceiverSet.TypeKey]) as HoconScalar)?.Text ?? "";
+        return path switch
+        {
+            ["url"] => ChannelCatalog.Types.GetValueOrDefault(type)?.Fields.Any(field => field is { Key: "url", IsSecret: false }) != true
+                || EndpointUrl.TryParse((body.Find(path) as HoconScalar)?.Text ?? "") is not { Query: "" },
+            ["user"] => type != "email",
+            ["key"] => type != "twilio",
+
+            // The arguments of a command can contain secrets, but the path of the program cannot.
+            ["command"] or ["command", "0"] => false,
+            _ => !PublicKeys.Contains(path[0]),
+        };
+    }
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        var allRoutes = routes.GetRoutes(snapshot);
+        if (body is null)
+        {
+            var users = allRoutes.Where(route => RoutesKind.GetReceiverNames(route.Block).Contains(name)).Select(r => r.Name).ToList();
+            return users.Count == 0 || file.Get().Receivers.ContainsKey(name)
+                ? KindHelpers.CreateChange(Name, name, null)
+                : throw new ConfigError(
+                    QueryRefusal.Conflict,
+                    $"receiver {name} is used by these routes: {string.Join(", ", users)}; remove it from the routes first");
+        }
+
+        body = ApplyRestriction(name, LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]), snapshot, caller);
+        var receiver = StoredRuleReader.ReadReceiver(name, body, channels);
+        var isUsed = allRoutes.Count == 0 || receiver.Report is not null
+            || allRoutes.SelectMany(route => RoutesKind.GetReceiverNames(route.Block)).Any(used => used == name || used == "{owner}");
+        return KindHelpers.CreateChange(Name, name, body, isUsed ? [] : ["no route uses this receiver yet"]);
+    }
+
+    /// <summary>Restricts the receiver unless an admin has chosen its destination. See <see cref="ReceiverSet.RestrictedKey"/>.</summary>
+    private HoconObject ApplyRestriction(string name, HoconObject body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (caller.Has(Permission.Administer)
+            || (snapshot.Find(Name, name)?.ParseBody() is { } stored && !IsRestricted(stored, defaultValue: false)
+                && ConfigSecrets.FindChangedDestinationKey(this, body, stored) is null))
+        {
+            return body;
+        }
+
+        return IsRestricted(body, defaultValue: true)
+            ? new HoconObject(
+                [
+                    .. body.Fields.Where(field => field.Key != ReceiverSet.RestrictedKey),
+                    new(ReceiverSet.RestrictedKey, new HoconScalar("true", quoted: false, body.Origin)),
+                ],
+                body.Origin)
+            : throw new ConfigError(QueryRefusal.NotAuthorized, $"only an admin can turn off {ReceiverSet.RestrictedKey}; remove the key")
+            {
+                Field = ReceiverSet.RestrictedKey,
+            };
+
+        bool IsRestricted(HoconObject block, bool defaultValue) =>
+            new ConfigBlock(block, $"{Name}.{name}").GetBoolean(ReceiverSet.RestrictedKey, defaultValue);
+    }
+}

@@ -1,0 +1,106 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration.Kinds;
+
+/// <summary>Routes are evaluated in this order: those in the rules file, then the stored routes by <c>order</c> and name.</summary>
+internal sealed class RoutesKind(ConfigFileCache<RulesDocument> file) : IConfigKind
+{
+    /// <summary>Routes in the file have no names, so they are listed as <c>file-1</c>, <c>file-2</c> and so on.</summary>
+    private const string FileRoutePrefix = "file-";
+
+    private readonly Lock _lock = new();
+    private readonly ParsedEntryCache<StoredRoute> _stored = new(RulesDocument.RoutesKey, StoredRuleReader.ReadRouteOrder);
+
+    public string Name => RulesDocument.RoutesKey;
+
+    public Permission ReadPermission => Permission.Read;
+
+    public Permission WritePermission => Permission.Configure;
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) =>
+        GetFileRoutes().ToDictionary(route => route.Name, route => route.Block);
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (body is null)
+        {
+            return KindHelpers.CreateChange(Name, name, null);
+        }
+
+        if (!NodeName.IsValid(name) || (name.StartsWith(FileRoutePrefix, StringComparison.Ordinal) && char.IsAsciiDigit(name[^1])
+            && name[FileRoutePrefix.Length..].All(char.IsAsciiDigit)))
+        {
+            throw new HoconException(
+                body.Origin, $"route name must be {NodeName.ExpectedFormat}; {FileRoutePrefix}NUMBER is reserved for the rules file");
+        }
+
+        var document = file.Get();
+        var route = StoredRuleReader.ReadRouteOrder(name, body);
+        StoredRuleReader.ReadRoute(
+            name, route, new GroupingConfig(), [.. document.Receivers.Keys.Union(snapshot.GetAll(RulesDocument.ReceiversKey).Keys)]);
+        if (new ConfigBlock(body, $"{Name}.{name}") is var fields && !fields.Contains(RulesDocument.ReceiversKey))
+        {
+            throw fields.CreateMissingKeyError(RulesDocument.ReceiversKey, "a list of receiver names, or [] to drop the matching alerts");
+        }
+
+        var change = KindHelpers.CreateChange(Name, name, body);
+        var unknownRules = RuleLinter
+            .LintRuleNames(new HoconObject([new(Name, route.Block)], body.Origin), RulesKind.GetRuleNames(document, snapshot))
+            .Select(warning => warning.Replace($"{Name}[0].", "", StringComparison.Ordinal));
+        var updated = snapshot.With(snapshot.CreateEntry(change.Changes[0], caller.Name, 0));
+        return change with { Warnings = [.. unknownRules, .. GetCoverageWarnings(name, updated)] };
+    }
+
+    public IEnumerable<string> Sort(IEnumerable<string> names, ConfigSnapshot snapshot) =>
+        GetRoutes(snapshot).Select(route => route.Name).Union(names);
+
+    /// <summary>Appends the routes to those of the file, which preserves the order in which they are evaluated.</summary>
+    public string Export(IReadOnlyList<KeyValuePair<string, HoconObject>> entries) => string.Concat(entries
+        .Select(entry => (Name: entry.Key, Route: StoredRuleReader.ReadRouteOrder(entry.Key, entry.Value)))
+        .OrderBy(entry => entry.Route.Order)
+        .Select(entry =>
+            $"# {entry.Name}\n{Name} += {new HoconObject([new(Name, entry.Route.Block)], default).ToHocon()[(Name.Length + 1)..]}"));
+
+    /// <summary>Returns all routes in the order in which they are evaluated.</summary>
+    public List<(string Name, HoconObject Block)> GetRoutes(ConfigSnapshot snapshot)
+    {
+        lock (_lock)
+        {
+            var stored = _stored.GetAll(snapshot, ImmutableDictionary<string, HoconObject>.Empty, warnings: []);
+            return [.. GetFileRoutes(), .. stored.OrderBy(route => route.Value.Order).Select(route => (route.Name, route.Value.Block))];
+        }
+    }
+
+    /// <summary>Returns the receivers that a route notifies, including those of its escalation steps.</summary>
+    public static IEnumerable<string> GetReceiverNames(HoconObject route) => route.GetDescendants()
+        .Where(field => field.Path is [RulesDocument.ReceiversKey, ..] or ["escalate", _, RulesDocument.ReceiversKey, ..])
+        .Select(field => (field.Value as HoconScalar)?.Text)
+        .OfType<string>();
+
+    private static bool MatchesAllAlerts(HoconObject route) => route.Find(["match"]) is not HoconObject { Fields.Count: > 0 };
+
+    private static bool Continues(HoconObject route) =>
+        route.Find(["continue"]) is HoconScalar flag && HoconUnits.TryBoolean(flag.Text, out var isSet) && isSet;
+
+    private IEnumerable<(string Name, HoconObject Block)> GetFileRoutes() =>
+        file.Get().Routes.Select((route, index) => ($"{FileRoutePrefix}{index + 1}", route));
+
+    private IEnumerable<string> GetCoverageWarnings(string name, ConfigSnapshot snapshot)
+    {
+        var routes = GetRoutes(snapshot);
+        if (routes.TakeWhile(route => route.Name != name).FirstOrDefault(route => MatchesAllAlerts(route.Block) && !Continues(route.Block))
+            is { Name: { } earlier })
+        {
+            yield return $"this route is never reached because the earlier route {earlier} matches all alerts; "
+                + "change the order, or set continue = true in that route";
+        }
+        else if (!routes.Exists(route => MatchesAllAlerts(route.Block)))
+        {
+            yield return "alerts that match no route are not sent; add a last route without a match block to catch them";
+        }
+    }
+}

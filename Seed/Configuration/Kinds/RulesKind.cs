@@ -1,0 +1,47 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration.Kinds;
+
+internal sealed class RulesKind(ConfigFileCache<RulesDocument> file) : IConfigKind
+{
+    private readonly Lazy<Dictionary<string, HoconObject>> _defaults =
+        new(() => RulesDocument.GetBlocks(DefaultRules.Document, RulesDocument.RulesKey));
+
+    public string Name => RulesDocument.RulesKey;
+
+    public Permission ReadPermission => Permission.Read;
+
+    public Permission WritePermission => Permission.Configure;
+
+    public IReadOnlyDictionary<string, HoconObject> DefaultEntries => _defaults.Value;
+
+    public IEnumerable<string> DestinationKeys => [];
+
+    /// <summary>Returns the names of all rules, including default and disabled rules.</summary>
+    public static IEnumerable<string> GetRuleNames(RulesDocument file, ConfigSnapshot snapshot) =>
+        RulesDocument.GetBlocks(file.Root, RulesDocument.RulesKey).Keys.Concat(snapshot.GetAll(RulesDocument.RulesKey).Keys);
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get().Rules;
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (body is null)
+        {
+            return KindHelpers.CreateChange(Name, name, null);
+        }
+
+        body = LegacyKeyMap.RulesFile.Upgrade(body, [Name, name]);
+        var warnings = StoredRuleReader.ReadRule(name, body).Warnings;
+        if (StoredRuleReader.ReadRule(name, body.WithoutEnabledKey()).Rule is { Remediation: not null })
+        {
+            KindHelpers.RequireRunActions(caller, "remediate");
+        }
+
+        var unknownNames = RuleLinter.LintRuleNames(RulesDocument.Wrap(Name, name, body), GetRuleNames(file.Get(), snapshot));
+        return KindHelpers.CreateChange(Name, name, body, [.. warnings, .. unknownNames]);
+    }
+}

@@ -1,0 +1,54 @@
+namespace ClusterMonitor.Seed.Configuration.Store;
+
+/// <summary>Parses the stored entries of one kind and reuses the results for unchanged entries. Not thread-safe.</summary>
+/// <param name="parse">Receives the name and body. Throws <see cref="HoconException"/> if the entry is invalid.</param>
+internal sealed class ParsedEntryCache<T>(string kind, Func<string, HoconObject, T> parse)
+{
+    private Dictionary<string, (ConfigEntry Entry, T? Value, string? Error)> _results = [];
+
+    /// <summary>Returns the valid entries in name order, and adds a warning for each entry that is skipped.</summary>
+    /// <param name="fileEntries">The entries that are defined in a file, which take precedence.</param>
+    public List<(string Name, T Value)> GetAll(
+        ConfigSnapshot snapshot, IReadOnlyDictionary<string, HoconObject> fileEntries, ICollection<string> warnings)
+    {
+        var previous = _results;
+        _results = [];
+        var values = new List<(string, T)>();
+        foreach (var (name, entry) in snapshot.GetAll(kind))
+        {
+            if (fileEntries.TryGetValue(name, out var block))
+            {
+                warnings.Add(
+                    $"{block.Origin}: the stored entry {kind}/{name} is ignored because this file defines the same name; "
+                        + $"remove it with `Seed config delete {kind} {name}`");
+                continue;
+            }
+
+            var result = _results[name] = previous.TryGetValue(name, out var cached) && cached.Entry == entry ? cached : Parse(entry);
+            if (result.Error is null)
+            {
+                values.Add((name, result.Value!));
+            }
+            else
+            {
+                warnings.Add(result.Error);
+            }
+        }
+
+        return values;
+    }
+
+    public string FormatSkipped(string name, string reason) => $"the stored entry {kind}/{name} is skipped: {reason}";
+
+    private (ConfigEntry Entry, T? Value, string? Error) Parse(ConfigEntry entry)
+    {
+        try
+        {
+            return (entry, parse(entry.Name, entry.ParseBody()), null);
+        }
+        catch (HoconException e)
+        {
+            return (entry, default, FormatSkipped(entry.Name, e.Problem));
+        }
+    }
+}

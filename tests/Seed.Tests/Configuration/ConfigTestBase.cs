@@ -1,0 +1,56 @@
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Checks.Definitions;
+using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Notifications;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+/// <summary>Provides the configuration service with the seed's own registrations, on a temporary SQLite database.</summary>
+public abstract class ConfigTestBase : DataFolderTestBase
+{
+    private protected static readonly Caller Admin = new("ann", Role.Admin, "token");
+    private protected static readonly Caller Operator = new("otto", Role.Operator, "token");
+
+    private readonly Lazy<ServiceProvider> _provider;
+
+    protected ConfigTestBase()
+    {
+        Store = new ConfigStore(ControlDatabase.CreateSqlite(DatabaseFile), TimeProvider.System);
+        _provider = new(() => new ServiceCollection()
+            .AddSingleton<IConfigSource>(Store)
+            .AddSingleton(provider => new ConfigService(provider.GetServices<IConfigKind>(), Store, TimeProvider.System))
+            .AddConfigRequests(TestSeed.CreateOptions(
+                SettingsLoader.Load(new Dictionary<string, string>(), HoconReader.Read(SettingsText, "seed.conf")),
+                Folder,
+                "a",
+                TimeProvider.System,
+                new Random(1)))
+            .BuildServiceProvider());
+    }
+
+    /// <summary>Gets or sets the seed's settings. Must be set before the service is first used.</summary>
+    private protected string SettingsText { get; set; } = "";
+
+    private protected string DatabaseFile => Path.Combine(Folder.Path, "config.db");
+
+    private protected ConfigStore Store { get; }
+
+    private protected ConfigService Service => _provider.Value.GetRequiredService<ConfigService>();
+
+    private protected RulesFile CreateRulesFile() => new(Folder.RulesFile, _ => null, NotificationTestData.CreateDependencies(), Store);
+
+    private protected ChecksFile CreateChecksFile() => new(Folder.ChecksFile, _ => null, Store);
+
+    private protected ConfigResult Put(string kind, string name, string body, Caller? caller = null) =>
+        Service.Put(new PutConfig { Kind = kind, Name = name, Body = body }, caller ?? Admin);
+
+    private protected ConfigResult Delete(string kind, string name) => Service.Delete(new DeleteConfig { Kind = kind, Name = name }, Admin);
+
+    private protected ConfigError PutInvalid(string kind, string name, string body, Caller? caller = null) =>
+        Assert.Throws<ConfigError>(() => Put(kind, name, body, caller));
+}

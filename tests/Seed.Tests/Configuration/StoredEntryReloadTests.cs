@@ -1,0 +1,154 @@
+using ClusterMonitor.Seed.Alerts.Conditions;
+using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+public sealed class StoredEntryReloadTests : ConfigTestBase
+{
+    private const string Webhook = """type = webhook, url = "https://chat.example/hook" """;
+
+    [Fact]
+    public void Default_rule_can_be_overridden_disabled_and_reset()
+    {
+        var file = CreateRulesFile();
+        Put("rules", "filesystem-full", "above = 80%, overrides.db-1.above = 99%");
+        var rule = file.ReloadIfChanged()!.Find("filesystem-full")!;
+        Assert.Equal((0.8, 0.99), (GetThreshold(rule, "web-1"), GetThreshold(rule, "db-1")));
+        Assert.Null(file.ReloadIfChanged());
+
+        Put("rules", "filesystem-full", "enabled = off");
+        Assert.Null(file.ReloadIfChanged()!.Find("filesystem-full"));
+
+        Assert.Equal(ConfigItemSource.Default, Delete("rules", "filesystem-full").Item.Source);
+        Assert.Equal(0.97, GetThreshold(file.ReloadIfChanged()!.Find("filesystem-full")!, "db-1"));
+        Assert.Equal(QueryRefusal.Conflict, Assert.Throws<ConfigError>(() => Delete("rules", "filesystem-full")).Reason);
+
+        static double GetThreshold(Rule rule, string node) =>
+            ((ThresholdCondition)rule.ResolveFor(node, new Dictionary<string, string>())!.Condition).Threshold;
+    }
+
+    [Fact]
+    public void Routes_of_the_file_come_first_and_stored_routes_are_sorted_by_order_and_name()
+    {
+        Put("receivers", "chat", Webhook);
+        Assert.Equal<string>(["chat"], Assert.Single(CreateRulesFile().ReadOrDefault().Routes).Steps[0].Receivers);
+
+        File.WriteAllText(Folder.RulesFile, "routes = [{ match.rule = file-1, receivers = chat }]");
+        Put("routes", "a", "order = 1, match.rule = a, receivers = chat");
+        Put("routes", "c", "match.rule = c, receivers = chat");
+        Put("routes", "b", "match.rule = b, receivers = chat");
+
+        string[] expected = ["file-1", "b", "c", "a"];
+        Assert.Equal(expected, CreateRulesFile().Read().Routes.Select(route => route.Rule.All[0]));
+        Assert.Equal(expected, Service.List("routes").Items.Select(item => item.Name));
+    }
+
+    [Fact]
+    public void Invalid_rules_file_keeps_its_last_content_and_does_not_block_stored_entries()
+    {
+        File.WriteAllText(Folder.RulesFile, "rules.from-file.state = down");
+        var file = CreateRulesFile();
+        file.ReloadIfChanged();
+        File.WriteAllText(Folder.RulesFile, "rules {");
+        Assert.Null(file.ReloadIfChanged());
+        Assert.Throws<HoconException>(file.ReloadIfChanged);
+
+        Put("rules", "stored", "state = down");
+        var rules = file.ReloadIfChanged()!;
+
+        Assert.NotNull(rules.Find("from-file"));
+        Assert.NotNull(rules.Find("stored"));
+        Assert.Contains(Folder.RulesFile, rules.FileError, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Rules_file_becomes_valid_when_the_receiver_of_its_route_is_stored()
+    {
+        File.WriteAllText(Folder.RulesFile, "routes = [{ receivers = chat }]");
+        var file = CreateRulesFile();
+        Assert.Throws<HoconException>(file.ReloadIfChanged);
+
+        Put("receivers", "chat", Webhook);
+        var rules = file.ReloadIfChanged()!;
+
+        Assert.Equal("", rules.FileError);
+        Assert.False(Assert.Single(rules.Routes).IsDefault);
+    }
+
+    [Fact]
+    public void Invalid_or_shadowed_entry_is_skipped_with_a_warning()
+    {
+        Store.Update("test", _ =>
+        [
+            new("rules", "corrupt", "{"), new("rules", "shadowed", "state = up"), new("rules", "valid", "state = down"),
+            new("routes", "orphan", "receivers = gone"),
+        ]);
+        File.WriteAllText(Folder.RulesFile, "rules.shadowed { state = down, severity = info }");
+
+        var rules = CreateRulesFile().Read();
+
+        Assert.NotNull(rules.Find("valid"));
+        Assert.Equal(Severity.Info, rules.Find("shadowed")!.Severity);
+        Assert.Collection(
+            rules.Warnings,
+            warning => Assert.Contains("rules/corrupt is skipped", warning, StringComparison.Ordinal),
+            warning => Assert.Contains("rules/shadowed is ignored", warning, StringComparison.Ordinal),
+            warning => Assert.Contains("routes/orphan is skipped", warning, StringComparison.Ordinal));
+        Assert.Equal(ConfigItemSource.File, Delete("rules", "shadowed").Item.Source);
+        Assert.Null(Delete("rules", "corrupt").Item);
+    }
+
+    [Fact]
+    public void Stored_checks_are_applied_while_the_checks_file_is_invalid()
+    {
+        File.WriteAllText(Folder.ChecksFile, "shop {");
+        var file = CreateChecksFile();
+        Assert.Throws<HoconException>(file.ReloadIfChanged);
+        Assert.Null(file.ReloadIfChanged());
+
+        Put("checks", "db", "ping = db.example");
+        Assert.Equal("db", Assert.Single(file.ReloadIfChanged()!).Name);
+        Assert.False(file.IsComplete);
+        Assert.NotEqual("", file.Error);
+
+        File.WriteAllText(Folder.ChecksFile, "shop = shop.example");
+        Assert.Null(file.ReloadIfChanged());
+        Assert.Equal(["db", "shop"], file.ReloadIfChanged()!.Select(check => check.Name));
+        Assert.Equal(("", true), (file.Error, file.IsComplete));
+    }
+
+    [Fact]
+    public void Cost_of_a_change_grows_at_most_linearly_and_unchanged_entries_are_not_parsed_again()
+    {
+        var checks = CreateChecksFile();
+        var rules = CreateRulesFile();
+        var small = MeasureAllocations(200, 50);
+        var large = MeasureAllocations(1_999, 500);
+
+        Assert.InRange(large, 1, 10 * small);
+
+        long MeasureAllocations(int checkCount, int ruleCount)
+        {
+            Store.Update("test", _ =>
+            [
+                .. Enumerable.Range(0, checkCount).Select(i => new ConfigChange("checks", $"c{i}", $"ping = host-{i}.example")),
+                .. Enumerable.Range(0, ruleCount).Select(i => new ConfigChange("rules", $"r{i}", $"metric = custom, above = {i}")),
+            ]);
+            var before = Change();
+            var start = GC.GetAllocatedBytesForCurrentThread();
+            var after = Change();
+            var allocated = GC.GetAllocatedBytesForCurrentThread() - start;
+            Assert.Same(before.Check, after.Check);
+            Assert.Same(before.Rule, after.Rule);
+            return allocated;
+        }
+
+        (object Check, object Rule) Change()
+        {
+            Put("checks", "changed", "ping = a.example");
+            Put("rules", "changed", "state = down");
+            return (checks.ReloadIfChanged()![0], rules.ReloadIfChanged()!.Find("r0")!);
+        }
+    }
+}
