@@ -175,6 +175,10 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d111", typeof(ReportAnswer), ReportAnswer.Parser),
         ("d112", typeof(ServicesQuery), ServicesQuery.Parser),
         ("d113", typeof(ServicesPast), ServicesPast.Parser),
+        ("d130", typeof(AuditQuery), AuditQuery.Parser),
+        ("d131", typeof(AuditPage), AuditPage.Parser),
+        ("d132", typeof(AuditPull), AuditPull.Parser),
+        ("d133", typeof(AuditBatch), AuditBatch.Parser),
         ("j38", typeof(ReportsTold), ReportsTold.Parser),
         ("j39", typeof(PageHeld), PageHeld.Parser),
 

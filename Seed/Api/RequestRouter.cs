@@ -18,15 +18,12 @@ internal sealed record RequestRouterDependencies(
 
     public required IActorRef Alerts { get; init; }
 
-    /// <summary>The actor that applies configuration changes from operators.</summary>
-    public required ICanTell SetupHandler { get; init; }
-
     public required ICanTell Reports { get; init; }
 
     public required ICanTell Checks { get; init; }
 }
 
-/// <summary>Receives all requests defined in dashboard.proto, resolves the target node, and forwards each request to its handler.</summary>
+/// <summary>Resolves the node of an authorized request, and forwards the request to the monitoring actor that handles it.</summary>
 internal sealed class RequestRouter : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
@@ -54,47 +51,19 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
         RouteByNode<SetMaintenance>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
         RouteByNode<ForgetNode>(q => q.Node, (q, id) => q.Node = id, membership);
         RouteByNode<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);
-        Route<WorkloadsQuery>(workloads);
-        Route<ReportJob>(workloads);
         var actionDependencies = new ActionDependencies(nodes, dependencies.Fleet, dependencies.Alerts, dependencies.Clock);
         var actions = Context.ActorOf(Props.Create(() => new ActionCoordinator(actionDependencies)), "actions");
-        Route<ActionsQuery>(actions);
-        Route<DoAction>(actions);
         Receive<MachineAction>(actions.Forward);
         Receive<RemediationStarted>(actions.Forward);
         Receive<WarningRaised>(warning => dependencies.Fleet.Tell(warning, Self));
         Receive<RefusedPeer>(refused => membership.Tell(new PeerRejected(refused.Name, refused.Who, refused.Reason)));
-        Route<ActionNext>(actions);
-        Route<ActionStop>(actions);
-        Route<FleetPull>(dependencies.Fleet);
-        Route<AlertsPull>(dependencies.Alerts);
         Receive<AlertsQuery>(_ => Sender.Path.Address.HasGlobalScope, QueryAlertsForRemote);
-        Route<AlertsQuery>(dependencies.Alerts);
-        Route<AckAlert>(dependencies.Alerts);
-        Route<SetSilence>(dependencies.Alerts);
-        Route<EndSilence>(dependencies.Alerts);
-        Route<ChecksPull>(dependencies.Checks);
-        Route<TryCheck>(dependencies.Checks);
-        Route<MeshPull>(dependencies.Checks);
-        Route<ReportQuery>(dependencies.Reports);
-        Route<ServicesQuery>(dependencies.Reports);
-        Route<KeepRule>(dependencies.SetupHandler);
-        Route<KeepReceiver>(dependencies.SetupHandler);
-        Route<KeepMaintenance>(dependencies.SetupHandler);
-        Route<MaintenanceQuery>(dependencies.Alerts);
-        Route<TestReceiver>(dependencies.SetupHandler);
-        Route<MakeToken>(dependencies.SetupHandler);
         var checks = dependencies.Checks;
         var seed = dependencies.Seed;
         var clock = dependencies.Clock;
         var historyQueries = Context.ActorOf(
             Props.Create(() => new HistoryQueryHandler(membership, checks, history, seed, clock)), "past");
         RouteByNode<HistoryOpen>(o => o.Query?.Node ?? "", (o, id) => (o.Query ??= new HistoryQuery()).Node = id, historyQueries);
-        Route<FleetAtQuery>(historyQueries);
-        Route<TopQuery>(historyQueries);
-        Route<ReplayQuery>(historyQueries);
-        Route<HistoryNext>(historyQueries);
-        Route<HistoryStop>(historyQueries);
         Receive<GetConnectedPeers>(_ => HandleGetConnectedPeers());
         Receive<ReadinessQuery>(dependencies.Nodes.Forward);
         Receive<DisassociatedEvent>(e =>
@@ -107,6 +76,17 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             _viewers.RemoveIdle(MonotonicMs);
             PublishViewerCount();
         });
+        Receive<IMessage>(request => Route(request, RequestCatalog.Find(request)?.Target switch
+        {
+            RequestTarget.Fleet => dependencies.Fleet,
+            RequestTarget.Alerts => dependencies.Alerts,
+            RequestTarget.Checks => checks,
+            RequestTarget.Reports => dependencies.Reports,
+            RequestTarget.Workloads => workloads,
+            RequestTarget.Actions => actions,
+            RequestTarget.History => historyQueries,
+            _ => null,
+        }));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -121,11 +101,17 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
 
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    private void Route<T>(ICanTell target) => Receive<T>(request =>
+    private void Route(IMessage request, ICanTell? target)
     {
+        if (target is null)
+        {
+            Unhandled(request);
+            return;
+        }
+
         RecordViewerActivity();
-        target.Tell(RequestLimits.Truncate(request!), Sender);
-    });
+        target.Tell(RequestLimits.Truncate(request), Sender);
+    }
 
     /// <summary>Routes node-specific requests through the fleet actor, which resolves node names to IDs.</summary>
     /// <param name="fallback">Receives the request if the node is not found. If null, the sender receives a not-found error.</param>

@@ -10,11 +10,12 @@ namespace ClusterMonitor.Seed.Certificates;
 /// </summary>
 internal static class LocalCertificateManager
 {
+    public const string OperatorName = "operator";
+
     public static readonly TimeSpan RenewalWindow = TimeSpan.FromDays(30);
 
     private const string AgentName = "local";
     private const string DashboardName = "dashboard";
-    private const string OperatorName = "operator";
 
     public static IEnumerable<CertificateFiles> GetAll(DataFolder folder) =>
         [folder.SeedCertificate, folder.OperatorCertificate, folder.LocalAgentCertificate, folder.DashboardCertificate];

@@ -1,16 +1,20 @@
 using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Auth;
 
 namespace ClusterMonitor.Seed.Certificates;
 
 /// <summary>
-/// Authorizes messages based on the role in the peer certificate. Agents can send data only for their own node, dashboards can query, and
-/// operators can also change state and run actions. All other messages are rejected before they reach an actor. Seeds are not restricted.
+/// Authorizes messages based on the role in the peer certificate. Agents can send data only for their own node, and dashboards and
+/// operators can send what the <see cref="RequestCatalog"/> permits. All other messages are rejected before they reach an actor. Seeds are
+/// not restricted.
 /// </summary>
 internal static class RolePolicy
 {
     /// <summary>Returns null if the message is allowed; otherwise, an <see cref="AccessDenied"/> response.</summary>
     /// <param name="recipient">The recipient path, or null if the message is not addressed to a single actor by a literal path.</param>
-    public static AccessDenied? Authorize(PeerIdentity peer, ActorPath? recipient, object message)
+    public static AccessDenied? Authorize(
+        PeerIdentity peer, ActorPath? recipient, object message, CertificateCallerResolver callers, Action<RequestDenied> onRequestDenied)
     {
         var path = recipient?.Elements ?? [];
         return path switch
@@ -22,8 +26,8 @@ internal static class RolePolicy
             ["system", "cluster"] when peer.Role == PeerRoles.Agent => null,
             ["user", SeedPaths.Nodes] when peer.Role == PeerRoles.Agent && message is NodeHello hello => AuthorizeHello(peer, hello),
             ["user", SeedPaths.Nodes, var id] when peer.Role == PeerRoles.Agent => AuthorizeAgentMessage(peer, id, message),
-            ["user", SeedPaths.Dashboards] when peer.Role is PeerRoles.Dashboard or PeerRoles.Operator =>
-                AuthorizeDashboardRequest(peer, message),
+            ["user", SeedPaths.Dashboards] when callers.GetCaller(peer) is { } caller =>
+                AuthorizeRequest(peer, caller, message, onRequestDenied),
             _ => DenyMessage(peer, message),
         };
     }
@@ -68,22 +72,25 @@ internal static class RolePolicy
                 });
     }
 
-    private static AccessDenied? AuthorizeDashboardRequest(PeerIdentity peer, object message) => message switch
+    private static AccessDenied? AuthorizeRequest(PeerIdentity peer, Caller caller, object message, Action<RequestDenied> onRequestDenied)
     {
-        DashboardHello or FleetPull or NodeQuery or HistoryQuery or EventsQuery => null,
-        FleetAtQuery or TopQuery or ReplayQuery or HistoryOpen or HistoryNext or HistoryStop => null,
-        AlertsPull or AlertsQuery or ProcessesQuery or WorkloadsQuery or ChecksPull or MeshPull or MaintenanceQuery => null,
-        ReportQuery or ServicesQuery => null,
-        SetMaintenance or ForgetNode or AckAlert or SetSilence or EndSilence or KeepRule or KeepReceiver or KeepMaintenance
-            or TestReceiver or MakeToken or TryCheck or ReportJob or ActionsQuery or DoAction or ActionNext
-            or ActionStop => peer.Role == PeerRoles.Operator ? null : Deny(
-            $"a dashboard is not authorized to "
-                + $"{(message is ActionsQuery or DoAction ? "run actions on nodes" : "send " + message.GetType().Name)}",
-            "permission denied: an operator certificate is required; use the embedded dashboard or the Seed commands on the "
-                + "seed host, "
-                + "or rejoin with a token from `Seed token create --role operator`"),
-        _ => DenyMessage(peer, message),
-    };
+        if (RequestCatalog.Find(message) is not { } definition)
+        {
+            return DenyMessage(peer, message);
+        }
+
+        var request = (IMessage)message;
+        if (definition.GetDenialReason(caller, request) is not { } reason)
+        {
+            return null;
+        }
+
+        onRequestDenied(definition.CreateDenial(caller, request, reason));
+        var operation = definition.GetPermission(request) == Permission.RunActions
+            ? "run actions on nodes"
+            : $"send {definition.Type.Name}";
+        return Deny($"{PeerRoles.FormatWithArticle(peer.Role)} is not authorized to {operation}", reason);
+    }
 
     private static AccessDenied DenyMessage(PeerIdentity peer, object message) =>
         Deny(

@@ -27,6 +27,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private readonly IssuingSeedClient _issuingSeed;
     private readonly LocalAddressCache _localAddresses;
     private readonly RejectionReporter _rejectionReporter;
+    private readonly Action<object> _publishDenial;
     private readonly ICancelable _pollTimer;
     private readonly ITimer _renewalTimer;
     private volatile EnrollmentRegistry _registry;
@@ -51,6 +52,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         _seedName = seedName;
         _time = time;
         _logger = logger;
+        _publishDenial = system.EventStream.Publish;
+        Callers = new CertificateCallerResolver(folder);
         _store = new EnrollmentStore(folder, time);
         _registryFileStamp = _store.Stamp;
         _registry = _store.Read();
@@ -68,6 +71,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         _renewalTimer = time.CreateTimer(
             _ => _ = RenewLocalCertificatesAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
     }
+
+    public CertificateCallerResolver Callers { get; }
 
     /// <summary>
     /// Creates or renews the certificates of the local programs before the actor system starts, and replaces revoked ones.
@@ -156,7 +161,7 @@ internal sealed partial class SeedTrustManager : IDisposable
 
     private AccessDenied? AuthorizeMessage(PeerIdentity peer, ActorPath? recipient, object message)
     {
-        var denial = RolePolicy.Authorize(peer, recipient, message);
+        var denial = RolePolicy.Authorize(peer, recipient, message, Callers, _publishDenial);
         if (denial is not null)
         {
             _rejectionReporter.Add(peer.Name, peer.Description, denial.Reason);

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 
@@ -32,6 +34,21 @@ internal static class SeedCommandExtensions
         {
             run.Context.WriteError($"stored entries are ignored: {e.Message}");
             return StaticConfigSource.Empty;
+        }
+    }
+
+    /// <summary>Records a change that a command made without the running seed. A failure is reported as a warning.</summary>
+    public static void Audit(this CommandInvocation run, AuditEvent auditEvent)
+    {
+        var entry = (auditEvent with { Remark = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault) })
+            .ToEntry(LocalCertificateManager.OperatorName, "local", run.Context.Time.GetUtcNow());
+        try
+        {
+            new AuditStore(run.OpenControlDatabase()).Append([entry]);
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            run.Context.Error.WriteLine($"warning: the change was not recorded in the audit log: {e.Message}");
         }
     }
 

@@ -9,7 +9,11 @@ internal static class SeedPaths
     public const string Peers = "seeds";
     public const string Archive = "archive";
     public const string Fleet = "fleet";
+
+    /// <summary>The request pipeline. Clients send their requests to this path.</summary>
     public const string Dashboards = "dashboards";
+
+    public const string Router = "router";
     public const string Alerts = "alerts";
     public const string Setup = "setup";
     public const string Checks = "checks";

@@ -12,7 +12,7 @@ internal interface ISeedTopology
     Config CreateAkkaConfig();
 
     /// <summary>Joins the cluster, opens the database and starts the actors.</summary>
-    /// <returns>The actor that routes dashboard requests.</returns>
+    /// <returns>The request pipeline.</returns>
     /// <exception cref="UserError">The database is unusable.</exception>
     Task<IActorRef> StartAsync(ActorSystem system, HostPort address);
 

@@ -30,7 +30,7 @@ internal sealed class MonitoringScope : IDisposable
 
     public IActorRef Checks => field ??= GetActor(SeedPaths.Checks);
 
-    public IActorRef RequestRouter => field ??= GetActor(SeedPaths.Dashboards);
+    public IActorRef RequestRouter => field ??= GetActor(SeedPaths.Router);
 
     public JournalHealth JournalHealth => field ??= _scope.ServiceProvider.GetRequiredService<JournalHealth>();
 
@@ -56,7 +56,7 @@ internal sealed class MonitoringScope : IDisposable
     {
         StartCoreActors();
         GetActor(SeedPaths.Reports);
-        GetActor(SeedPaths.Dashboards);
+        GetActor(SeedPaths.Router);
         Outputs.Start();
     }
 

@@ -84,7 +84,7 @@ internal static class MonitoringServiceCollectionExtensions
                     provider.GetRequiredService<IConfigSource>().Current, options.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 Checks = context.SelectActor(SeedPaths.Checks),
                 Reports = context.SelectActor(SeedPaths.Reports),
-                Actions = context.SelectActor(SeedPaths.Dashboards),
+                Actions = context.SelectActor(SeedPaths.Router),
             };
             var settings = new AlertSettings(context.Identity.Incarnation)
             {
@@ -181,7 +181,7 @@ internal static class MonitoringServiceCollectionExtensions
         });
 
     private static IServiceCollection AddRequestRouter(this IServiceCollection services) =>
-        services.AddActor(SeedPaths.Dashboards, (provider, options, context) =>
+        services.AddActor(SeedPaths.Router, (provider, options, context) =>
         {
             var dependencies = new RequestRouterDependencies(
                 provider.GetActor(SeedPaths.Nodes),
@@ -194,7 +194,6 @@ internal static class MonitoringServiceCollectionExtensions
                 Alerts = provider.GetActor(SeedPaths.Alerts),
                 Checks = provider.GetActor(SeedPaths.Checks),
                 History = context.History ?? throw new InvalidOperationException("The request router requires the node history."),
-                SetupHandler = provider.GetActor(SeedPaths.Setup),
                 Reports = provider.GetActor(SeedPaths.Reports),
             };
             return Props.Create(() => new RequestRouter(dependencies));
@@ -208,7 +207,7 @@ internal static class MonitoringServiceCollectionExtensions
                 provider.GetRequiredService<OutputStateCache>(),
                 new OutputEventSources(
                     provider.GetActor(SeedPaths.Membership), provider.GetActor(SeedPaths.Checks), provider.GetActor(SeedPaths.Alerts)),
-                provider.GetActor(SeedPaths.Dashboards),
+                provider.GetActor(SeedPaths.Router),
                 provider.GetActor(SeedPaths.Fleet),
                 context.CreateOutputCheckpointStore(),
                 new ChannelDependencies(options.Time, options.GetEnvironmentVariable))

@@ -35,7 +35,7 @@ internal sealed class SeedHost : IAsyncDisposable
     /// <summary>The address the seed is listening on.</summary>
     public HostPort Address => _actorSystem.Address;
 
-    /// <summary>The actor that routes dashboard requests.</summary>
+    /// <summary>The request pipeline. Commands must be wrapped in a <see cref="Auth.CallerRequest"/>.</summary>
     public IActorRef RequestRouter => _actorSystem.RequestRouter;
 
     /// <summary>Starts the seed. Agents and dashboards can connect when the task completes.</summary>
@@ -54,6 +54,8 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddCertificates()
             .AddConfigCommands()
             .AddConfigRequests(options)
+            .AddAuditLog(options)
+            .AddRequestHandlers()
             .AddMonitoring()
             .AddTopology(options);
 

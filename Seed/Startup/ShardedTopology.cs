@@ -98,7 +98,8 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             SeedPaths.Nodes);
         var jobNode = options.IsEmbeddedAgentEnabled ? localName : name;
         var requestRouter = system.ActorOf(
-            Props.Create(() => new RequestRouterProxy(singleton, agents, configHandler, jobNode)), SeedPaths.Dashboards);
+            Props.Create(() => new RequestRouterProxy(singleton, agents, jobNode)), SeedPaths.Router);
+        var pipeline = services.StartRequestPipeline(requestRouter);
 
         // Certificates are stored in per-seed files, so peers need the seed's own name.
         var localIdentity = identity with { Name = localName };
@@ -107,7 +108,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
         var storedConfig = services.GetRequiredService<IConfigSource>();
         _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, storedConfig, health, database.Database, logger));
-        return requestRouter;
+        return pipeline;
     }
 
     public Task OnStartupFailedAsync(UserError error) =>

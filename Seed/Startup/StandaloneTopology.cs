@@ -39,6 +39,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         var history = services.GetRequiredService<SqlHistoryStore>();
         using var schemaLock = ClaimDatabase(history.Database);
         var monitoring = StartActors(system, options.CreateIdentity(options.Name, address), history);
+        var pipeline = services.StartRequestPipeline(monitoring.RequestRouter);
         var startupError = await WaitForStartupAsync(monitoring.JournalHealth.FirstReport, options.Time, logger).ConfigureAwait(false);
 
         // A full disk is not fatal if the journal is readable, because the seed can still evaluate and send alerts.
@@ -49,7 +50,7 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         }
 
         _databaseRecovery = history.Database.FilePath is { } file ? StartDatabaseWatcher(system, monitoring.Fleet, file) : null;
-        return monitoring.RequestRouter;
+        return pipeline;
     }
 
     /// <summary>Sends no outage notification, because only seeds that share a database report its outages.</summary>

@@ -32,6 +32,12 @@ internal sealed class ControlDatabase
           kind TEXT NOT NULL, name TEXT NOT NULL, sequence BIGINT NOT NULL, revision BIGINT NOT NULL, author TEXT NOT NULL,
           updated_ms BIGINT NOT NULL, deleted BOOLEAN NOT NULL, body TEXT NOT NULL, expires_ms BIGINT NOT NULL, PRIMARY KEY(kind, name));
         CREATE INDEX IF NOT EXISTS config_entry_sequence ON config_entry(sequence);
+        CREATE TABLE IF NOT EXISTS audit_entry(
+          sequence BIGINT NOT NULL UNIQUE, id TEXT NOT NULL PRIMARY KEY, time_ms BIGINT NOT NULL, user_name TEXT NOT NULL,
+          credential TEXT NOT NULL, remark TEXT NOT NULL, action TEXT NOT NULL, target TEXT NOT NULL, detail TEXT NOT NULL,
+          node TEXT NOT NULL, check_name TEXT NOT NULL, outcome INTEGER NOT NULL, error TEXT NOT NULL, admin_only BOOLEAN NOT NULL);
+        CREATE INDEX IF NOT EXISTS audit_entry_time ON audit_entry(time_ms, id);
+        CREATE TABLE IF NOT EXISTS audit_source(name TEXT NOT NULL PRIMARY KEY, sequence BIGINT NOT NULL, entry_id TEXT NOT NULL);
         """;
 
     private readonly HistoryDatabase _database;

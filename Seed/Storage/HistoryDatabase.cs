@@ -46,7 +46,7 @@ internal sealed class HistoryDatabase
     // The plugin creates each table separately, so these tables may exist without the journal if the first startup was interrupted.
     // Commands can create the tables of ControlDatabase before the first startup.
     private static readonly string[] AuxiliaryTables =
-        ["snapshot", "tags", "sqlite_sequence", "config_meta", "config_commit", "config_entry"];
+        ["snapshot", "tags", "sqlite_sequence", "config_meta", "config_commit", "config_entry", "audit_entry", "audit_source"];
 
     private readonly Func<DbConnection> _connectionFactory;
     private readonly Lock _lock = new();

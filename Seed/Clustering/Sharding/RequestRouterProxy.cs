@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Clustering.Sharding;
 
 /// <summary>
 /// Routes dashboard requests on each seed. Dashboards do not listen on a port, so the singleton responds through a local proxy for each
-/// dashboard. Configuration changes are written to this seed's own files, as they are without a shared database.
+/// dashboard.
 /// </summary>
 internal sealed class RequestRouterProxy : ReceiveActor
 {
@@ -11,12 +11,8 @@ internal sealed class RequestRouterProxy : ReceiveActor
     /// <param name="defaultJobNode">
     /// The node for jobs that are reported without one. The singleton's node is unsuitable because it changes on every failover.
     /// </param>
-    public RequestRouterProxy(IActorRef singleton, IActorRef agentProxies, ICanTell configHandler, string defaultJobNode)
+    public RequestRouterProxy(IActorRef singleton, IActorRef agentProxies, string defaultJobNode)
     {
-        Receive<KeepRule>(command => configHandler.Tell(command, Sender));
-        Receive<KeepReceiver>(command => configHandler.Tell(command, Sender));
-        Receive<TestReceiver>(command => configHandler.Tell(command, Sender));
-        Receive<MakeToken>(command => configHandler.Tell(command, Sender));
         Receive<Fleet.GetConnectedPeers>(agentProxies.Forward);
         Receive<ReadinessQuery>(agentProxies.Forward);
         Receive<ProxyTerminated>(terminated => _proxies.Remove(terminated.Dashboard));

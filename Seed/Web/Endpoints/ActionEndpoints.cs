@@ -53,7 +53,7 @@ internal static class ActionEndpoints
     }
 
     /// <summary>Requires the operator role, because logs can contain information that viewers must not see.</summary>
-    private static Task<T> QueryAsOperatorAsync<T>(ApiRequest request, object query) => request.User.IsOperator
+    private static Task<T> QueryAsOperatorAsync<T>(ApiRequest request, IMessage query) => request.User.IsOperator
         ? request.AskAsync<T>(query, ActionSession.RequestTimeout)
         : throw new BadHttpRequestException(request.Router.ReportAccessDenied(request.User), StatusCodes.Status403Forbidden);
 

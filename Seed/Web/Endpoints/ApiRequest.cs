@@ -52,10 +52,10 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     public void SetNextLink(string url) => context.Response.Headers.Link = $"<{url}>; rel=\"next\"";
 
     /// <exception cref="BadHttpRequestException">The seed rejected the query, or its actors have stopped.</exception>
-    public Task<T> AskAsync<T>(object query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
+    public Task<T> AskAsync<T>(IMessage query, TimeSpan? timeout = null) => router is ActorRefWithCell { Underlying.IsTerminated: true }
         ? throw new BadHttpRequestException(
             "this seed is draining or shutting down; use another seed", StatusCodes.Status503ServiceUnavailable)
-        : router.AskAsync<T>(query, RequestAborted, timeout);
+        : router.AskAsync<T>(new CallerRequest(Caller, query), RequestAborted, timeout);
 
     /// <summary>Deserializes the body as JSON regardless of the Content-Type header.</summary>
     public async Task<T> ReadBodyAsync<T>()
@@ -89,6 +89,7 @@ internal static class SeedApiExtensions
         return "This request requires the operator role. To grant it, run `Seed web invite NAME --role operator`.";
     }
 
+    /// <param name="query">A <see cref="CallerRequest"/>, or a query that the seed sends on its own behalf and that is not scoped.</param>
     /// <exception cref="BadHttpRequestException">The seed rejected the query.</exception>
     public static async Task<T> AskAsync<T>(
         this IActorRef router, object query, CancellationToken cancellationToken, TimeSpan? timeout = null) =>
@@ -106,6 +107,7 @@ internal static class SeedApiExtensions
                         QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
                         _ => StatusCodes.Status400BadRequest,
                     }),
-                var other => throw new InvalidOperationException($"unexpected response {other.GetType().Name} to {query.GetType().Name}"),
+                var other => throw new InvalidOperationException(
+                    $"unexpected response {other.GetType().Name} to {((query as CallerRequest)?.Request ?? query).GetType().Name}"),
             };
 }

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Auth;
 using Microsoft.AspNetCore.Http;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
@@ -6,10 +7,11 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 internal static class HistoricalNodeReader
 {
     /// <exception cref="BadHttpRequestException">The node is unknown or did not exist at the requested time.</exception>
-    public static async Task<NodeDetail> ReadAsync(IActorRef router, string name, long atMs, CancellationToken cancellationToken)
+    public static async Task<NodeDetail> ReadAsync(
+        IActorRef router, Caller caller, string name, long atMs, CancellationToken cancellationToken)
     {
-        var detail = await router.AskAsync<NodeDetail>(new NodeQuery { Node = name }, cancellationToken).ConfigureAwait(false);
-        var snapshot = await router.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }, cancellationToken).ConfigureAwait(false);
+        var detail = await AskAsync<NodeDetail>(new NodeQuery { Node = name }).ConfigureAwait(false);
+        var snapshot = await AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }).ConfigureAwait(false);
         var node = snapshot.Nodes.FirstOrDefault(n => n.NodeId == detail.Node.NodeId)
             ?? throw new BadHttpRequestException("node not found at the requested time", StatusCodes.Status404NotFound);
         var metrics = NodeHistoryQueries.SelectMetrics(detail.Metrics);
@@ -17,8 +19,7 @@ internal static class HistoricalNodeReader
         foreach (var batch in metrics.Chunk(NodeHistoryQueries.MaxSeriesPerQuery))
         {
             responses.Add(
-                await router.AskAsync<object>(NodeHistoryQueries.CreateValuesQuery(detail.Node.NodeId, batch, atMs), cancellationToken)
-                    .ConfigureAwait(false));
+                await AskAsync<object>(NodeHistoryQueries.CreateValuesQuery(detail.Node.NodeId, batch, atMs)).ConfigureAwait(false));
         }
 
         var result = NodeHistoryQueries.CreateNodeDetail(metrics, responses);
@@ -29,5 +30,7 @@ internal static class HistoricalNodeReader
             .Where(o => o.FromMs <= atMs)
             .Select(o => new OutageSpan { FromMs = o.FromMs, ToMs = Math.Min(o.ToMs, atMs), Reason = o.Reason }));
         return result;
+
+        Task<T> AskAsync<T>(IMessage query) => router.AskAsync<T>(new CallerRequest(caller, query), cancellationToken);
     }
 }

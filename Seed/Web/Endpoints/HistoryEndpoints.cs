@@ -16,7 +16,8 @@ internal sealed class HistoryEndpoints
         : FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false)));
 
     public async Task<NodeDetailDto> GetNodeAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
-        ? await HistoricalNodeReader.ReadAsync(request.Router, request.Name, atMs, request.RequestAborted).ConfigureAwait(false)
+        ? await HistoricalNodeReader.ReadAsync(request.Router, request.Caller, request.Name, atMs, request.RequestAborted)
+            .ConfigureAwait(false)
         : await request.AskAsync<NodeDetail>(new NodeQuery { Node = request.Name }).ConfigureAwait(false));
 
     /// <summary>

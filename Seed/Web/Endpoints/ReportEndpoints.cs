@@ -60,7 +60,7 @@ internal sealed class ReportEndpoints(IActorRef router, TimeProvider time)
             ReportPeriodKind.Month, time.LocalTimeZone, time.GetUtcNow().ToUnixTimeMilliseconds())
             .Previous;
         var query = new ReportQuery { Period = period.Length > 0 ? period : previousMonth.Id, Zone = zone };
-        return router.AskAsync<ReportAnswer>(query, context.RequestAborted, QueryTimeout);
+        return new ApiRequest(context, router, time).AskAsync<ReportAnswer>(query, QueryTimeout);
     }
 
     private string RenderNavigation(ReportPeriod period)

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -128,7 +129,6 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
                 new WorkloadsQuery { Node = request.GetQueryValue("node"), Kind = kind }).ConfigureAwait(false)),
             ("node", "Filter by node"));
 
-        // The router trusts the user name, as it does for the embedded dashboard. The middleware has already checked the role.
         void MapCommand<TBody>(string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>
             routes.Post<TBody, CommandResultDto>(path, summary, async (request, body) => new CommandResultDto(
                 (await request.AskAsync<OperatorDone>(createCommand(request.Name, body, request.User.Name)).ConfigureAwait(false)).Text));
@@ -138,7 +138,10 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
     {
         var request = new ApiRequest(context, router, time);
         var nodes = await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false);
-        var checks = await request.AskAsync<object>(new ChecksPull()).ConfigureAwait(false) as ChecksFrame;
+
+        // The exposition includes the check metrics, which ReadMetrics covers although it does not cover the checks themselves.
+        var checksPull = new CallerRequest(request.Caller with { Permissions = Permission.Read }, new ChecksPull());
+        var checks = await router.AskAsync<object>(checksPull, context.RequestAborted).ConfigureAwait(false) as ChecksFrame;
         var contentType = context.Request.Headers.Accept.ToString().Contains("openmetrics", StringComparison.Ordinal)
             ? "application/openmetrics-text; version=1.0.0"
             : "text/plain; version=0.0.4";

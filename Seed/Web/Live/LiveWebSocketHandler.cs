@@ -1,7 +1,9 @@
 using System.Net.WebSockets;
 using System.Text.Json;
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Web.Endpoints;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ClusterMonitor.Seed.Web.Live;
 
@@ -70,7 +72,9 @@ internal sealed class LiveWebSocketHandler(
             slot.RecordActivity();
             var (command, argument) = SplitFirstWord(request);
             lastFrame = await WaitForUpdateAsync(command, argument, lastFrame, context.RequestAborted).ConfigureAwait(false);
-            var response = await CreateResponseAsync(command, argument, context.RequestAborted).ConfigureAwait(false);
+            var response =
+                await CreateResponseAsync(context.Features.GetRequiredFeature<Caller>(), command, argument, context.RequestAborted)
+                    .ConfigureAwait(false);
             await socket.SendAsync(response, WebSocketMessageType.Binary, endOfMessage: true, context.RequestAborted).ConfigureAwait(false);
             request = await ReceiveRequestAsync(context, socket, evicted).ConfigureAwait(false);
         }
@@ -123,7 +127,7 @@ internal sealed class LiveWebSocketHandler(
         };
     }
 
-    private async Task<byte[]> CreateResponseAsync(string command, string argument, CancellationToken cancellationToken)
+    private async Task<byte[]> CreateResponseAsync(Caller caller, string command, string argument, CancellationToken cancellationToken)
     {
         try
         {
@@ -137,15 +141,17 @@ internal sealed class LiveWebSocketHandler(
                     return feed.GetFleetMessage(ParseInt64OrZero(argument), includeExtraColumns: true);
                 case "past":
                     var snapshot = await router.AskAsync<FleetAt>(
-                        new FleetAtQuery { TimeMs = ParseInt64OrZero(argument) }, cancellationToken).ConfigureAwait(false);
+                        new CallerRequest(caller, new FleetAtQuery { TimeMs = ParseInt64OrZero(argument) }), cancellationToken)
+                        .ConfigureAwait(false);
                     return CompressedResponse.CreateLiveMessage(writer => WriteSnapshot(writer, snapshot));
                 case "node":
                     return feed.GetNodeMessage(
-                        await router.AskAsync<NodeDetail>(new NodeQuery { Node = argument }, cancellationToken).ConfigureAwait(false));
+                        await router.AskAsync<NodeDetail>(new CallerRequest(caller, new NodeQuery { Node = argument }), cancellationToken)
+                            .ConfigureAwait(false));
                 case "node-at":
                     var (at, name) = SplitFirstWord(argument);
-                    return CompressedResponse.CreateLiveMessage(
-                        new NodeDetailDto(await HistoricalNodeReader.ReadAsync(router, name, ParseInt64OrZero(at), cancellationToken)
+                    return CompressedResponse.CreateLiveMessage(new NodeDetailDto(
+                        await HistoricalNodeReader.ReadAsync(router, caller, name, ParseInt64OrZero(at), cancellationToken)
                             .ConfigureAwait(false)));
                 case "alerts":
                     return feed.GetAlertsMessage(ParseInt64OrZero(argument));

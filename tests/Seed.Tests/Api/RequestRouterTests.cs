@@ -25,7 +25,6 @@ public sealed class RequestRouterTests : AkkaTestKit
             _nodes.Ref, _membership.Ref, fleet, Identity, "seed-1", TimeProvider.System)
         {
             Alerts = ActorRefs.Nobody,
-            SetupHandler = ActorRefs.Nobody,
             Reports = ActorRefs.Nobody,
             Checks = Sys.ActorOf(Props.Create(() => new FakeChecksActor())),
             History = new EmptyNodeHistory(),

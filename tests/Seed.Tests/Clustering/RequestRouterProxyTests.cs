@@ -11,7 +11,7 @@ public sealed class RequestRouterProxyTests : AkkaTestKit
     {
         var singleton = CreateTestProbe();
         var target = singleton.Ref;
-        var proxy = Sys.ActorOf(Props.Create(() => new RequestRouterProxy(target, ActorRefs.Nobody, ActorRefs.Nobody, "b")));
+        var proxy = Sys.ActorOf(Props.Create(() => new RequestRouterProxy(target, ActorRefs.Nobody, "b")));
         proxy.Tell(new ReportJob { Job = "backup", Node = node }, TestActor);
         Assert.Equal(expected, singleton.ExpectMsg<ReportJob>(TimeSpan.FromSeconds(30)).Node);
     }

@@ -27,7 +27,6 @@ public sealed class WebServerTests : WebTestKit
         var dependencies = new RequestRouterDependencies(probe.Ref, probe.Ref, fleet, seedIdentity, "seed-1", TimeProvider.System)
         {
             Alerts = ActorRefs.Nobody,
-            SetupHandler = ActorRefs.Nobody,
             Reports = ActorRefs.Nobody,
             Checks = Sys.ActorOf(Props.Create(() => new FakeChecksActor())),
             History = new EmptyNodeHistory(),
@@ -58,7 +57,7 @@ public sealed class WebServerTests : WebTestKit
     public async Task Returns_503_instead_of_timing_out_when_the_seed_is_drained()
     {
         SignIn();
-        await _router.GracefulStop(TimeSpan.FromSeconds(30));
+        await Pipeline!.GracefulStop(TimeSpan.FromSeconds(30));
         using var response = await Http.GetAsync(GetUrl($"/api/v1/nodes/{NodeName}"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
         Assert.Contains("draining", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);

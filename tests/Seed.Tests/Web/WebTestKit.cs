@@ -1,6 +1,9 @@
 using System.Net.Http.Headers;
+using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Reports;
+using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
 
@@ -17,6 +20,8 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         _time = time ?? TimeProvider.System;
         Folder.CreateSubdirectory(Folder.SeedDirectory);
         Users = new WebUserStore(Folder, _time);
+        AuditStore = new AuditStore(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile));
+        AuditLog = new AuditLog(AuditStore, _time, new TestLogger<AuditLog>(Warnings.Enqueue));
     }
 
     protected HttpClient Http { get; } = new(new HttpClientHandler
@@ -27,6 +32,9 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
 
     private protected DataFolder Folder { get; } = new(Directory.CreateTempSubdirectory("web-").FullName);
     private protected WebUserStore Users { get; }
+    private protected AuditStore AuditStore { get; }
+    private protected AuditLog AuditLog { get; }
+    private protected IActorRef? Pipeline { get; private set; }
     private protected WebServer? Server { get; private set; }
     private protected ConcurrentQueue<string> Warnings { get; } = [];
     private protected ConcurrentQueue<string> StatusPageWarnings { get; } = [];
@@ -37,6 +45,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     {
         await (Server?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_statusPage?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await AuditLog.DisposeAsync();
         Http.Dispose();
         Directory.Delete(Folder.Path, recursive: true);
     }
@@ -44,6 +53,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     /// <param name="statusPageSettings">The status page settings, or null to disable the status page.</param>
     private protected async Task StartAsync(IActorRef router, StatusPageSettings? statusPageSettings = null, Uri? address = null)
     {
+        router = Pipeline = StartPipeline(router);
         _statusPage = statusPageSettings is null
             ? null
             : new StatusPageService(
@@ -51,6 +61,14 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
         await (_statusPage?.StartAsync(CancellationToken.None) ?? Task.CompletedTask);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address };
         Server = await WebServer.StartAsync(settings, router, Users, _time, _statusPage, new TestLogger<WebServer>(Warnings.Enqueue));
+    }
+
+    /// <summary>Starts the real pipeline. It sends every request to the given actor, including those that have a local handler.</summary>
+    private IActorRef StartPipeline(IActorRef router)
+    {
+        var dependencies = new RequestPipelineDependencies(
+            router, _ => (request, _) => router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)), _ => null, AuditLog, _time);
+        return Sys.ActorOf(Props.Create(() => new RequestPipeline(dependencies)));
     }
 
     protected Uri GetUrl(string path) => new(Server!.Address, path);

@@ -1,0 +1,44 @@
+using ClusterMonitor.Seed.Audit;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <summary>The audit descriptions that are too long for their line in the <see cref="RequestCatalog"/>.</summary>
+internal static class CommandDescriptions
+{
+    public static AuditEvent Describe(AckAlert request) =>
+        new(request.Undo ? "alert.unacknowledge" : "alert.acknowledge", request.Id, request.Why);
+
+    public static AuditEvent Describe(SetSilence request)
+    {
+        string[] matchers =
+        [
+            request.AlertId,
+            request.Rule.Length > 0 ? $"rule={request.Rule}" : "",
+            request.Node.Length > 0 ? $"node={request.Node}" : "",
+            .. request.Labels.Select(label => $"{label.Key}={label.Value}"),
+        ];
+        return new("silence.create", Join(" ", matchers), Join(": ", FormatDuration(request.ForMs), request.Why));
+    }
+
+    public static AuditEvent Describe(SetMaintenance request) => request.ForMs == 0
+        ? new("maintenance.end", request.Node, request.Why) { Node = request.Node }
+        : new("maintenance.start", request.Node, Join(": ", FormatDuration(request.ForMs), request.Why)) { Node = request.Node };
+
+    public static AuditEvent Describe(KeepMaintenance request) =>
+        new(request.Maintenance.Length == 0 ? "maintenance.delete" : "maintenance.create", request.Name, request.Maintenance);
+
+    public static AuditEvent Describe(DoAction request) =>
+        new(request.Verb == "log" ? "log.read" : "action.start", Join(" ", request.Verb, request.Target), request.Why)
+        {
+            Node = request.Node,
+        };
+
+    public static AuditEvent Describe(MakeToken request) => new(
+        "join-token.create",
+        request.Role.Length > 0 ? request.Role : PeerRoles.Agent,
+        Join(", ", FormatDuration(request.ForMs), request.Names.Length > 0 ? $"names {request.Names}" : ""));
+
+    private static string FormatDuration(long durationMs) => durationMs > 0 ? $"for {Durations.Say(durationMs)}" : "";
+
+    private static string Join(string separator, params string[] parts) => string.Join(separator, parts.Where(part => part.Length > 0));
+}

@@ -1,0 +1,24 @@
+using ClusterMonitor.Seed.Auth;
+
+namespace ClusterMonitor.Seed.Api;
+
+internal static class PermissionMessages
+{
+    /// <summary>Explains why a caller lacks a permission and how to obtain it.</summary>
+    public static string FormatDenial(Caller caller, Permission permission)
+    {
+        var role = Role.All.First(r => r.Permissions.HasFlag(permission));
+        if (caller.Credential is "certificate" or "local")
+        {
+            return role == Role.Admin
+                ? "permission denied: the admin role is required; use the Seed commands on the seed host, or the API as an admin"
+                : "permission denied: an operator certificate is required; use the embedded dashboard or the Seed commands on the "
+                    + "seed host, or rejoin with a token from `Seed token create --role operator`";
+        }
+
+        return caller.Role.Permissions.HasFlag(permission)
+            ? $"This request requires the {permission} permission, which this token or user is not granted. "
+                + $"Create one that has the full {role.Name} role with `Seed web token NAME --role {role.Name}`."
+            : $"This request requires the {role.Name} role. To grant it, run `Seed web invite NAME --role {role.Name}`.";
+    }
+}

@@ -1,0 +1,58 @@
+using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Auth;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <summary>The component that handles a request.</summary>
+internal enum RequestTarget
+{
+    /// <summary>The <see cref="RequestHandler"/> that is registered for the type. It runs on the seed that received the request.</summary>
+    Local,
+
+    /// <summary>The <see cref="RequestRouter"/> itself, because the request needs a node lookup or several actors.</summary>
+    Router,
+
+    Fleet,
+    Alerts,
+    Checks,
+    Reports,
+    Workloads,
+    Actions,
+    History,
+}
+
+/// <summary>Handles an authorized request on the thread pool, so it may block.</summary>
+/// <returns>The response, or <see cref="QueryRefused"/>. A <see cref="UserError"/> is converted to the latter.</returns>
+internal delegate Task<IMessage> RequestHandler(IMessage request, Caller caller);
+
+/// <summary>
+/// Executes a request for a scoped caller. The filter can reject or narrow the request, and removes what is out of scope.
+/// </summary>
+internal delegate Task<IMessage> ScopeFilter<in TRequest>(TRequest request, ScopeContext context);
+
+/// <param name="SendAsync">Sends a request of any type to its handler, without checking permission or scope.</param>
+internal sealed record ScopeContext(Caller Caller, Auth.Scope Scope, Func<IMessage, Task<IMessage>> SendAsync);
+
+/// <summary>Declares how the <see cref="RequestPipeline"/> processes a request type.</summary>
+/// <param name="Describe">Describes a command for the audit log. Returns null for queries and dry runs.</param>
+/// <param name="ScopeFilter">The filter for scoped callers, or null if they may not send the request.</param>
+internal sealed record RequestDefinition(
+    Type Type,
+    Func<IMessage, Permission> GetPermission,
+    RequestTarget Target,
+    Func<IMessage, AuditEvent?> Describe,
+    ScopeFilter<IMessage>? ScopeFilter)
+{
+    /// <summary>Returns the reason that the caller may not send the request, or null if the request is allowed.</summary>
+    public string? GetDenialReason(Caller caller, IMessage request) =>
+        GetPermission(request) is var permission && !caller.Has(permission) ? PermissionMessages.FormatDenial(caller, permission)
+        : caller.Scope is not null && ScopeFilter is null ? "this request is not available to users and tokens that have a scope"
+        : null;
+
+    /// <summary>Describes a denied request for the audit log.</summary>
+    public RequestDenied CreateDenial(Caller caller, IMessage request, string reason) => new(
+        caller, (Describe(request) ?? new AuditEvent("request.send", Type.Name)) with { Error = reason });
+}
+
+/// <summary>Asks the <see cref="RequestPipeline"/> to audit a request that the link filter or the web server denied.</summary>
+internal sealed record RequestDenied(Caller Caller, AuditEvent Event);

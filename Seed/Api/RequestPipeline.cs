@@ -1,0 +1,180 @@
+using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Metrics.Query;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Api;
+
+/// <param name="Router">The <see cref="RequestRouter"/>, or its proxy if the seeds share a database.</param>
+/// <param name="GetHandler">Returns the handler of a request type whose target is <see cref="RequestTarget.Local"/>.</param>
+/// <param name="GetRemoteCaller">Returns the caller at a remote address, or null if the link has closed.</param>
+internal sealed record RequestPipelineDependencies(
+    IActorRef Router,
+    Func<Type, RequestHandler> GetHandler,
+    Func<Address, Caller?> GetRemoteCaller,
+    AuditLog AuditLog,
+    TimeProvider Time);
+
+/// <summary>
+/// The entry point of all client requests. Identifies the caller, checks permission and scope, dispatches the request and audits the
+/// outcome, as declared in the <see cref="RequestCatalog"/>. The handlers do not check permissions.
+/// </summary>
+internal sealed class RequestPipeline : ReceiveActor
+{
+    /// <summary>The longest timeout of any client, which is that of a report.</summary>
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromMinutes(5);
+
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>
+    /// The caller of requests that have neither an envelope nor a remote sender, such as those of the status page. It is read-only because
+    /// a remote peer can omit the sender.
+    /// </summary>
+    private static readonly Caller SystemCaller = new(AuditLog.SystemName, Role.Viewer, AuditLog.SystemName);
+
+    private readonly RequestPipelineDependencies _dependencies;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    public RequestPipeline(RequestPipelineDependencies dependencies)
+    {
+        _dependencies = dependencies;
+        Receive<CallerRequest>(envelope => Handle(envelope.Caller, envelope.Request));
+        Receive<RequestDenied>(RecordDenial);
+        ReceiveAny(message =>
+        {
+            if (Sender.Path.Address.HasGlobalScope)
+            {
+                Handle(dependencies.GetRemoteCaller(Sender.Path.Address), message);
+            }
+            else if (RequestCatalog.Find(message) is not null)
+            {
+                Handle(SystemCaller, message);
+            }
+            else
+            {
+                // Messages from other components of this process, such as warnings and readiness probes.
+                dependencies.Router.Forward(message);
+            }
+        });
+    }
+
+    protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(RequestDenied));
+
+    protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
+
+    /// <summary>Replaces the <c>who</c> field of a command, if it has one, with the verified name.</summary>
+    private static (IMessage Request, string Remark) ApplyCallerName(IMessage request, Caller caller)
+    {
+        if (request.Descriptor.FindFieldByName("who")?.Accessor is not { } who)
+        {
+            return (request, "");
+        }
+
+        var remark = who.GetValue(request) is string reported && reported != caller.Name ? reported : "";
+
+        // An in-process sender still owns the original.
+        var copy = request.Descriptor.Parser.ParseFrom(request.ToByteString());
+        who.SetValue(copy, FormatUser(caller, remark));
+        return (copy, remark);
+    }
+
+    private static string FormatUser(Caller caller, string remark) =>
+        remark.Length == 0 || $"{caller.Name} " == AlertsState.RuleUserPrefix ? caller.Name
+
+        // Everyone with access to the data directory shares the local certificate, so the login name is the more useful one.
+        : caller.Credential == "local" ? remark
+        : $"{caller.Name} ({remark})";
+
+    private void Handle(Caller? caller, object message)
+    {
+        if (caller is null || RequestCatalog.Find(message) is not { } definition)
+        {
+            var reason = caller is null ? "cannot identify the sender" : $"unsupported request {message.GetType().Name}";
+            Sender.Tell(new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = reason }, Self);
+            return;
+        }
+
+        var request = (IMessage)message;
+        if (definition.GetDenialReason(caller, request) is { } denialReason)
+        {
+            RecordDenial(definition.CreateDenial(caller, request, denialReason));
+            Sender.Tell(new QueryRefused { Reason = QueryRefusal.NotAuthorized, Text = denialReason }, Self);
+        }
+        else if (definition.Describe(request) is { } auditEvent)
+        {
+            ExecuteCommandAsync(definition, caller, request, auditEvent).PipeTo(Sender, Self);
+        }
+        else if (caller.Scope is not null || definition.Target == RequestTarget.Local)
+        {
+            ExecuteAsync(definition, caller, request, QueryTimeout).PipeTo(Sender, Self, result => result.Response);
+        }
+        else
+        {
+            // Forwarding keeps the sender, which identifies viewers, long polls and history streams. The response bypasses this actor.
+            _dependencies.Router.Forward(request);
+        }
+    }
+
+    private void RecordDenial(RequestDenied denial) =>
+        _dependencies.AuditLog.Append(denial.Caller, denial.Event with { Outcome = AuditOutcome.Denied });
+
+    private async Task<IMessage> ExecuteCommandAsync(RequestDefinition definition, Caller caller, IMessage original, AuditEvent auditEvent)
+    {
+        var startTime = _dependencies.Time.GetUtcNow();
+        var (request, remark) = ApplyCallerName(original, caller);
+        var (response, outcome) = await ExecuteAsync(definition, caller, request, CommandTimeout).ConfigureAwait(false);
+        auditEvent = auditEvent with { Remark = remark, Outcome = outcome, Error = (response as QueryRefused)?.Text ?? "" };
+        _dependencies.AuditLog.Append(auditEvent.ToEntry(caller.Name, caller.Credential, startTime));
+        await _dependencies.AuditLog.FlushAsync().ConfigureAwait(false);
+        return response;
+    }
+
+    private async Task<(IMessage Response, AuditOutcome Outcome)> ExecuteAsync(
+        RequestDefinition definition, Caller caller, IMessage request, TimeSpan timeout)
+    {
+        IMessage response;
+        try
+        {
+            response = await (caller.Scope is { } scope
+                ? definition.ScopeFilter!(request, new ScopeContext(caller, scope, inner => SendAsync(inner, caller, timeout)))
+                : SendAsync(request, caller, timeout)).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return (new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "the request timed out" }, AuditOutcome.Unknown);
+        }
+        catch (Exception e)
+        {
+            response = ToRefusal(e, request);
+        }
+
+        return (response, response switch
+        {
+            QueryRefused { Reason: QueryRefusal.NotAuthorized } => AuditOutcome.Denied,
+            QueryRefused => AuditOutcome.Failed,
+            _ => AuditOutcome.Succeeded,
+        });
+    }
+
+    private Task<IMessage> SendAsync(IMessage request, Caller caller, TimeSpan timeout) =>
+        RequestCatalog.Find(request)?.Target == RequestTarget.Local
+            ? Task.Run(() => _dependencies.GetHandler(request.GetType())(request, caller))
+            : _dependencies.Router.Ask<IMessage>(request, timeout);
+
+    private QueryRefused ToRefusal(Exception exception, IMessage request)
+    {
+        switch (exception)
+        {
+            case QueryRefusedException e:
+                return e.Refusal;
+            case DatabaseUnavailableError:
+                return new QueryRefused { Reason = QueryRefusal.Unavailable, Text = exception.Message };
+            case UserError or HoconException:
+                return new QueryRefused { Text = exception.Message };
+            default:
+                _log.Error(exception, "Failed to handle {Request}", request.GetType().Name);
+                return new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "the request failed on the seed; see the seed log" };
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Seed.Auth;
+
+namespace ClusterMonitor.Seed.Certificates;
+
+/// <summary>Maps the certificate of a peer to a caller. This type is thread-safe.</summary>
+internal sealed class CertificateCallerResolver(DataFolder folder)
+{
+    /// <summary>Includes certificates that were renewed while the seed is running, because their links remain open.</summary>
+    private readonly HashSet<string> _localSerials = new(StringComparer.Ordinal);
+
+    private FileStamp _fileStamp;
+
+    /// <summary>Returns null if the role of the certificate may not send requests.</summary>
+    public Caller? GetCaller(PeerIdentity peer) => peer.Role switch
+    {
+        PeerRoles.Dashboard => new Caller(peer.Name, Role.Viewer, "certificate"),
+        PeerRoles.Operator when IsLocalOperator(peer) => new Caller(peer.Name, Role.Admin, "local"),
+        PeerRoles.Operator or PeerRoles.Seed => new Caller(peer.Name, Role.Operator, "certificate"),
+        _ => null,
+    };
+
+    // The name alone is not sufficient, because a user chooses the name when joining.
+    private bool IsLocalOperator(PeerIdentity peer)
+    {
+        if (peer.Name != LocalCertificateManager.OperatorName)
+        {
+            return false;
+        }
+
+        lock (_localSerials)
+        {
+            var files = folder.OperatorCertificate;
+            if (!_localSerials.Contains(peer.Serial) && FileStamp.FromPath(files.Certificate) is var stamp && stamp != _fileStamp)
+            {
+                _fileStamp = stamp;
+                using var certificate = LocalCertificateFile.TryRead(files);
+                if (certificate is not null)
+                {
+                    _localSerials.Add(certificate.SerialNumber);
+                }
+            }
+
+            return _localSerials.Contains(peer.Serial);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using ClusterMonitor.Seed.Api;
+using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Registers the request pipeline, its per-process handlers and the audit log.</summary>
+internal static class RequestServiceCollectionExtensions
+{
+    private static readonly TimeSpan ActorTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>Registers the handler of a request type whose target in the catalog is <see cref="RequestTarget.Local"/>.</summary>
+    public static IServiceCollection AddRequestHandler<TRequest>(
+        this IServiceCollection services, Func<IServiceProvider, TRequest, Caller, Task<IMessage>> handler)
+        where TRequest : class, IMessage => services.AddKeyedSingleton<RequestHandler>(
+        typeof(TRequest), (provider, _) => (request, caller) => handler(provider, (TRequest)request, caller));
+
+    public static IServiceCollection AddRequestHandlers(this IServiceCollection services) => services
+        .AddActorRequestHandler<KeepRule>(SeedPaths.Setup)
+        .AddActorRequestHandler<KeepReceiver>(SeedPaths.Setup)
+        .AddActorRequestHandler<KeepMaintenance>(SeedPaths.Setup)
+        .AddActorRequestHandler<TestReceiver>(SeedPaths.Setup)
+        .AddActorRequestHandler<MakeToken>(SeedPaths.Setup);
+
+    public static IServiceCollection AddAuditLog(this IServiceCollection services, SeedOptions options) => services
+        .AddSingleton(provider => new AuditStore(provider.GetRequiredService<ControlDatabase>()))
+        .AddSingleton(provider => new AuditLog(provider.GetRequiredService<AuditStore>(), options.Time, provider.GetLogger<AuditLog>()))
+        .AddRequestHandler<AuditQuery>(async (provider, query, caller) =>
+        {
+            await provider.GetRequiredService<AuditLog>().FlushAsync().ConfigureAwait(false);
+            return provider.GetRequiredService<AuditStore>().Query(query, includeAdminOnly: caller.Has(Permission.Administer));
+        });
+
+    /// <summary>Starts the actor that receives all client requests.</summary>
+    public static IActorRef StartRequestPipeline(this IServiceProvider provider, IActorRef router)
+    {
+        var system = provider.GetRequiredService<ActorSystem>();
+        var links = PeerLinkManager.Get(system);
+        var callers = provider.GetRequiredService<SeedTrustManager>().Callers;
+        var dependencies = new RequestPipelineDependencies(
+            router,
+            type => provider.GetRequiredKeyedService<RequestHandler>(type),
+            address => links.GetPeer(address) is { } peer ? callers.GetCaller(peer) : null,
+            provider.GetRequiredService<AuditLog>(),
+            provider.GetRequiredService<SeedOptions>().Time);
+        return system.ActorOf(Props.Create(() => new RequestPipeline(dependencies)), SeedPaths.Dashboards);
+    }
+
+    private static IServiceCollection AddActorRequestHandler<TRequest>(this IServiceCollection services, string actorName)
+        where TRequest : class, IMessage =>
+        services.AddRequestHandler<TRequest>((provider, request, _) => provider.GetActor(actorName).Ask<IMessage>(request, ActorTimeout));
+}
