@@ -32,7 +32,9 @@ internal sealed record StatusPageOutageDto(string State, DateTimeOffset? From, D
 
 internal sealed record CommandResultDto(string Done);
 
-internal sealed record ErrorDto(string Error);
+/// <param name="Field">The path of the invalid value in the request body, if the error refers to one.</param>
+internal sealed record ErrorDto(
+    string Error, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Field = null);
 
 internal sealed record EmptyRequest;
 

@@ -54,6 +54,14 @@ internal static class RequestCatalog
         Command<TestReceiver>(Configure, RequestTarget.Local, r => new("receiver.test", r.Name)),
         Command<MakeToken>(Configure, RequestTarget.Local, CommandDescriptions.Describe),
         Command<ForgetNode>(Configure, RequestTarget.Router, r => new("node.remove", r.Node) { Node = r.Node }),
+
+        // The pipeline replaces these permissions with those of the kind. See RequestDefinition.ApplyConfigKind.
+        Query<ListConfigKinds>(Read, RequestTarget.Local),
+        Query<ListConfig>(Read, RequestTarget.Local),
+        Query<GetConfig>(Read, RequestTarget.Local),
+        Query<ExportConfig>(Read, RequestTarget.Local),
+        Command<PutConfig>(Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.set", $"{r.Kind}/{r.Name}")),
+        Command<DeleteConfig>(Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.delete", $"{r.Kind}/{r.Name}")),
     }.ToDictionary(definition => definition.Type);
 
     public static IEnumerable<RequestDefinition> All => Definitions.Values;

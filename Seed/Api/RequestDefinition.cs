@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Api;
 
@@ -43,6 +44,30 @@ internal sealed record RequestDefinition(
     Func<IMessage, AuditEvent?> Describe,
     ScopeFilter<IMessage>? ScopeFilter)
 {
+    /// <summary>
+    /// Returns the definition with the permission of the configuration kind that the request names. The permission in the catalog applies
+    /// only to an unknown kind and in the link filter, which admits the request to the pipeline.
+    /// </summary>
+    public RequestDefinition ApplyConfigKind(IMessage request, Func<string, IConfigKind?> findKind)
+    {
+        var (name, isChange) = request switch
+        {
+            ListConfig r => (r.Kind, false),
+            GetConfig r => (r.Kind, false),
+            ExportConfig r => (r.Kind, false),
+            PutConfig r => (r.Kind, true),
+            DeleteConfig r => (r.Kind, true),
+            _ => ((string?)null, false),
+        };
+        return name is null || findKind(name) is not { } kind ? this : this with
+        {
+            GetPermission = _ => isChange ? kind.WritePermission : kind.ReadPermission,
+            Describe = r => Describe(r) is { } auditEvent
+                ? auditEvent with { IsAdminOnly = kind.ReadPermission.HasFlag(Permission.Administer) }
+                : null,
+        };
+    }
+
     /// <summary>Returns the reason that the caller may not send the request, or null if the request is allowed.</summary>
     public string? GetDenialReason(Caller caller, IMessage request) =>
         GetPermission(request) is var permission && !caller.Has(permission) ? PermissionMessages.FormatDenial(caller, permission)

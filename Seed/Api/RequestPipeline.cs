@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Metrics.Query;
 using ClusterMonitor.Seed.Storage;
 
@@ -13,6 +14,7 @@ internal sealed record RequestPipelineDependencies(
     IActorRef Router,
     Func<Type, RequestHandler> GetHandler,
     Func<Address, Caller?> GetRemoteCaller,
+    Func<string, IConfigKind?> FindConfigKind,
     AuditLog AuditLog,
     TimeProvider Time);
 
@@ -96,6 +98,7 @@ internal sealed class RequestPipeline : ReceiveActor
         }
 
         var request = (IMessage)message;
+        definition = definition.ApplyConfigKind(request, _dependencies.FindConfigKind);
         if (definition.GetDenialReason(caller, request) is { } denialReason)
         {
             RecordDenial(definition.CreateDenial(caller, request, denialReason));
@@ -124,6 +127,13 @@ internal sealed class RequestPipeline : ReceiveActor
         var startTime = _dependencies.Time.GetUtcNow();
         var (request, remark) = ApplyCallerName(original, caller);
         var (response, outcome) = await ExecuteAsync(definition, caller, request, CommandTimeout).ConfigureAwait(false);
+
+        // The body in the response is audited instead of the one in the request, because its secrets have been removed.
+        if (request is PutConfig && response is ConfigResult { Item: { } item })
+        {
+            auditEvent = auditEvent with { Detail = item.Body };
+        }
+
         auditEvent = auditEvent with { Remark = remark, Outcome = outcome, Error = (response as QueryRefused)?.Text ?? "" };
         _dependencies.AuditLog.Append(auditEvent.ToEntry(caller.Name, caller.Credential, startTime));
         await _dependencies.AuditLog.FlushAsync().ConfigureAwait(false);
@@ -168,6 +178,8 @@ internal sealed class RequestPipeline : ReceiveActor
         {
             case QueryRefusedException e:
                 return e.Refusal;
+            case ConfigError e:
+                return e.ToResponse();
             case DatabaseUnavailableError:
                 return new QueryRefused { Reason = QueryRefusal.Unavailable, Text = exception.Message };
             case UserError or HoconException:

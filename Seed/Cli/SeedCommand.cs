@@ -17,6 +17,7 @@ internal static class SeedCommand
         AddReceiverCommand.AddTo(NotifyCommand.AddTo(root));
         RulesCommand.AddTo(root);
         ChecksFileCommand.AddTo(root);
+        ConfigCommand.AddTo(root);
         ReportCommand.AddTo(root);
         DatabaseCommands.AddTo(root, JoinSeedCommand.ApplySavedSettings);
         DrainCommand.AddTo(root);

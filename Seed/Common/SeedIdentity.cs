@@ -8,6 +8,7 @@ internal sealed record SeedIdentity(string Name, string Address, string Version,
 
     public SeedInfo ToInfo(int dashboardCount) => new()
     {
+        SupportsConfig = true,
         Name = Name,
         Address = Address,
         Version = Version,

@@ -15,7 +15,6 @@ internal static class SeedPaths
 
     public const string Router = "router";
     public const string Alerts = "alerts";
-    public const string Setup = "setup";
     public const string Checks = "checks";
     public const string Notifications = "notifications";
     public const string Reports = "reports";

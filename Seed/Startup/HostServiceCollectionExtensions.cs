@@ -60,25 +60,6 @@ internal static class HostServiceCollectionExtensions
         return trust;
     });
 
-    public static IServiceCollection AddConfigCommands(this IServiceCollection services) =>
-        services.AddKeyedSingleton(SeedPaths.Setup, (provider, _) =>
-        {
-            var options = provider.GetRequiredService<SeedOptions>();
-            var system = provider.GetRequiredService<ActorSystem>();
-            var dependencies = new ConfigCommandDependencies(
-                options.Folder,
-                options.Settings,
-                options.RulesFile,
-                options.GetEnvironmentVariable,
-                options.Time,
-                new Random(options.Random.Next()))
-            {
-                Peers = system.SelectTopLevelActor(SeedPaths.Peers),
-                Config = provider.GetRequiredService<IConfigSource>(),
-            };
-            return system.ActorOf(Props.Create(() => new ConfigCommandHandler(dependencies)), SeedPaths.Setup);
-        });
-
     public static IServiceCollection AddTopology(this IServiceCollection services, SeedOptions options) =>
         SeedStorageOptions.FromSettings(options.Settings).IsShared
             ? services.AddSingleton<ISeedTopology>(

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -10,20 +11,15 @@ namespace ClusterMonitor.Seed.Startup;
 /// <summary>Registers the request pipeline, its per-process handlers and the audit log.</summary>
 internal static class RequestServiceCollectionExtensions
 {
-    private static readonly TimeSpan ActorTimeout = TimeSpan.FromMinutes(2);
-
     /// <summary>Registers the handler of a request type whose target in the catalog is <see cref="RequestTarget.Local"/>.</summary>
     public static IServiceCollection AddRequestHandler<TRequest>(
         this IServiceCollection services, Func<IServiceProvider, TRequest, Caller, Task<IMessage>> handler)
         where TRequest : class, IMessage => services.AddKeyedSingleton<RequestHandler>(
         typeof(TRequest), (provider, _) => (request, caller) => handler(provider, (TRequest)request, caller));
 
-    public static IServiceCollection AddRequestHandlers(this IServiceCollection services) => services
-        .AddActorRequestHandler<KeepRule>(SeedPaths.Setup)
-        .AddActorRequestHandler<KeepReceiver>(SeedPaths.Setup)
-        .AddActorRequestHandler<KeepMaintenance>(SeedPaths.Setup)
-        .AddActorRequestHandler<TestReceiver>(SeedPaths.Setup)
-        .AddActorRequestHandler<MakeToken>(SeedPaths.Setup);
+    public static IServiceCollection AddRequestHandlers(this IServiceCollection services, SeedOptions options) =>
+        services.AddRequestHandler<MakeToken>(
+            (_, request, _) => new MakeTokenHandler(options.Folder, options.Settings, options.Time).CreateAsync(request));
 
     public static IServiceCollection AddAuditLog(this IServiceCollection services, SeedOptions options) => services
         .AddSingleton(provider => new AuditStore(provider.GetRequiredService<ControlDatabase>()))
@@ -44,12 +40,9 @@ internal static class RequestServiceCollectionExtensions
             router,
             type => provider.GetRequiredKeyedService<RequestHandler>(type),
             address => links.GetPeer(address) is { } peer ? callers.GetCaller(peer) : null,
+            name => provider.GetRequiredService<ConfigService>().FindKind(name),
             provider.GetRequiredService<AuditLog>(),
             provider.GetRequiredService<SeedOptions>().Time);
         return system.ActorOf(Props.Create(() => new RequestPipeline(dependencies)), SeedPaths.Dashboards);
     }
-
-    private static IServiceCollection AddActorRequestHandler<TRequest>(this IServiceCollection services, string actorName)
-        where TRequest : class, IMessage =>
-        services.AddRequestHandler<TRequest>((provider, request, _) => provider.GetActor(actorName).Ask<IMessage>(request, ActorTimeout));
 }

@@ -52,10 +52,9 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddStorage()
             .AddConfigStore(options)
             .AddCertificates()
-            .AddConfigCommands()
             .AddConfigRequests(options)
             .AddAuditLog(options)
-            .AddRequestHandlers()
+            .AddRequestHandlers(options)
             .AddMonitoring()
             .AddTopology(options);
 

@@ -53,7 +53,6 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         AgentClusterManager.Get(system).ReservePrimaryClusterForSeeds(AgentClusterConfig);
         var database = services.GetRequiredService<SqlHistoryStore>();
         var trust = services.GetRequiredService<SeedTrustManager>();
-        var configHandler = services.GetActor(SeedPaths.Setup);
         var clock = options.Time;
         var health = new SeedHealthTracker(clock);
         var retention = new SharedRetentionResolver(database.Database, options.Archive.Retention);
@@ -104,7 +103,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         // Certificates are stored in per-seed files, so peers need the seed's own name.
         var localIdentity = identity with { Name = localName };
         var peers = new SeedPeersDependencies(
-            trust, configHandler, agents, Replicated: null, options.Folder.HasCaKey, services.GetRequiredService<ConfigStore>());
+            trust, agents, Replicated: null, options.Folder.HasCaKey, services.GetRequiredService<ConfigStore>());
         system.ActorOf(Props.Create(() => new SeedPeersActor(localIdentity, options.Seeds, peers, clock)), SeedPaths.Peers);
         var storedConfig = services.GetRequiredService<IConfigSource>();
         _outageMonitorTask = Task.Run(() => OutageMonitor.RunAsync(system, options, storedConfig, health, database.Database, logger));

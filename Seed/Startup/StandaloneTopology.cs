@@ -97,7 +97,6 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
 
     private MonitoringScope StartActors(ActorSystem system, SeedIdentity identity, SqlHistoryStore history)
     {
-        var configHandler = services.GetActor(SeedPaths.Setup);
         var monitoring = _monitoringScope = new MonitoringScope(services, new MonitoringContext
         {
             Identity = identity,
@@ -133,7 +132,6 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         var replicated = new ReplicatedActors(monitoring.Membership, nodes, monitoring.RequestRouter, monitoring.Alerts, monitoring.Checks);
         var peers = new SeedPeersDependencies(
             services.GetRequiredService<SeedTrustManager>(),
-            configHandler,
             fleet,
             replicated,
             options.Folder.HasCaKey,

@@ -7,10 +7,13 @@ namespace ClusterMonitor.Seed.Web;
 /// <summary>Converts failed requests to JSON error responses and logs internal server errors.</summary>
 internal sealed class ErrorMiddleware(ILogger logger)
 {
-    public static Task WriteErrorAsync(HttpContext context, int statusCode, string message)
+    /// <summary>The key in <see cref="Exception.Data"/> for the path of the invalid field in the request body.</summary>
+    public const string FieldKey = "field";
+
+    public static Task WriteErrorAsync(HttpContext context, int statusCode, string message, string? field = null)
     {
         context.Response.StatusCode = statusCode;
-        return CompressedResponse.FromJson(new ErrorDto(message)).SendAsync(context);
+        return CompressedResponse.FromJson(new ErrorDto(message, field)).SendAsync(context);
     }
 
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -44,7 +47,7 @@ internal sealed class ErrorMiddleware(ILogger logger)
 
             context.Response.Headers.ETag = default;
             context.Response.Headers.CacheControl = default;
-            await WriteErrorAsync(context, statusCode, message).ConfigureAwait(false);
+            await WriteErrorAsync(context, statusCode, message, e.Data[FieldKey] as string).ConfigureAwait(false);
         }
     }
 }

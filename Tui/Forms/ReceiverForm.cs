@@ -68,7 +68,9 @@ internal sealed class ReceiverForm : Form
     {
         if (Validate())
         {
-            SendCommand(state, new KeepReceiver { Name = _nameField.Text.Trim(), Receiver = ToHocon() });
+            var name = _nameField.Text.Trim();
+            SendCommand(
+                state, CreateAddRequest(state, "receivers", name, ToHocon()) ?? new KeepReceiver { Name = name, Receiver = ToHocon() });
         }
     }
 

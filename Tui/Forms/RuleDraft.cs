@@ -3,7 +3,7 @@ using Hocon;
 
 namespace ClusterMonitor.Tui.Forms;
 
-/// <summary>An alert rule as entered in a form, which can be converted to a block for the rules file.</summary>
+/// <summary>An alert rule as entered in a form, which can be converted to a HOCON block.</summary>
 internal sealed record RuleDraft
 {
     private static readonly HoconOrigin Origin = new("rule", 1, 1);

@@ -119,7 +119,9 @@ internal sealed class RuleForm : Form
         }
         else
         {
-            SendCommand(state, new KeepRule { Name = Name, Rule = draft.ToHocon(), Remark = Message.Text }, () => _isSaved = true);
+            var request = CreateAddRequest(state, "rules", Name, draft.ToHocon())
+                ?? new KeepRule { Name = Name, Rule = draft.ToHocon(), Remark = Message.Text };
+            SendCommand(state, request, () => _isSaved = true);
         }
     }
 }

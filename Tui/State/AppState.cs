@@ -232,6 +232,7 @@ internal sealed class AppState
             var (text, succeeded) = response switch
             {
                 OperatorDone done => (done.Text, true),
+                ConfigResult saved => (string.Join(". Warning: ", saved.Warnings.Prepend($"Added {saved.Item.Name}")), true),
                 QueryRefused refused => (refused.Text, false),
                 _ => ("no response from the seed; the command may or may not have been applied", false),
             };

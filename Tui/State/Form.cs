@@ -38,6 +38,12 @@ internal abstract class Form
 
     public virtual IEnumerable<SeedRequest> GetRequests(AppState state) => [];
 
+    /// <summary>Creates the request that adds a configuration entry, or returns null if the seed is too old to support it.</summary>
+    protected static IMessage? CreateAddRequest(AppState state, string kind, string name, string body) =>
+        state.LiveFleet.Seed.SupportsConfig
+            ? new PutConfig { Kind = kind, Name = name, Body = body, Precondition = new ConfigPrecondition { IfNoneMatch = { "*" } } }
+            : null;
+
     protected void SendCommand(AppState state, IMessage command, Action? onSuccess = null)
     {
         Message = new FormMessage("waiting for a response from the seed");

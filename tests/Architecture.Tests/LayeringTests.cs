@@ -42,11 +42,11 @@ public sealed class LayeringTests
         ("Seed.Fleet", "Common Metrics Membership"),
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
         ("Seed.Actions", "Common Nodes Fleet"),
-        ("Seed.Api", "Common Storage Auth Audit Metrics Alerts Nodes Fleet Actions"),
+        ("Seed.Api", "Common Storage Auth Audit Metrics Alerts Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
-        ("Seed.Web", "Common Storage Storage.Legacy Auth Reports"),
+        ("Seed.Web", "Common Storage Storage.Legacy Auth Reports Configuration"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding"),
         ("Seed.Startup", "Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "

@@ -71,9 +71,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         ForwardFromPeers<OperatorsSaid>(dependencies.Replicated?.Membership);
         ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
         ForwardFromPeers<AlertsSaid>(dependencies.Replicated?.Alerts);
-        ForwardFromPeers<KeepRule>(dependencies.Setup);
-        ForwardFromPeers<KeepReceiver>(dependencies.Setup);
-        ForwardFromPeers<KeepMaintenance>(dependencies.Setup);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -299,7 +296,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _dependencies.Replicated?.Membership.Tell(message, Self);
         _dependencies.Trust.Tell(message, Self);
         _dependencies.Replicated?.Alerts.Tell(message, Self);
-        _dependencies.Setup.Tell(message, Self);
     }
 
     private void PublishSeedList()
@@ -319,7 +315,6 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         seedList.Gone.Add(_removedSeeds);
         _dependencies.Replicated?.Nodes.Tell(seedList, Self);
         _dependencies.Replicated?.QueryRouter.Tell(seedList, Self);
-        _dependencies.Setup.Tell(seedList, Self);
     }
 
     private static SeedPlace GetLatestEndpoint(KnownSeed seed) => new() { Name = seed.Name, Address = seed.Addresses[^1].ToString() };

@@ -9,7 +9,7 @@ internal sealed record ReplicatedActors(ICanTell Membership, ICanTell Nodes, ICa
 /// <param name="Replicated">Null if the seeds share a database, in which case only certificates and configuration are replicated.</param>
 /// <param name="HasCaKey">Whether this seed holds the private key of the CA.</param>
 internal sealed record SeedPeersDependencies(
-    ICanTell Trust, ICanTell Setup, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey, ConfigStore Config)
+    ICanTell Trust, ICanTell Fleet, ReplicatedActors? Replicated, bool HasCaKey, ConfigStore Config)
 {
     public bool SharesDatabase => Replicated is null;
 }

@@ -106,7 +106,10 @@ internal static class SeedApiExtensions
                         QueryRefusal.PreconditionFailed => StatusCodes.Status412PreconditionFailed,
                         QueryRefusal.Unavailable => StatusCodes.Status503ServiceUnavailable,
                         _ => StatusCodes.Status400BadRequest,
-                    }),
+                    })
+                {
+                    Data = { [ErrorMiddleware.FieldKey] = Json.NullIfEmpty(refusal.Field) },
+                },
                 var other => throw new InvalidOperationException(
                     $"unexpected response {other.GetType().Name} to {((query as CallerRequest)?.Request ?? query).GetType().Name}"),
             };

@@ -113,6 +113,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
         MapCommand<EmptyRequest>(
             "/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
         ActionEndpoints.Map(routes);
+        new ConfigEndpoints(router, time).Map(app);
         var incidents = new IncidentEndpoints(statusPage, time);
         routes.Get("/incidents", "List status page incidents, newest first", incidents.ListAsync);
         routes.Post<IncidentRequest, IncidentDto>(

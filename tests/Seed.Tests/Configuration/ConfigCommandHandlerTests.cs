@@ -1,77 +1,56 @@
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Tests.Notifications;
+using Google.Protobuf;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 
-public sealed class ConfigCommandHandlerTests : AkkaTestKit
+public sealed class ConfigCommandHandlerTests : ConfigTestBase
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
-
-    private readonly DataFolder _folder = new(Directory.CreateTempSubdirectory("setup-").FullName);
-    private readonly IActorRef _handler;
-    private readonly TestProbe _peers;
-
-    public ConfigCommandHandlerTests()
-    {
-        _peers = CreateTestProbe();
-        _handler = CreateHandler(HoconObject.Empty);
-    }
-
-    protected override void AfterAll()
-    {
-        base.AfterAll();
-        Directory.Delete(_folder.Path, recursive: true);
-    }
-
     [Fact]
-    public void Appends_a_rule_without_changing_existing_content_and_rejects_a_duplicate()
+    public void Stores_a_rule_and_rejects_a_duplicate()
     {
-        const string ExistingRules = "# mine\r\nrules.disk { metric = system.filesystem.utilization, above = 80% } # no line end";
-        File.WriteAllText(_folder.RulesFile, ExistingRules);
-        var response = Ask<OperatorDone>(new KeepRule
-        {
-            Name = "cpu-high",
-            Rule = "metric = system.cpu.utilization, above = \"90%\", for = 1m",
-            Who = "ann@desk",
-            Remark = "twice\nyesterday",
-        });
-        Assert.Contains($"Added rule cpu-high to {_folder.RulesFile}; the rule is now active", response.Text, StringComparison.Ordinal);
-        var text = File.ReadAllText(_folder.RulesFile);
-        Assert.StartsWith(ExistingRules + "\n", text, StringComparison.Ordinal);
-        Assert.Contains("added by ann@desk from the dashboard: twice yesterday\nrules.cpu-high {", text, StringComparison.Ordinal);
-        Assert.Equal("90%", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high.above")).Text);
+        var request = new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = \"90%\", repair = restart web" };
 
+        Assert.Equal(
+            "Added rule cpu-high; the rule is now active. Add a receiver to get notifications", Handler.Save(request, Operator).Text);
+        Assert.Equal("web", CreateRulesFile().ReadOrDefault().Find("cpu-high")!.Remediation!.Target);
+        Assert.Equal("otto", Service.Get("rules", "cpu-high").Author);
         Assert.Contains(
-            "rules.cpu-high already exists",
-            GetRejectionText(new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1" }),
-            StringComparison.Ordinal);
-        Assert.Equal(text, File.ReadAllText(_folder.RulesFile));
+            "already exists", Assert.Throws<ConfigError>(() => Handler.Save(request, Operator)).Message, StringComparison.Ordinal);
+        Assert.False(File.Exists(Folder.RulesFile));
+    }
+
+    [Theory]
+    [InlineData("metric = system.cpu.utilization, above = plenty", "above")]
+    [InlineData("metric = ${HOME}, above = 1", "HOME")]
+    [InlineData("include \"other.conf\"", "include")]
+    [InlineData("{", "")]
+    public void Rejects_an_invalid_rule(string rule, string expectedError)
+    {
+        var error = Assert.Throws<ConfigError>(() => Handler.Save(new KeepRule { Name = "odd", Rule = rule }, Operator));
+        Assert.Contains(expectedError, error.Message, StringComparison.Ordinal);
+        Assert.Empty(Store.Current.GetAll("rules"));
     }
 
     [Fact]
-    public void Forwards_a_rule_to_peer_seeds_and_reports_unreachable_ones()
+    public void Removes_a_maintenance_schedule_from_the_store_or_the_file()
     {
-        var request = new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1", Who = "ann@desk" };
-        _handler.Tell(new SeedsKnown { Others = { new SeedPlace { Name = "b" }, new SeedPlace { Name = "c" } } });
-        _handler.Tell(new PeerConnected("b"));
-        _handler.Tell(new PeerConnected("c"));
-        _handler.Tell(new PeerDisconnected("c"));
-        var text = Ask<OperatorDone>(request).Text;
-        Assert.Contains("Replicated to b. Cannot reach c; copy the change manually", text, StringComparison.Ordinal);
-        Assert.Equal(request, _peers.ExpectMsg<SendToPeers>(Timeout).Message);
-    }
+        File.WriteAllText(Folder.RulesFile, "maintenance.weekly.days = sunday\n");
+        Handler.Save(new KeepMaintenance { Name = "monthly", Maintenance = "days = 15, why = updates" }, Operator);
+        Assert.Equal(["updates", ""], CreateRulesFile().Read().MaintenanceSchedules.Select(schedule => schedule.Reason));
 
-    [Fact]
-    public void Saves_a_rule_from_a_peer_seed_without_forwarding_it()
-    {
-        _handler.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 1", Who = "ann@desk" }));
-        _handler.Tell(new PeerMessage("b", new KeepRule { Name = "cpu-high", Rule = "metric = a, above = 2", Who = "ann@desk" }));
-        AwaitAssert(
-            () => Assert.Equal(
-                "1", Assert.IsType<HoconScalar>(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high.above")).Text),
-            Timeout);
-        _peers.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
+        Handler.Save(new KeepMaintenance { Name = "monthly" }, Operator);
+        Handler.Save(new KeepMaintenance { Name = "weekly", Who = "otto" }, Operator);
+        Assert.Empty(CreateRulesFile().Read().MaintenanceSchedules);
+        Assert.EndsWith("removed by otto\nmaintenance.weekly = null\n", File.ReadAllText(Folder.RulesFile), StringComparison.Ordinal);
+        Assert.Equal(
+            QueryRefusal.Unspecified,
+            Assert.Throws<ConfigError>(() => Handler.Save(new KeepMaintenance { Name = "weekly" }, Operator)).Reason);
+
+        Handler.Save(new KeepMaintenance { Name = "weekly", Maintenance = "days = monday" }, Operator);
+        Assert.Single(CreateRulesFile().Read().MaintenanceSchedules);
     }
 
     [Fact]
@@ -79,17 +58,14 @@ public sealed class ConfigCommandHandlerTests : AkkaTestKit
     {
         await using var server = FakeHttpServer.WithResponse("403 Inner words", "INNER-42");
         var webhook = $"type = webhook, url = \"{server.Url}/\"";
-        var error = GetRejectionText(new TestReceiver { Name = "chat", Receiver = webhook });
-        Assert.EndsWith("server returned HTTP 403", error, StringComparison.Ordinal);
-        await File.WriteAllTextAsync(_folder.RulesFile, $"receivers.own {{ {webhook} }}");
-        Assert.EndsWith("server returned HTTP 403", GetRejectionText(new TestReceiver { Name = "own" }), StringComparison.Ordinal);
+        Assert.EndsWith("server returned HTTP 403", await GetTestErrorAsync("chat", webhook), StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Folder.RulesFile, $"receivers.own {{ {webhook} }}");
+        Assert.EndsWith("server returned HTTP 403", await GetTestErrorAsync("own"), StringComparison.Ordinal);
         Assert.Equal(2, server.Requests.Count);
 
         // A saved receiver must also omit the response body, because delivery errors are displayed with alerts.
-        Ask<OperatorDone>(new KeepReceiver { Name = "chat", Receiver = webhook, Who = "ann@desk" });
-        var rules = HoconFile.Read(_folder.RulesFile, _ => null);
-        var receivers = ReceiverSet.Read(rules.Find(["receivers"]), NotificationTestData.CreateDependencies());
-        var delivery = await receivers.ByName["chat"].TrySendAsync(
+        Handler.Save(new KeepReceiver { Name = "chat", Receiver = webhook }, Operator);
+        var delivery = await CreateRulesFile().Read().Channels.ByName["chat"].TrySendAsync(
             TestNotificationFactory.Create("chat", TimeProvider.System, new Random(1)), NotificationTestData.CreateDependencies());
         Assert.Equal("server returned HTTP 403", delivery.Reason);
     }
@@ -98,120 +74,64 @@ public sealed class ConfigCommandHandlerTests : AkkaTestKit
     [InlineData("type = webhook, url = \"http://127.0.0.1:PORT/\"")]
     [InlineData("type = ntfy, url = \"http://localhost:PORT/\", topic = a")]
     [InlineData("type = email, server = \"127.0.0.1:PORT\", tls = none, from = \"a@b.test\", to = \"a@b.test\"")]
-    public async Task Applies_the_check_egress_policy_to_a_submitted_receiver(string receiver)
+    [InlineData("type = irc, server = \"127.0.0.1:PORT\", tls = off, to = ann")]
+    public async Task Applies_the_check_egress_policy_to_the_receiver_of_an_operator(string receiver)
     {
         await using var server = FakeHttpServer.WithResponse("200 OK");
-        var port = new Uri(server.Url).Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        var config = HoconReader.Read("monitor.agent.checks = [10.0.0.0/8]", "test");
-        var handler = CreateHandler(config);
-        var request = new TestReceiver { Name = "it", Receiver = receiver.Replace("PORT", port, StringComparison.Ordinal) };
-        var rejection = await handler.Ask<QueryRefused>(request, Timeout);
-        Assert.Contains("monitor.agent.checks", rejection.Text, StringComparison.Ordinal);
+        SettingsText = "monitor.agent.checks = [10.0.0.0/8]";
+        var port = new Uri(server.Url).Port.ToString(CultureInfo.InvariantCulture);
+
+        var error = await GetTestErrorAsync("it", receiver.Replace("PORT", port, StringComparison.Ordinal));
+
+        Assert.Contains("monitor.agent.checks", error, StringComparison.Ordinal);
         Assert.Empty(server.Requests);
     }
 
-    [Theory]
-    [InlineData("utf-16")]
-    [InlineData("utf-16BE")]
-    public void Preserves_the_encoding_of_the_rules_file(string encoding)
-    {
-        File.WriteAllText(_folder.RulesFile, "# Größe\r\n", Encoding.GetEncoding(encoding));
-        Ask<OperatorDone>(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1", Remark = "Größe" });
-        Assert.StartsWith("# Größe\r\n\n# ", File.ReadAllText(_folder.RulesFile), StringComparison.Ordinal);
-        Assert.NotNull(HoconFile.Read(_folder.RulesFile, _ => null).Find("rules.cpu-high"));
-    }
-
-    [Theory]
-    [InlineData("metric = system.cpu.utilization, above = plenty", "above")]
-    [InlineData("metric = ${HOME}, above = 1", "HOME")]
-    [InlineData("include \"/etc/passwd\"", "include")]
-    [InlineData("{", "")]
-    public void Rejects_an_invalid_rule_without_writing_the_file(string rule, string expectedError)
-    {
-        Assert.Contains(expectedError, GetRejectionText(new KeepRule { Name = "odd", Rule = rule }), StringComparison.Ordinal);
-        Assert.False(File.Exists(_folder.RulesFile));
-    }
-
     [Fact]
-    public void Writes_to_the_target_when_the_rules_file_is_a_symbolic_link()
+    public async Task Admin_can_test_a_loopback_webhook_with_its_secrets_before_and_after_it_is_saved()
     {
-        var targetPath = Path.Combine(_folder.Path, "mine.conf");
-        File.WriteAllText(targetPath, "# mine\n");
-        File.CreateSymbolicLink(_folder.RulesFile, targetPath);
-        Ask<OperatorDone>(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" });
-        Assert.Contains("rules.cpu-high", File.ReadAllText(targetPath), StringComparison.Ordinal);
-        Assert.Equal(targetPath, new FileInfo(_folder.RulesFile).LinkTarget);
-    }
+        await using var server = FakeHttpServer.WithResponse("200 OK");
+        SettingsText = "monitor.agent.checks = [10.0.0.0/8]";
+        var webhook = $"type = webhook, url = \"{server.Url}/hook\", authorization = \"Bearer abc\"";
 
-    [Fact]
-    public void Reports_an_error_and_leaves_the_file_unchanged_when_a_rule_cannot_be_appended()
-    {
-        const string BracedRules = "{ rules.disk { metric = system.filesystem.utilization, above = 80% } }\n";
-        File.WriteAllText(_folder.RulesFile, BracedRules);
-        var rejection = GetRejectionText(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" });
-        Assert.Contains("rules.conf:4", rejection, StringComparison.Ordinal);
-        Assert.DoesNotContain("proposed", rejection, StringComparison.Ordinal);
-        Assert.Equal(BracedRules, File.ReadAllText(_folder.RulesFile));
-    }
+        await TestAsync("ops", webhook, Admin);
+        Assert.Empty(Store.Current.GetAll("receivers"));
+        Handler.Save(new KeepReceiver { Name = "ops", Receiver = webhook }, Admin);
+        await TestAsync("ops", "", Operator);
+        await TestAsync("ops", Service.Get("receivers", "ops").Body, Admin);
 
-    [Fact]
-    public void Does_not_modify_a_rules_file_with_a_syntax_error()
-    {
-        File.WriteAllText(_folder.RulesFile, "rules {");
-        Assert.Contains(
-            "rules.conf",
-            GetRejectionText(new KeepRule { Name = "cpu-high", Rule = "metric = system.cpu.utilization, above = 1" }),
-            StringComparison.Ordinal);
-        Assert.Equal("rules {", File.ReadAllText(_folder.RulesFile));
-    }
-
-    [Fact]
-    public void Tests_a_receiver_both_before_and_after_it_is_saved()
-    {
-        const string UnreachableWebhook = "type = webhook, url = \"http://127.0.0.1:1/x\"";
-        Assert.Contains(
-            "127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops", Receiver = UnreachableWebhook }), StringComparison.Ordinal);
-        Assert.False(File.Exists(_folder.RulesFile));
-        Ask<OperatorDone>(new KeepReceiver { Name = "ops", Receiver = UnreachableWebhook });
-        Assert.Contains("127.0.0.1", GetRejectionText(new TestReceiver { Name = "ops" }), StringComparison.Ordinal);
-        Assert.Contains("receiver boss not found", GetRejectionText(new TestReceiver { Name = "boss" }), StringComparison.Ordinal);
+        Assert.Equal(Enumerable.Repeat(("/hook", "Bearer abc"), 3), server.Requests.Select(r => (r.Target, r.Headers["Authorization"])));
+        Assert.Contains("receiver boss not found", await GetTestErrorAsync("boss"), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("type = command, command = [\"/bin/sh\"]")]
-    [InlineData("type = atom, file = \"/etc/cron.d/x\"")]
-    [InlineData("type = webhook, url = \"file:/etc/shadow\"")]
+    [InlineData("type = command, command = [\"/opt/notify\"]")]
+    [InlineData("type = atom, file = \"/missing/feed.xml\"")]
+    [InlineData("type = webhook, url = \"file:/missing/url\"")]
     [InlineData("type = webhook, url = \"https://x.example\", authorization = \"env:TOKEN\"")]
-    [InlineData("type = email, to = \"a@example.org\", from = \"b@example.org\", server = \"x.example\", tls-ca = \"/etc/shadow\"")]
-    public void Rejects_remote_receivers_that_run_commands_or_access_files_or_secrets(string receiver)
+    [InlineData("type = email, to = \"a@example.org\", from = \"b@example.org\", server = \"x.example\", tls-ca = \"/missing/ca.pem\"")]
+    public async Task Rejects_remote_receivers_that_run_commands_or_access_files_or_secrets(string receiver)
     {
-        GetRejectionText(new KeepReceiver { Name = "ops", Receiver = receiver });
-        GetRejectionText(new TestReceiver { Name = "ops", Receiver = receiver });
-        Assert.False(File.Exists(_folder.RulesFile));
+        Assert.Throws<ConfigError>(() => Handler.Save(new KeepReceiver { Name = "ops", Receiver = receiver }, Admin));
+        await Assert.ThrowsAsync<ConfigError>(() => TestAsync("ops", receiver, Admin));
+        Assert.Empty(Store.Current.GetAll("receivers"));
     }
 
-    [Fact]
-    public void Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA()
+    [Theory]
+    [InlineData("operator", 1000, "Seed token create")]
+    [InlineData("", long.MaxValue / 100_000_000, "at most 30 days")]
+    [InlineData("", 1000, "not a seed data directory")]
+    public async Task Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA(string role, long lifetimeMs, string text)
     {
-        Assert.Contains("Seed token create", GetRejectionText(new MakeToken { Role = "operator", ForMs = 1000 }), StringComparison.Ordinal);
-        Assert.Contains(
-            "at most 30 days", GetRejectionText(new MakeToken { ForMs = long.MaxValue / 100_000_000 }), StringComparison.Ordinal);
-        Assert.Contains("not a seed data directory", GetRejectionText(new MakeToken { ForMs = 1000 }), StringComparison.Ordinal);
+        var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
+        var error = await Assert.ThrowsAsync<UserError>(() =>
+            new MakeTokenHandler(Folder, settings, TimeProvider.System).CreateAsync(new MakeToken { Role = role, ForMs = lifetimeMs }));
+        Assert.Contains(text, error.Message, StringComparison.Ordinal);
     }
 
-    private IActorRef CreateHandler(HoconObject config)
-    {
-        var settings = SettingsLoader.Load(new Dictionary<string, string>(), config);
-        var dependencies = new ConfigCommandDependencies(
-            _folder, settings, _folder.RulesFile, _ => null, TimeProvider.System, new Random(1))
-        {
-            Peers = _peers.Ref,
-            Config = StaticConfigSource.Empty,
-        };
-        return Sys.ActorOf(Props.Create(() => new ConfigCommandHandler(dependencies)));
-    }
+    private Task<IMessage> TestAsync(string name, string receiver, Caller caller) =>
+        Handler.TestAsync(new TestReceiver { Name = name, Receiver = receiver }, caller);
 
-    private string GetRejectionText(object request) => Ask<QueryRefused>(request).Text;
-
-    private T Ask<T>(object request) => _handler.Ask<T>(request, Timeout).GetAwaiter().GetResult();
+    private async Task<string> GetTestErrorAsync(string name, string receiver = "") =>
+        (await Assert.ThrowsAsync<UserError>(() => TestAsync(name, receiver, Operator))).Message;
 }

@@ -42,6 +42,8 @@ public abstract class ConfigTestBase : DataFolderTestBase
 
     private protected ConfigService Service => _provider.Value.GetRequiredService<ConfigService>();
 
+    private protected ConfigCommandHandler Handler => _provider.Value.GetRequiredService<ConfigCommandHandler>();
+
     private protected RulesFile CreateRulesFile() => new(Folder.RulesFile, _ => null, NotificationTestData.CreateDependencies(), Store);
 
     private protected ChecksFile CreateChecksFile() => new(Folder.ChecksFile, _ => null, Store);

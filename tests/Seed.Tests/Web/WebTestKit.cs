@@ -67,7 +67,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     private IActorRef StartPipeline(IActorRef router)
     {
         var dependencies = new RequestPipelineDependencies(
-            router, _ => (request, _) => router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)), _ => null, AuditLog, _time);
+            router, _ => (request, _) => router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)), _ => null, _ => null, AuditLog, _time);
         return Sys.ActorOf(Props.Create(() => new RequestPipeline(dependencies)));
     }
 

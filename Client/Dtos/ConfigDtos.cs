@@ -1,0 +1,56 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ClusterMonitor.Client.Dtos;
+
+internal sealed record ConfigKindDto(string Name, bool Writable);
+
+/// <param name="Body">The entry, with a placeholder for each secret.</param>
+/// <param name="Source"><c>store</c>, <c>file</c> or <c>default</c>.</param>
+/// <param name="Revision">The ETag without its quotes.</param>
+/// <param name="Default">The built-in entry that this entry overrides.</param>
+internal sealed record ConfigItemDto(
+    string Name,
+    JsonElement Body,
+    string Source,
+    string Revision,
+    string? File,
+    int? Line,
+    string? Author,
+    DateTimeOffset? Updated,
+    JsonElement? Default)
+{
+    public static ConfigItemDto From(ConfigItem item) => new(
+        item.Name,
+        JsonElement.Parse(item.Body),
+        GetSourceName(item.Source),
+        item.Revision,
+        Json.NullIfEmpty(item.File),
+        item.Line > 0 ? item.Line : null,
+        Json.NullIfEmpty(item.Author),
+        Json.ToTimestamp(item.UpdatedMs),
+        item.DefaultBody.Length > 0 ? JsonElement.Parse(item.DefaultBody) : null);
+
+    public static string GetSourceName(ConfigItemSource source) => source switch
+    {
+        ConfigItemSource.File => "file",
+        ConfigItemSource.Default => "default",
+        _ => "store",
+    };
+}
+
+internal sealed class ConfigResultDto(ConfigResult result, bool isDryRun)
+{
+    /// <summary>Gets the entry after the change, or null if it no longer exists.</summary>
+    public ConfigItemDto? Entry => result.Item is { } item ? ConfigItemDto.From(item) : null;
+
+    public bool Created => result.Created;
+
+    public bool DryRun => isDryRun;
+
+    public IEnumerable<string> Warnings => result.Warnings;
+
+    /// <summary>Gets a generated secret, such as a new token. It is returned only once.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Secret => Json.NullIfEmpty(result.GeneratedSecret);
+}

@@ -1,0 +1,194 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Configuration;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>Implements the <c>Seed config</c> subcommands, which send the same requests as the API and require a running seed.</summary>
+internal static class ConfigCommand
+{
+    /// <summary>Longer than the database timeout, so that the actual error is reported.</summary>
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
+
+    public static void AddTo(ProgramCommand root)
+    {
+        var config = root.AddCommand("config", "Manage checks, rules, receivers and other settings (requires a running seed)");
+        var kind = new Argument<string>("KIND") { Description = "Kind of entry, such as checks, rules, receivers, routes or maintenance" };
+        var name = new Argument<string>("NAME") { Description = "Name of the entry" };
+        var json = new Option<bool>("--json") { Description = "Print JSON" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Validate the change without applying it" };
+        var ifMatch = new Option<string?>("--if-match") { HelpName = "REVISION", Description = "Fail if the entry has another revision" };
+
+        var list = config.AddCommand("list", "List the entries of a kind");
+        var optionalKind = new Argument<string?>("KIND")
+        {
+            Description = "Kind of entry. Omit to list the kinds",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        list.Add(optionalKind, json);
+        list.SetHandler(run => run.Arguments.GetValue(optionalKind) is { } listed
+            ? ListAsync(run, listed, run.Arguments.GetValue(json))
+            : ListKindsAsync(run, run.Arguments.GetValue(json)));
+
+        var get = config.AddCommand("get", "Print an entry, without its secrets");
+        get.Add(kind, name, json);
+        get.SetHandler(run => GetAsync(
+            run, new GetConfig { Kind = run.Arguments.GetValue(kind), Name = run.Arguments.GetValue(name) }, run.Arguments.GetValue(json)));
+
+        var set = config.AddCommand("set", "Create or replace an entry");
+        var body = new Argument<string>("BODY") { Description = "HOCON or JSON, or - to read it from stdin, which is safer for secrets" };
+        var create = new Option<bool>("--create") { Description = "Fail if the entry already exists" };
+        set.Add(kind, name, body, dryRun, ifMatch, create);
+        set.SetHandler(run => SetAsync(run, new PutConfig
+        {
+            Kind = run.Arguments.GetValue(kind),
+            Name = run.Arguments.GetValue(name),
+            Body = run.Arguments.GetValue(body) is var text && text == "-" ? ReadStandardInput(run) : text,
+            DryRun = run.Arguments.GetValue(dryRun),
+            Precondition = CreatePrecondition(run.Arguments.GetValue(ifMatch), mustNotExist: run.Arguments.GetValue(create)),
+        }));
+
+        var delete = config.AddCommand("delete", "Delete an entry, or reset a default rule");
+        delete.Add(kind, name, dryRun, ifMatch);
+        delete.SetHandler(run => DeleteAsync(run, new DeleteConfig
+        {
+            Kind = run.Arguments.GetValue(kind),
+            Name = run.Arguments.GetValue(name),
+            DryRun = run.Arguments.GetValue(dryRun),
+            Precondition = CreatePrecondition(run.Arguments.GetValue(ifMatch), mustNotExist: false),
+        }));
+
+        var export = config.AddCommand(
+            "export", "Print the stored entries in the syntax of the configuration files, without their secrets");
+        var kinds = new Argument<string[]>("KIND") { Description = "Kinds to export [default: all]", Arity = ArgumentArity.ZeroOrMore };
+        export.Add(kinds);
+        export.SetHandler(run => ExportAsync(run, run.Arguments.GetValue(kinds) ?? []));
+    }
+
+    private static ConfigPrecondition CreatePrecondition(string? revision, bool mustNotExist) => new()
+    {
+        IfMatch = { revision is null ? [] : new[] { revision.Trim('"') } },
+        IfNoneMatch = { mustNotExist ? new[] { "*" } : [] },
+    };
+
+    private static string ReadStandardInput(CommandInvocation run)
+    {
+        var text = new StringBuilder();
+        while (text.Length <= ConfigService.MaxBodyBytes && run.Context.ReadLine(false) is { } line)
+        {
+            text.Append(line).Append('\n');
+        }
+
+        return text.Length <= ConfigService.MaxBodyBytes
+            ? text.ToString()
+            : throw new UsageError($"the entry is larger than the limit of {ConfigService.MaxBodyBytes >> 10} KiB");
+    }
+
+    private static async Task<int> ListKindsAsync(CommandInvocation run, bool asJson)
+    {
+        var kinds = (await AskAsync<ConfigKindList>(run, new ListConfigKinds()).ConfigureAwait(false)).Kinds;
+        return await PrintLinesAsync(run, asJson
+            ? Json.Serialize(kinds.Select(kind => new ConfigKindDto(kind.Name, kind.Writable)))
+            : string.Join('\n', kinds.Select(kind => kind.Name))).ConfigureAwait(false);
+    }
+
+    private static async Task<int> ListAsync(CommandInvocation run, string kind, bool asJson)
+    {
+        var items = (await AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items;
+        if (asJson)
+        {
+            return await PrintLinesAsync(run, Json.Serialize(items.Select(ConfigItemDto.From))).ConfigureAwait(false);
+        }
+
+        ReportTableWriter.Write(
+            run.Context,
+            ["NAME", "SOURCE", "REVISION", "AUTHOR", "UPDATED (UTC)"],
+            [
+                .. items.Select(item => new[]
+                {
+                    item.Name,
+                    item.Source == ConfigItemSource.File ? $"{item.File}:{item.Line}" : ConfigItemDto.GetSourceName(item.Source),
+                    item.Revision,
+                    item.Author,
+                    item.UpdatedMs > 0 ? TimestampFormat.Format(item.UpdatedMs) : "",
+                }),
+            ]);
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> GetAsync(CommandInvocation run, GetConfig request, bool asJson)
+    {
+        var item = await AskAsync<ConfigItem>(run, request).ConfigureAwait(false);
+        return await PrintLinesAsync(run, asJson ? item.Body : HoconReader.Read(item.Body, item.Name).ToHocon()).ConfigureAwait(false);
+    }
+
+    private static async Task<int> SetAsync(CommandInvocation run, PutConfig request)
+    {
+        var result = await ChangeAsync(run, request).ConfigureAwait(false);
+        var entry = $"{request.Kind}/{request.Name}";
+        await run.PrintAsync(request.DryRun ? $"{entry} is valid (dry run)" : $"{(result.Created ? "Created" : "Updated")} {entry}")
+            .ConfigureAwait(false);
+        return await PrintLinesAsync(run, result.GeneratedSecret).ConfigureAwait(false);
+    }
+
+    private static async Task<int> DeleteAsync(CommandInvocation run, DeleteConfig request)
+    {
+        var result = await ChangeAsync(run, request).ConfigureAwait(false);
+        var entry = $"{request.Kind}/{request.Name}";
+        return await run.PrintAsync(request.DryRun ? $"{entry} can be deleted (dry run)" : result.Item?.Source switch
+        {
+            ConfigItemSource.Default => $"Reset {entry} to its default",
+            ConfigItemSource.File => $"Deleted the stored copy of {entry}; it is still defined in {result.Item.File}",
+            _ => $"Deleted {entry}",
+        }).ConfigureAwait(false);
+    }
+
+    private static async Task<int> ExportAsync(CommandInvocation run, IReadOnlyList<string> kinds)
+    {
+        await using var link = run.OpenLink();
+        if (kinds.Count == 0)
+        {
+            kinds = [.. (await link.AskAsync<ConfigKindList>(new ListConfigKinds()).ConfigureAwait(false)).Kinds.Select(kind => kind.Name)];
+        }
+
+        // Print nothing until all requests have succeeded, because the output is often appended to a file.
+        var sections = new List<string>();
+        foreach (var kind in kinds)
+        {
+            if ((await link.AskAsync<ConfigExport>(new ExportConfig { Kind = kind }).ConfigureAwait(false)).Text is { Length: > 0 } text)
+            {
+                sections.Add($"# Stored {kind}\n{text}");
+            }
+        }
+
+        return await PrintLinesAsync(run, string.Join('\n', sections)).ConfigureAwait(false);
+    }
+
+    private static async Task<ConfigResult> ChangeAsync(CommandInvocation run, IMessage request)
+    {
+        var result = await AskAsync<ConfigResult>(run, request, ChangeTimeout).ConfigureAwait(false);
+        foreach (var warning in result.Warnings)
+        {
+            run.Context.WriteError($"warning: {warning}");
+        }
+
+        return result;
+    }
+
+    private static async Task<T> AskAsync<T>(CommandInvocation run, IMessage request, TimeSpan? timeout = null)
+        where T : class
+    {
+        await using var link = run.OpenLink();
+        return await link.AskAsync<T>(request, timeout).ConfigureAwait(false);
+    }
+
+    // Rendered HOCON and JSON contain no control characters other than line breaks, so they need no escaping.
+    private static async Task<int> PrintLinesAsync(CommandInvocation run, string text)
+    {
+        if (text.Length > 0)
+        {
+            await run.Context.Out.WriteLineAsync(text.TrimEnd('\n')).ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+}

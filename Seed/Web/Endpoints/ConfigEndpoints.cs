@@ -1,0 +1,177 @@
+using System.Text.Json;
+using ClusterMonitor.Seed.Configuration;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
+using Microsoft.Net.Http.Headers;
+
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps <c>/api/v1/config</c>. The metadata of an entry is sent in headers, so that a GET response is a valid PUT body.</summary>
+internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
+{
+    private const string RoutePrefix = "/api/v1/config";
+    private const string EntryRoute = RoutePrefix + "/{kind}/{name}";
+    private const string DryRunParameter = "dry-run";
+
+    /// <summary>Longer than the database timeout, so that the client receives the actual error.</summary>
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly JsonDocumentOptions BodyOptions = new() { AllowDuplicateProperties = false, MaxDepth = 16 };
+
+    public void Map(WebApplication app)
+    {
+        app.MapGet(RoutePrefix, ListKindsAsync);
+        app.MapGet(RoutePrefix + "/{kind}", ListAsync);
+        app.MapGet(EntryRoute, GetAsync);
+        app.MapPut(EntryRoute, PutAsync);
+        app.MapDelete(EntryRoute, DeleteAsync);
+    }
+
+    private static string GetRouteValue(HttpContext context, string name) => (string)context.Request.RouteValues[name]!;
+
+    /// <summary>Rejects all other parameters, because ignoring a misspelled <c>dry-run</c> would apply the change.</summary>
+    private static bool IsDryRun(HttpRequest request)
+    {
+        if (request.Query.Keys.FirstOrDefault(key => key != DryRunParameter) is { } unknown)
+        {
+            throw new BadHttpRequestException($"unknown query parameter \"{unknown}\"; the only parameter is {DryRunParameter}");
+        }
+
+        return request.Query.TryGetValue(DryRunParameter, out var value) && value.ToString() switch
+        {
+            "" or "true" or "1" => true,
+            "false" or "0" => false,
+            _ => throw new BadHttpRequestException($"{DryRunParameter} must be true, false or have no value"),
+        };
+    }
+
+    private static ConfigPrecondition GetPrecondition(HttpRequest request) => new()
+    {
+        IfMatch = { ParseRevisions(HeaderNames.IfMatch, request.Headers.IfMatch) },
+        IfNoneMatch = { ParseRevisions(HeaderNames.IfNoneMatch, request.Headers.IfNoneMatch) },
+    };
+
+    // Weak tags are accepted because reverse proxies weaken the ETag of a response that they compress.
+    private static IEnumerable<string> ParseRevisions(string header, StringValues values) => values.Count == 0 ? []
+        : EntityTagHeaderValue.TryParseStrictList(values, out var tags) ? tags.Select(tag => tag.Tag.ToString().Trim('"'))
+        : throw new BadHttpRequestException($"{header} must be * or an ETag including its quotes, such as \"1766822400000\"");
+
+    private static async Task<string> ReadBodyAsync(HttpContext context)
+    {
+        const string Expected = """the request body must be a JSON object, such as {"http": "https://shop.example/"}""";
+        context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = ConfigService.MaxBodyBytes;
+        using var buffer = new MemoryStream();
+        await context.Request.Body.CopyToAsync(buffer, context.RequestAborted).ConfigureAwait(false);
+        buffer.Position = 0;
+        try
+        {
+            using var json = await JsonDocument.ParseAsync(buffer, BodyOptions, context.RequestAborted).ConfigureAwait(false);
+            return ConfigJson.Serialize(ConfigJson.ToHocon(json.RootElement) as HoconObject ?? throw new BadHttpRequestException(Expected));
+        }
+        catch (JsonException e)
+        {
+            // The exception message can quote the body, which may contain secrets.
+            throw new BadHttpRequestException(e.LineNumber is { } line
+                ? $"{Expected}; invalid or too deeply nested JSON at line {line + 1}, byte {e.BytePositionInLine + 1}"
+                : $"{Expected}, without duplicate keys");
+        }
+        catch (InvalidOperationException)
+        {
+            throw new BadHttpRequestException($"{Expected}; it contains a string that is not valid Unicode");
+        }
+    }
+
+    private static void SetMetadataHeaders(HttpResponse response, ConfigItem item)
+    {
+        response.Headers.ETag = $"\"{item.Revision}\"";
+        response.Headers["Config-Source"] = ConfigItemDto.GetSourceName(item.Source);
+        if (item.Source == ConfigItemSource.File)
+        {
+            response.Headers["Config-File"] = EscapeHeaderValue(item.File);
+            response.Headers["Config-Line"] = item.Line.ToString(CultureInfo.InvariantCulture);
+        }
+        else if (item.Source == ConfigItemSource.Store)
+        {
+            response.Headers["Config-Author"] = EscapeHeaderValue(item.Author);
+            response.GetTypedHeaders().LastModified = DateTimeOffset.FromUnixTimeMilliseconds(item.UpdatedMs);
+        }
+    }
+
+    private static string EscapeHeaderValue(string text) => string.Concat(
+        text.EnumerateRunes().Select(rune => rune.Value is >= ' ' and <= '~' and not '%' ? $"{rune}" : Uri.EscapeDataString($"{rune}")));
+
+    private async Task ListKindsAsync(HttpContext context)
+    {
+        var list = await AskAsync<ConfigKindList>(context, new ListConfigKinds()).ConfigureAwait(false);
+        await CompressedResponse.FromJson(list.Kinds.Select(kind => new ConfigKindDto(kind.Name, kind.Writable))).SendAsync(context)
+            .ConfigureAwait(false);
+    }
+
+    private async Task ListAsync(HttpContext context)
+    {
+        var kind = GetRouteValue(context, "kind");
+        var response = context.Request.Query["format"].ToString() switch
+        {
+            "" or "json" => CompressedResponse.FromJson(
+                (await AskAsync<ConfigList>(context, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items.Select(
+                    ConfigItemDto.From)),
+            "hocon" => new CompressedResponse(
+                "text/plain; charset=utf-8",
+                Encoding.UTF8.GetBytes(
+                    (await AskAsync<ConfigExport>(context, new ExportConfig { Kind = kind }).ConfigureAwait(false)).Text)),
+            _ => throw new BadHttpRequestException("format must be json or hocon"),
+        };
+        await response.SendAsync(context).ConfigureAwait(false);
+    }
+
+    private async Task GetAsync(HttpContext context)
+    {
+        var request = new GetConfig { Kind = GetRouteValue(context, "kind"), Name = GetRouteValue(context, "name") };
+        var item = await AskAsync<ConfigItem>(context, request).ConfigureAwait(false);
+        SetMetadataHeaders(context.Response, item);
+        await new CompressedResponse(CompressedResponse.JsonContentType, Encoding.UTF8.GetBytes(item.Body)).SendAsync(context)
+            .ConfigureAwait(false);
+    }
+
+    private async Task PutAsync(HttpContext context)
+    {
+        var request = new PutConfig
+        {
+            Kind = GetRouteValue(context, "kind"),
+            Name = GetRouteValue(context, "name"),
+            Precondition = GetPrecondition(context.Request),
+            DryRun = IsDryRun(context.Request),
+            Body = await ReadBodyAsync(context).ConfigureAwait(false),
+        };
+        await ChangeAsync(context, request, request.DryRun).ConfigureAwait(false);
+    }
+
+    private Task DeleteAsync(HttpContext context)
+    {
+        var request = new DeleteConfig
+        {
+            Kind = GetRouteValue(context, "kind"),
+            Name = GetRouteValue(context, "name"),
+            Precondition = GetPrecondition(context.Request),
+            DryRun = IsDryRun(context.Request),
+        };
+        return ChangeAsync(context, request, request.DryRun);
+    }
+
+    private async Task ChangeAsync(HttpContext context, IMessage request, bool isDryRun)
+    {
+        var result = await AskAsync<ConfigResult>(context, request, ChangeTimeout).ConfigureAwait(false);
+        if (!isDryRun && result.Item is { } item)
+        {
+            SetMetadataHeaders(context.Response, item);
+            context.Response.StatusCode = result.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK;
+        }
+
+        await CompressedResponse.FromJson(new ConfigResultDto(result, isDryRun)).SendAsync(context).ConfigureAwait(false);
+    }
+
+    private Task<T> AskAsync<T>(HttpContext context, IMessage request, TimeSpan? timeout = null) =>
+        new ApiRequest(context, router, time).AskAsync<T>(request, timeout);
+}
