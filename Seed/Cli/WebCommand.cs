@@ -1,13 +1,15 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web;
 
 namespace ClusterMonitor.Seed.Cli;
 
 /// <summary>
-/// Implements <c>Seed web</c>, which manages web UI access. Changes are written to the data directory and apply to a running seed
-/// immediately.
+/// Implements <c>Seed web</c>, which manages web UI access. Changes are written to the configuration store and apply to running seeds
+/// without a restart.
 /// </summary>
 internal static class WebCommand
 {
@@ -16,8 +18,8 @@ internal static class WebCommand
     public static void AddTo(ProgramCommand root)
     {
         var web = root.AddCommand("web", "Manage web UI access and status page incidents");
-        ConfigureCredentialCommand(web.AddCommand("invite", "Create a single-use sign-in link"), isApiToken: false);
-        ConfigureCredentialCommand(web.AddCommand("token", "Create an API token for use as Authorization: Bearer TOKEN"), isApiToken: true);
+        ConfigureInvite(web.AddCommand("invite", "Create a single-use link to sign in and set a password"));
+        ConfigureToken(web.AddCommand("token", "Create an API token for use as Authorization: Bearer TOKEN"));
         web.AddCommand("list", "List users and API tokens").SetHandler(ListAsync);
         var revoke = web.AddCommand("revoke", "Revoke a user or API token immediately");
         var name = new Argument<string>("NAME") { Description = "Name, as shown by `Seed web list`" };
@@ -26,49 +28,67 @@ internal static class WebCommand
         IncidentCommand.AddTo(web);
     }
 
-    private static void ConfigureCredentialCommand(ProgramCommand command, bool isApiToken)
+    private static void ConfigureInvite(ProgramCommand command)
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the user or API client, shown in events" };
-        var role = new Option<string>("--role")
-        {
-            HelpName = "ROLE",
-            Description = "viewer or operator; operators can also acknowledge alerts, create silences and start maintenance",
-            DefaultValueFactory = _ => "viewer",
-        }.WithValidator(text => text is "viewer" or "operator" ? null : "must be viewer or operator");
-        var lifetimeOption = new Option<string>("--for")
-        {
-            HelpName = "TIME",
-            Description = "Lifetime, for example 12h or 30d",
-            DefaultValueFactory = _ => "30d",
-        }.WithValidator(OptionValidators.ValidateLifetime);
-        command.Add(name, role, lifetimeOption);
+        var options = new CredentialOptions(
+            command,
+            "viewer (default), operator or admin. An existing user keeps the current role unless this option is given",
+            "Lifetime of the link, for example 12h (default: 30d). If given, the access of a new user ends at the same time");
         command.SetHandler(async run =>
         {
-            var userName = run.Arguments.GetValue(name)!.Trim();
-            if (userName.Length is 0 or > 64 || userName.Any(char.IsControl))
+            var request = new InvitationOptions(options.GetName(run))
             {
-                throw new UserError($"invalid user name \"{ControlCharEscaper.Escape(userName)}\": must be 1 to 64 printable characters");
-            }
-
-            HoconUnits.TryDuration(run.Arguments.GetValue(lifetimeOption)!, out var lifetime);
-            var secret = WebUsers.GenerateSecret();
-            var user = new WebUser(
-                userName,
-                run.Arguments.GetValue(role) == "operator",
-                isApiToken ? "" : WebUsers.Hash(secret),
-                isApiToken ? WebUsers.Hash(secret) : "",
-                run.Context.Time.GetUtcNow() + lifetime);
-            var store = OpenUserStore(run);
-            var output = isApiToken ? secret : $"{GetBaseUrl(run)}signin?k={secret}";
-            store.Add(user);
-            await run.Context.Out.WriteLineAsync(output).ConfigureAwait(false);
-            if (isApiToken)
+                Role = options.GetRole(run),
+                Nodes = options.GetNodes(run),
+                Checks = options.GetChecks(run),
+                Lifetime = options.GetLifetime(run),
+            };
+            var accounts = OpenAccounts(run);
+            var baseUrl = GetBaseUrl(run);
+            var (secret, _, user, isNewUser) = accounts.Invite(request, GetAuthor(run));
+            await run.Context.Out.WriteLineAsync($"{baseUrl}signin?k={secret}").ConfigureAwait(false);
+            if (!isNewUser)
             {
-                var expiresAt = $"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
-                await run.Context.Error.WriteLineAsync($"API token for {ControlCharEscaper.Escape(userName)} expires at {expiresAt}")
+                await PrintNoteAsync(run, $"This link signs in the existing user {user.Name} with the {user.Rights.Role.Name} role")
                     .ConfigureAwait(false);
             }
 
+            if (user.ExpiresAt is { } expiresAt)
+            {
+                await PrintNoteAsync(run, $"Access for {user.Name} expires at {FormatTime(expiresAt)}").ConfigureAwait(false);
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static void ConfigureToken(ProgramCommand command)
+    {
+        var options = new CredentialOptions(
+            command,
+            "viewer, operator or admin (default: viewer, or the role that --purpose requires)",
+            "Lifetime, for example 12h (default: 30d)");
+        var purposes = string.Join(", ", TokenPurpose.All.Select(p => p.Name));
+        var purposeOption = new Option<string>("--purpose") { HelpName = "PURPOSE", Description = $"Limit the token to one of {purposes}" }
+            .WithValidator(text => TokenPurpose.All.Any(p => p.Name == text) ? null : $"must be one of {purposes}");
+        command.Add(purposeOption);
+        command.SetHandler(async run =>
+        {
+            var name = options.GetName(run);
+            var purpose = TokenPurpose.All.FirstOrDefault(p => p.Name == run.Arguments.GetValue(purposeOption));
+            var rights = new AccessRights(
+                options.GetRole(run) ?? purpose?.MinRole ?? Role.Viewer,
+                AccessRights.CreateScope(options.GetNodes(run), options.GetChecks(run)),
+                purpose);
+            if (rights.Validate() is { } error)
+            {
+                throw new UsageError($"--role {error}");
+            }
+
+            var expiresAt = run.Context.Time.GetUtcNow() + (options.GetLifetime(run) ?? AccountStore.DefaultLifetime);
+            await run.Context.Out.WriteLineAsync(OpenAccounts(run).CreateToken(name, rights, expiresAt, GetAuthor(run)))
+                .ConfigureAwait(false);
+            await PrintNoteAsync(run, $"API token for {name} expires at {FormatTime(expiresAt)}").ConfigureAwait(false);
             return ExitCodes.Success;
         });
     }
@@ -89,23 +109,60 @@ internal static class WebCommand
 
     private static async Task<int> ListAsync(CommandInvocation run)
     {
-        foreach (var user in OpenUserStore(run).Read().Prune(run.Context.Time.GetUtcNow()).Guests)
+        var accounts = OpenAccounts(run);
+        var now = run.Context.Time.GetUtcNow();
+        foreach (var (name, rights, state, until) in GetRows(accounts.GetSnapshot(accounts.Store.Refresh()), now)
+            .Where(row => !(row.Until <= now))
+            .OrderBy(row => row.Name, StringComparer.OrdinalIgnoreCase)
+            .ThenBy(row => row.Until))
         {
-            var state = user.Session.Length > 0 ? "signed in" : "invited";
-            await run.PrintAsync($"{user.Name}  {user.Role}  {state}  until {user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z")
-                .ConfigureAwait(false);
+            string?[] columns =
+            [
+                name,
+                rights.Role.Name,
+                state,
+                until is { } time ? $"until {FormatTime(time)}" : null,
+                rights.Purpose is { } purpose ? $"purpose {purpose.Name}" : null,
+                rights.Scope is { Nodes: [_, ..] nodes } ? $"nodes {string.Join(',', nodes)}" : null,
+                rights.Scope is { Checks: [_, ..] checks } ? $"checks {string.Join(',', checks)}" : null,
+            ];
+            await run.PrintAsync(string.Join("  ", columns.OfType<string>())).ConfigureAwait(false);
         }
 
         return ExitCodes.Success;
     }
 
+    /// <summary>Returns one row for each token, session and invitation, and for each user who has neither.</summary>
+    private static List<Row> GetRows(AccountSnapshot accounts, DateTimeOffset now)
+    {
+        List<Row> rows =
+        [
+            .. accounts.Tokens.Values.Select(token => new Row(token.Name, token.Rights, "signed in", token.ExpiresAt)),
+            .. accounts.Invitations.Values.OfType<ImportedInvitation>().Select(i => new Row(i.Name, i.Rights, "invited", i.ExpiresAt)),
+        ];
+        foreach (var user in accounts.Users.Values.Where(user => !user.IsExpired(now)))
+        {
+            var userRows = accounts.GetSessions(user, now).Select(session => (State: "signed in", session.ExpiresAt))
+                .Concat(accounts.GetInvitations(user, now).Select(invitation => (State: "invited", invitation.ExpiresAt)))
+                .Select(row => new Row(user.Name, user.Rights, row.State, user.ExpiresAt < row.ExpiresAt ? user.ExpiresAt : row.ExpiresAt));
+            rows.AddRange(userRows.DefaultIfEmpty(
+                new Row(user.Name, user.Rights, user.CanSignIn ? "signed out" : "needs an invitation", user.ExpiresAt)));
+        }
+
+        return rows;
+    }
+
     private static async Task<int> RevokeAsync(CommandInvocation run, string name)
     {
-        if (!OpenUserStore(run)
-            .Update(users =>
-                users.Remove(name) is var updated && updated.Guests.Length < users.Guests.Length ? (updated, true) : (users, false)))
+        if (!OpenAccounts(run).Revoke(name, GetAuthor(run)))
         {
             throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see `Seed web list`");
+        }
+
+        // A running seed polls the store. Wait for it, so that access has ended when this command reports success.
+        if (new WebUrlFile(run.GetDataFolder()).Read() is not null)
+        {
+            await Task.Delay(2 * ConfigRefreshService.PollInterval, run.Context.Time).ConfigureAwait(false);
         }
 
         return await run.PrintAsync($"Revoked access for {name}").ConfigureAwait(false);
@@ -122,5 +179,19 @@ internal static class WebCommand
                     + $"specify --data (the service uses /var/lib/clustermonitor) or start the seed first");
     }
 
-    private static WebUserStore OpenUserStore(CommandInvocation run) => new(GetSeedDataFolder(run), run.Context.Time);
+    private static AccountStore OpenAccounts(CommandInvocation run)
+    {
+        var folder = GetSeedDataFolder(run);
+        var store = run.OpenConfigStore();
+        WebJsonImporter.Import(folder, store, run.Context.Time);
+        return new AccountStore(store, run.Context.Time, text => run.Context.Error.WriteLine(ControlCharEscaper.Escape(text)));
+    }
+
+    private static string GetAuthor(CommandInvocation run) => CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
+
+    private static string FormatTime(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
+
+    private static Task PrintNoteAsync(CommandInvocation run, string text) => run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(text));
+
+    private sealed record Row(string Name, AccessRights Rights, string State, DateTimeOffset? Until);
 }

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -110,8 +110,7 @@ internal static class HostServiceCollectionExtensions
             var statusPage = options.StatusPage is null ? null : provider.GetRequiredService<StatusPageService>();
             var logger = provider.GetLogger<WebServer>();
             return new WebServerStarter(
-                () => WebServer.StartAsync(
-                    settings, router, new WebUserStore(options.Folder, options.Time), options.Time, statusPage, logger),
+                () => WebServer.StartAsync(settings, router, provider.GetRequiredService<AccountStore>(), options.Time, statusPage, logger),
                 settings,
                 options.Folder,
                 options.Time,
@@ -119,7 +118,7 @@ internal static class HostServiceCollectionExtensions
                 provider.GetLogger<WebServerStarter>());
         });
 
-    private static IServiceCollection AddStartupStep(this IServiceCollection services, Action<IServiceProvider> step) =>
+    public static IServiceCollection AddStartupStep(this IServiceCollection services, Action<IServiceProvider> step) =>
         services.AddSingleton<IHostedService>(provider => new StartupStep(() => step(provider)));
 
     /// <summary>

@@ -67,6 +67,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddListeningMessage()
             .AddEmbeddedAgent(options)
             .AddStartupCallback(events.OnReady)
+            .AddAccounts(options)
             .AddStatusPage(options)
             .AddWebServer(options);
 

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 
 namespace ClusterMonitor.Seed.Web;
@@ -102,7 +103,7 @@ internal static partial class WebAssets
 }
 
 /// <summary>Marks an endpoint that does not require authentication.</summary>
-internal sealed record AllowAnonymousMetadata
+internal sealed record AllowAnonymousMetadata : IAllowAnonymous
 {
     /// <summary>Gets a value indicating whether the endpoint accepts requests without TLS from any client.</summary>
     public bool AllowInsecure { get; init; }

@@ -1,8 +1,10 @@
 using System.Net.Security;
 using System.Text.Encodings.Web;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Web.Endpoints;
 using ClusterMonitor.Seed.Web.Live;
+using ClusterMonitor.Seed.Web.SignIn;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -33,7 +35,7 @@ internal sealed class WebServer : IAsyncDisposable
 
     private readonly WebSettings _settings;
     private readonly IActorRef _router;
-    private readonly SessionAuthenticator _authenticator;
+    private readonly SignInThrottle _throttle;
     private readonly ReloadingCertificateProvider? _certificate;
     private readonly ConnectionLimiter _connectionLimiter = new(MaxConnections);
     private readonly WebApplication _app;
@@ -41,20 +43,22 @@ internal sealed class WebServer : IAsyncDisposable
     private WebServer(
         WebSettings settings,
         IActorRef router,
-        WebUserStore userStore,
+        AccountStore accounts,
         TimeProvider time,
         StatusPageService? statusPage,
         ILogger<WebServer> logger)
     {
         _settings = settings;
         _router = router;
-        _authenticator = new SessionAuthenticator(settings.PublicUrl, userStore, time);
         _certificate = settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key) : null;
+        _throttle = new SignInThrottle(time);
+        var authenticator = new RequestAuthenticator(accounts, time, logger);
 
         // Use the empty builder so that configuration files in the working directory and ASPNETCORE_ variables are ignored. It also omits
         // console logging, which would corrupt the terminal dashboard.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, NoopHostLifetime>();
+        CredentialAuthenticationHandler.Register(builder.Services, authenticator);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(ConfigureKestrel);
         if (settings.Certificate is not null)
         {
@@ -68,10 +72,13 @@ internal sealed class WebServer : IAsyncDisposable
         _app.UsePathBase(settings.BasePath);
         _app.UseRouting();
         _app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = KeepAliveInterval, KeepAliveTimeout = KeepAliveInterval });
-        _app.Use(AuthorizeAsync);
+        _app.Use(ValidateRequestAsync);
+        _app.UseAuthentication();
+        _app.UseAuthorization();
+        _app.Use(InvokeEndpointAsync);
         WebAssets.Map(_app);
-        _app.MapGet("/signin", ShowSignInPageAsync).WithMetadata(new AllowAnonymousMetadata());
-        _app.MapPost("/signin", SignInAsync).WithMetadata(new AllowAnonymousMetadata());
+        var sessions = new SessionManager(accounts, time);
+        new SignInEndpoints(settings, authenticator, sessions, new SessionCookies(settings, accounts, time), _throttle, logger).Map(_app);
         new ReadinessEndpoint(router).Map(_app);
         var feed = new LiveFeed(router, time);
         new WebApi(router, time, statusPage).Map(_app, settings.BasePath);
@@ -80,7 +87,7 @@ internal sealed class WebServer : IAsyncDisposable
 
         // Over HTTP/2, browsers open WebSockets with the CONNECT method (RFC 8441).
         var liveSocket = new LiveWebSocketHandler(
-            feed, router, new ConnectionLimiter(MaxWebSockets), context => _authenticator.Authenticate(context.Request) is not null);
+            feed, router, new ConnectionLimiter(MaxWebSockets), authenticator.IsUnchanged);
         _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], liveSocket.HandleAsync);
     }
 
@@ -91,12 +98,12 @@ internal sealed class WebServer : IAsyncDisposable
     public static async Task<WebServer> StartAsync(
         WebSettings settings,
         IActorRef router,
-        WebUserStore userStore,
+        AccountStore accounts,
         TimeProvider time,
         StatusPageService? statusPage,
         ILogger<WebServer> logger)
     {
-        var server = new WebServer(settings, router, userStore, time, statusPage, logger);
+        var server = new WebServer(settings, router, accounts, time, statusPage, logger);
         try
         {
             await server._app.StartAsync().ConfigureAwait(false);
@@ -119,6 +126,7 @@ internal sealed class WebServer : IAsyncDisposable
         using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         await _app.StopAsync(timeoutSource.Token).ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
+        _throttle.Dispose();
     }
 
     /// <summary>Creates options that accept the forwarded scheme and host from trusted proxies only.</summary>
@@ -173,8 +181,8 @@ internal sealed class WebServer : IAsyncDisposable
         return next(context);
     }
 
-    /// <summary>Sets the security headers and enforces the TLS, origin, authentication and role requirements.</summary>
-    private Task AuthorizeAsync(HttpContext context, RequestDelegate next)
+    /// <summary>Sets the security headers and enforces the TLS and origin requirements.</summary>
+    private Task ValidateRequestAsync(HttpContext context, RequestDelegate next)
     {
         var request = context.Request;
         var headers = context.Response.Headers;
@@ -202,55 +210,45 @@ internal sealed class WebServer : IAsyncDisposable
         }
 
         // Browsers send an Origin header with POST and WebSocket requests. Non-browser clients omit the header.
-        var isWebSocket = context.WebSockets.IsWebSocketRequest;
-        var isMutation = !isWebSocket && !HttpMethods.IsGet(request.Method);
-        if ((isMutation || isWebSocket) && !_authenticator.IsSameOrigin(request))
+        if ((context.WebSockets.IsWebSocketRequest || !HttpMethods.IsGet(request.Method)) && !_settings.IsSameOrigin(request))
         {
             var reason = $"The request origin {request.Headers.Origin} does not match "
                 + $"{request.Scheme}://{request.Host}. If the web UI is behind a reverse proxy, "
                 + "set monitor.seed.web.address to its public URL.";
             return request.Path.StartsWithSegments("/api")
                 ? ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, reason)
-                : WriteMessagePageAsync(
-                    context, StatusCodes.Status403Forbidden, "Cross-origin request blocked", HtmlEncoder.Default.Encode(reason));
+                : new MessagePage("Cross-origin request blocked", HtmlEncoder.Default.Encode(reason))
+                    .SendAsync(context, StatusCodes.Status403Forbidden);
         }
 
-        if (context.GetEndpoint() is null || allowAnonymous is not null)
+        if (context.GetEndpoint() is null)
         {
-            return next(context);
+            // The fallback policy would answer unknown paths with 401.
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            return Task.CompletedTask;
         }
 
-        if (_authenticator.Authenticate(request) is not { } user)
-        {
-            headers.WWWAuthenticate = "Bearer realm=\"ClusterMonitor\"";
-            return request.Path.StartsWithSegments("/api")
-                ? ErrorMiddleware.WriteErrorAsync(
-                    context,
-                    StatusCodes.Status401Unauthorized,
-                    "Authentication required. Create a sign-in link with `Seed web invite NAME`, "
-                        + "or an API token with `Seed web token NAME`.")
-                : WriteMessagePageAsync(
-                    context,
-                    StatusCodes.Status401Unauthorized,
-                    "Sign in required",
-                    "To get a sign-in link, run <code>Seed web invite NAME</code> on the seed host.");
-        }
-
-        if (isMutation && !user.IsOperator)
-        {
-            return ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, _router.ReportAccessDenied(user));
-        }
-
-        context.Items[nameof(WebUser)] = user;
-        context.Features.Set(new Caller(user.Name, user.IsOperator ? Role.Operator : Role.Viewer, "session"));
-        return InvokeWithoutEvictionAsync(context, next);
+        return next(context);
     }
 
     /// <summary>
     /// Protects an authenticated request from eviction while it is processed. Slow unauthenticated connections remain evictable.
     /// </summary>
-    private static async Task InvokeWithoutEvictionAsync(HttpContext context, RequestDelegate next)
+    private async Task InvokeEndpointAsync(HttpContext context, RequestDelegate next)
     {
+        if (context.Features.Get<Caller>() is not { } caller)
+        {
+            await next(context).ConfigureAwait(false);
+            return;
+        }
+
+        if (!context.WebSockets.IsWebSocketRequest && !HttpMethods.IsGet(context.Request.Method) && caller.Role == Role.Viewer)
+        {
+            await ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, _router.ReportAccessDenied(caller))
+                .ConfigureAwait(false);
+            return;
+        }
+
         var slot = context.Features.GetRequiredFeature<ConnectionLimiter.Slot>();
         slot.AddActiveOperations(1);
         try
@@ -261,57 +259,5 @@ internal sealed class WebServer : IAsyncDisposable
         {
             slot.AddActiveOperations(-1);
         }
-    }
-
-    /// <summary>Shows a confirmation form so that link previews in messaging apps do not consume the single-use link.</summary>
-    private Task ShowSignInPageAsync(HttpContext context)
-    {
-        var secret = HtmlEncoder.Default.Encode(context.Request.Query["k"].ToString() is { Length: < 100 } k ? k : "");
-        return WriteMessagePageAsync(
-            context,
-            StatusCodes.Status200OK,
-            "Welcome",
-            "This link can be used only once and is valid only for the browser that you sign in with.",
-            $"""<form method="post" action="signin"><input type="hidden" name="k" value="{secret}"><button class="first">Sign in</button></form>""");
-    }
-
-    private async Task SignInAsync(HttpContext context)
-    {
-        var form = context.Request.HasFormContentType
-            ? await context.Request.ReadFormAsync(context.RequestAborted).ConfigureAwait(false)
-            : FormCollection.Empty;
-        if (!_authenticator.SignIn(context, form["k"].ToString()))
-        {
-            // Users may have bookmarked the sign-in link, so offer a way to continue if they are already signed in.
-            var (text, continueForm) = _authenticator.Authenticate(context.Request) is { } user
-                ? ($"You are already signed in with the {user.Role} role.",
-                    """<form action="./"><button class="first">Continue</button></form>""")
-                : ("To get a new link, run <code>Seed web invite NAME</code> on the seed host.", "");
-            await WriteMessagePageAsync(
-                context, StatusCodes.Status403Forbidden, "This link has expired or has already been used", text, continueForm)
-                .ConfigureAwait(false);
-            return;
-        }
-
-        context.Response.StatusCode = StatusCodes.Status303SeeOther;
-        context.Response.Headers.Location = "./";
-    }
-
-    private static Task WriteMessagePageAsync(HttpContext context, int status, string title, string text, string form = "")
-    {
-        context.Response.StatusCode = status;
-        return new CompressedResponse("text/html; charset=utf-8", Encoding.UTF8.GetBytes($"""
-            <!doctype html>
-            <html lang="en">
-            <meta charset="utf-8">
-            <meta name="viewport" content="width=device-width, initial-scale=1">
-            <title>{title}</title>
-            <link rel="icon" href="icon.svg">
-            <link rel="stylesheet" href="look.css">
-            <body class="door">
-            <main><p class="brand">ClusterMonitor</p><h1>{title}</h1><p>{text}</p>{form}</main>
-            </body>
-            </html>
-            """)).SendAsync(context);
     }
 }

@@ -10,7 +10,7 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// </summary>
 internal sealed class ConfigRefreshService(ConfigStore store, TimeProvider time, ILogger<ConfigRefreshService> logger) : BackgroundService
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan FinalFlushTimeout = TimeSpan.FromSeconds(2);
 

@@ -43,7 +43,7 @@ internal static class ActionEndpoints
             Ticket = ticket,
             Verb = body.Verb,
             Target = body.Target ?? "",
-            Who = request.User.Name,
+            Who = request.Caller.Name,
             Why = body.Why ?? "",
             Alert = body.Alert ?? "",
             Filter = body.Filter ?? "",
@@ -53,9 +53,9 @@ internal static class ActionEndpoints
     }
 
     /// <summary>Requires the operator role, because logs can contain information that viewers must not see.</summary>
-    private static Task<T> QueryAsOperatorAsync<T>(ApiRequest request, IMessage query) => request.User.IsOperator
+    private static Task<T> QueryAsOperatorAsync<T>(ApiRequest request, IMessage query) => request.Caller.Has(Auth.Permission.RunActions)
         ? request.AskAsync<T>(query, ActionSession.RequestTimeout)
-        : throw new BadHttpRequestException(request.Router.ReportAccessDenied(request.User), StatusCodes.Status403Forbidden);
+        : throw new BadHttpRequestException(request.Router.ReportAccessDenied(request.Caller), StatusCodes.Status403Forbidden);
 
     private static ulong ParseUInt64OrZero(string? text) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;

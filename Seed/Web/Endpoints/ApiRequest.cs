@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -11,7 +12,8 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProvider time)
 {
     public IActorRef Router => router;
-    public WebUser User => (WebUser)context.Items[nameof(WebUser)]!;
+
+    public Credential Credential => context.Features.GetRequiredFeature<Credential>();
 
     public Caller Caller => context.Features.GetRequiredFeature<Caller>();
 
@@ -82,7 +84,7 @@ internal static class SeedApiExtensions
 
     /// <summary>Records an event for a viewer who attempted an operator-only request.</summary>
     /// <returns>The error message for the viewer.</returns>
-    public static string ReportAccessDenied(this IActorRef router, WebUser viewer)
+    public static string ReportAccessDenied(this IActorRef router, Caller viewer)
     {
         var refused = new RefusedPeer { Name = viewer.Name, Who = "web UI viewer", Reason = "operator role required" };
         router.Tell(refused, ActorRefs.NoSender);

@@ -1,4 +1,4 @@
-using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
@@ -15,7 +15,7 @@ internal sealed class PrometheusMetricsWriter
 
     private readonly StringBuilder _builder = new();
 
-    public static string Write(FleetState fleet, IEnumerable<ServiceInfo> checkInfos, WebUser user)
+    public static string Write(FleetState fleet, IEnumerable<ServiceInfo> checkInfos, Credential credential)
     {
         var writer = new PrometheusMetricsWriter();
         writer.WriteSeedMetrics(fleet.Seed);
@@ -23,7 +23,7 @@ internal sealed class PrometheusMetricsWriter
             "clustermonitor_token_expiry_time_seconds",
             "seconds",
             "Expiration time of the token used for this request since unix epoch in seconds.");
-        writer.WriteSample("clustermonitor_token_expiry_time_seconds", user.Until.ToUnixTimeSeconds(), ("name", user.Name));
+        writer.WriteSample("clustermonitor_token_expiry_time_seconds", credential.ExpiresAt.ToUnixTimeSeconds(), ("name", credential.Caller.Name));
         var rows = fleet.Rows.OrderBy(r => r.Name, StringComparer.Ordinal).ToList();
         writer.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
         var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);

@@ -75,7 +75,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
                 Output = body.Output ?? "",
             });
         routes.Get("/me", "Get the name, role and expiration time of the current token or session", request => Task.FromResult(
-            new CurrentUserDto(request.User.Name, request.User.Role, request.User.Until, PublicPage: statusPage is not null)));
+            new CurrentUserDto(request.Caller.Name, request.Caller.Role.Name, request.Credential.ExpiresAt, PublicPage: statusPage is not null)));
         MapCommand<DurationRequest>(
             "/nodes/{name}/maintenance",
             "Start maintenance on a node. A duration of 0s ends maintenance",
@@ -132,7 +132,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
 
         void MapCommand<TBody>(string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>
             routes.Post<TBody, CommandResultDto>(path, summary, async (request, body) => new CommandResultDto(
-                (await request.AskAsync<OperatorDone>(createCommand(request.Name, body, request.User.Name)).ConfigureAwait(false)).Text));
+                (await request.AskAsync<OperatorDone>(createCommand(request.Name, body, request.Caller.Name)).ConfigureAwait(false)).Text));
     }
 
     private async Task HandleMetricsAsync(HttpContext context)
@@ -146,7 +146,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
         var contentType = context.Request.Headers.Accept.ToString().Contains("openmetrics", StringComparison.Ordinal)
             ? "application/openmetrics-text; version=1.0.0"
             : "text/plain; version=0.0.4";
-        var text = PrometheusMetricsWriter.Write(FleetState.From(nodes), checks?.Services ?? [], request.User);
+        var text = PrometheusMetricsWriter.Write(FleetState.From(nodes), checks?.Services ?? [], request.Credential);
         await new CompressedResponse($"{contentType}; charset=utf-8", Encoding.UTF8.GetBytes(text)).SendAsync(context)
             .ConfigureAwait(false);
     }

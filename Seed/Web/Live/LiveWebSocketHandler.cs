@@ -13,7 +13,7 @@ namespace ClusterMonitor.Seed.Web.Live;
 /// received. Each request gets one binary gzip-compressed JSON response when new data is available, and the client sends the next request
 /// after rendering. The first request can be passed as <c>?ask=</c> to save a round trip.
 /// </summary>
-/// <param name="isAuthenticated">Returns true if the client is still signed in.</param>
+/// <param name="isAuthenticated">Returns true if the client is still signed in with the same rights.</param>
 internal sealed class LiveWebSocketHandler(
     LiveFeed feed, IActorRef router, ConnectionLimiter limiter, Func<HttpContext, bool> isAuthenticated)
 {

@@ -64,7 +64,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
     private static int GetIncidentId(ApiRequest request) =>
         int.TryParse(request.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0;
 
-    private IncidentUpdate CreateUpdate(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.User.Name);
+    private IncidentUpdate CreateUpdate(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.Caller.Name);
 
     private Task<IncidentDto> ApplyAsync(Func<IncidentsDocument, (IncidentsDocument Document, Incident Incident)> update) =>
         Task.FromResult(StatusPageMapper.ToDto(RequiredStatusPage.Incidents.Update(update), time.GetUtcNow()));

@@ -1,5 +1,6 @@
-using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Cli;
@@ -14,9 +15,9 @@ public sealed class WebCommandTests : DataFolderTestBase
     {
         var (code, output, error) = await RunAsync("token", "prometheus", "--for", "2d");
         Assert.Equal(ExitCodes.Success, code);
-        var user = Assert.Single(new WebUserStore(Folder, TimeProvider.System).Read().Guests);
-        Assert.Equal(user.Session, WebUsers.Hash(output.TrimEnd('\n')));
-        Assert.Contains($"{user.Until.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z", error, StringComparison.Ordinal);
+        var token = Assert.Single(TestAccounts.Open(Folder).Current.Tokens.Values);
+        Assert.Equal(token.Hash, Secrets.Hash(output.TrimEnd('\n')));
+        Assert.Contains($"{token.ExpiresAt.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,6 +4,8 @@ using System.Threading.Channels;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Startup;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Auth;
+using ClusterMonitor.Seed.Web.SignIn;
 
 namespace ClusterMonitor.Seed.Tests.Startup;
 
@@ -13,24 +15,23 @@ public sealed class CompositionRootTests : DataFolderTestBase
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly LineWriter _log = new();
+    private readonly FaultyTimeProvider _time = new();
 
     [Fact]
     public async Task Logs_the_cause_of_an_internal_server_error()
     {
         await using var seed = await StartAsync(TestSeed.IgnoreEvents);
         using var http = new HttpClient { BaseAddress = await GetWebAddressAsync() };
-        var token = WebUsers.GenerateSecret();
-        new WebUserStore(Folder, TimeProvider.System).Add(new WebUser("ann", false, "", WebUsers.Hash(token), DateTimeOffset.MaxValue));
+        var token = TestAccounts.CreateToken(Folder, Role.Viewer);
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
         Assert.Equal(HttpStatusCode.OK, await GetStatusAsync(http, "api/v1/me"));
 
-        var usersFile = Path.Combine(Folder.SeedDirectory, "web.json");
-        await File.WriteAllTextAsync(usersFile, """{"guests": [""");
+        _time.FailAuthentication = true;
 
         Assert.Equal(HttpStatusCode.InternalServerError, await GetStatusAsync(http, "api/v1/me"));
         var line = await _log.WaitForLineAsync("/api/v1/me");
         Assert.Matches(@"^\d{4}-\d\d-\d\dT[\d:.]{12}Z ERROR seed  GET /api/v1/me failed: ", line);
-        Assert.Contains(usersFile, line, StringComparison.Ordinal);
+        Assert.Contains(FaultyTimeProvider.ErrorMessage, line, StringComparison.Ordinal);
         await seed.StopAsync();
     }
 
@@ -122,13 +123,26 @@ public sealed class CompositionRootTests : DataFolderTestBase
             ["MONITOR_SEED_WEB_PORT"] = webPort.ToString(CultureInfo.InvariantCulture),
         };
         var settings = SettingsLoader.Load(environment, HoconObject.Empty);
-        var context = TestCli.CreateContext(error: _log);
+        var context = TestCli.CreateContext(error: _log) with { Time = _time };
         return SeedHost.StartAsync(
             SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings), events);
     }
 
     private async Task<Uri> GetWebAddressAsync() =>
         new(Regex.Match(await _log.WaitForLineAsync("Web UI at"), "Web UI at ([^;]+);").Groups[1].Value);
+
+    /// <summary>Injects a fault into web requests without affecting the rest of the seed.</summary>
+    private sealed class FaultyTimeProvider : TimeProvider
+    {
+        public const string ErrorMessage = "injected fault";
+
+        public bool FailAuthentication { get; set; }
+
+        public override DateTimeOffset GetUtcNow() =>
+            FailAuthentication && Environment.StackTrace.Contains(nameof(RequestAuthenticator), StringComparison.Ordinal)
+                ? throw new InvalidOperationException(ErrorMessage)
+                : base.GetUtcNow();
+    }
 
     private sealed class LineWriter : TextWriter
     {

@@ -3,7 +3,7 @@ using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading.Channels;
-using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Web;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -191,8 +191,7 @@ public sealed class WebSettingsTests : WebTestKit
     public async Task A_browser_can_be_signed_in_to_two_seeds_on_the_same_host()
     {
         var other = new DataFolder(Path.Combine(Folder.Path, "other"));
-        other.CreateSubdirectory(other.SeedDirectory);
-        var otherUsers = new WebUserStore(other, TimeProvider.System);
+        var otherUsers = TestAccounts.Open(other);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
         await using var first = await StartAsync(settings);
         await using var second = await WebServer.StartAsync(

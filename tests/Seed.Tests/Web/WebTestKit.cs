@@ -2,8 +2,10 @@ using System.Net.Http.Headers;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Reports;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
 
@@ -18,8 +20,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     protected WebTestKit(TimeProvider? time = null)
     {
         _time = time ?? TimeProvider.System;
-        Folder.CreateSubdirectory(Folder.SeedDirectory);
-        Users = new WebUserStore(Folder, _time);
+        Users = TestAccounts.Open(Folder, _time);
         AuditStore = new AuditStore(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile));
         AuditLog = new AuditLog(AuditStore, _time, new TestLogger<AuditLog>(Warnings.Enqueue));
     }
@@ -31,7 +32,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     });
 
     private protected DataFolder Folder { get; } = new(Directory.CreateTempSubdirectory("web-").FullName);
-    private protected WebUserStore Users { get; }
+    private protected AccountStore Users { get; }
     private protected AuditStore AuditStore { get; }
     private protected AuditLog AuditLog { get; }
     private protected IActorRef? Pipeline { get; private set; }
@@ -74,15 +75,18 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     protected Uri GetUrl(string path) => new(Server!.Address, path);
 
     /// <summary>Adds a user who can sign in once with the secret <c>link</c>.</summary>
-    private protected static void Invite(WebUserStore userStore) =>
-        userStore.Add(new WebUser("ann", false, WebUsers.Hash("link"), "", DateTimeOffset.UtcNow.AddDays(1)));
-
-    protected string CreateToken(bool isOperator)
+    private protected static void Invite(AccountStore accounts)
     {
-        var secret = WebUsers.GenerateSecret();
-        Users.Add(new WebUser("ann", isOperator, "", WebUsers.Hash(secret), _time.GetUtcNow().AddDays(1)));
-        return secret;
+        var user = User.Create("ann", new AccessRights(Role.Viewer));
+        var invitation = new UserInvitation(Secrets.Hash("link"), DateTimeOffset.UtcNow.AddDays(1), user.Name, user.Id);
+        accounts.Update("test", _ => [user.ToChange(), invitation.ToChange()]);
     }
+
+    protected string CreateToken(bool isOperator) =>
+        Users.CreateToken("ann", new AccessRights(isOperator ? Role.Operator : Role.Viewer), _time.GetUtcNow().AddDays(1), "test");
+
+    private protected void SignIn(Role role, Scope? scope = null, string? purpose = null) =>
+        Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", Users.CreateToken(role, scope, purpose));
 
     protected void SignIn(bool isOperator = false) =>
         Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", CreateToken(isOperator));

@@ -1,0 +1,91 @@
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>A subset of permissions that a token can be limited to.</summary>
+internal sealed record TokenPurpose(string Name, Permission Permissions)
+{
+    /// <summary>Gets everything that an operator may do except changing the configuration.</summary>
+    public static TokenPurpose Operations { get; } = new("operations", Role.Operator.Permissions & ~Permission.Configure);
+
+    public static ImmutableArray<TokenPurpose> All { get; } =
+    [
+        new("metrics", Permission.ReadMetrics),
+        new("jobs", Permission.ReportJobs),
+        Operations,
+        new("config", Permission.Read | Permission.Configure),
+    ];
+
+    /// <summary>Gets the least privileged role that has all permissions of this purpose.</summary>
+    public Role MinRole => Role.All.First(IsAllowedFor);
+
+    public bool IsAllowedFor(Role role) => (role.Permissions & Permissions) == Permissions;
+}
+
+/// <summary>The rights of a user or token.</summary>
+/// <param name="Scope">The visible nodes and checks, or null if there is no limit.</param>
+/// <param name="Purpose">The purpose of a token, or null if it has all permissions of its role.</param>
+internal sealed record AccessRights(Role Role, Scope? Scope = null, TokenPurpose? Purpose = null)
+{
+    public bool IsAdmin => Role == Role.Admin && Purpose is null;
+
+    /// <summary>Returns the scope for the specified terms, or null if they do not limit access.</summary>
+    public static Scope? CreateScope(ImmutableArray<string> nodes, ImmutableArray<string> checks) =>
+        (nodes, checks) is ([], []) or (["*"], ["*"]) ? null : new Scope(nodes, checks);
+
+    /// <summary>Returns an error message such as "must not be empty", or null if the scope term is valid.</summary>
+    public static string? ValidateScopeTerm(string term) =>
+        term.Length is 0 or > 256 || term.Any(char.IsControl) || term.Split('=', 2).Any(string.IsNullOrWhiteSpace)
+            ? "must be a name pattern such as web-* or a label such as team=shop"
+            : null;
+
+    /// <exception cref="HoconException">A value is invalid.</exception>
+    public static AccessRights Read(ConfigBlock block, bool allowPurpose)
+    {
+        var purpose = allowPurpose ? ReadChoice(block, "purpose", TokenPurpose.All, p => p.Name) : null;
+        var role = ReadChoice(block, "role", Role.All, r => r.Name) ?? purpose?.MinRole ?? Role.Viewer;
+        var nodes = ReadTerms(block, "nodes");
+        var checks = ReadTerms(block, "checks");
+        if (nodes.IsEmpty && checks.IsEmpty && Array.Find(["nodes", "checks"], block.Contains) is { } emptyKey)
+        {
+            // Treating an empty list as "no limit" would grant full access when a script generates no terms.
+            throw block.CreateError(emptyKey, "must not be empty; remove the key to allow access to all nodes and checks");
+        }
+
+        var rights = new AccessRights(role, CreateScope(nodes, checks), purpose);
+        return rights.Validate() is { } error ? throw block.CreateError("role", error) : rights;
+    }
+
+    /// <summary>Returns an error message about the role, or null if the role fits the scope and purpose.</summary>
+    public string? Validate() =>
+        Role == Role.Admin && Scope is not null
+            ? "must be viewer or operator if access is limited to nodes or checks, because an admin can remove the limit"
+        : Purpose?.IsAllowedFor(Role) is false ? $"must be {Purpose.MinRole.Name} for the purpose {Purpose.Name}"
+        : null;
+
+    public EntryBody ToBody() => new EntryBody()
+        .Add("role", Role.Name)
+        .Add("purpose", Purpose?.Name)
+        .Add("nodes", Scope?.Nodes ?? [])
+        .Add("checks", Scope?.Checks ?? []);
+
+    public Caller ToCaller(string name, string credential) =>
+        new(name, Role, credential) { Permissions = Purpose?.Permissions ?? Role.Permissions, Scope = Scope };
+
+    private static T? ReadChoice<T>(ConfigBlock block, string key, ImmutableArray<T> choices, Func<T, string> getName)
+        where T : class => block.GetOptionalString(key) is not { } name ? null
+            : choices.FirstOrDefault(choice => getName(choice) == name)
+                ?? throw block.CreateInvalidValueError(key, $"one of {string.Join(", ", choices.Select(getName))}");
+
+    private static ImmutableArray<string> ReadTerms(ConfigBlock block, string key)
+    {
+        var terms = block.GetStrings(key);
+        foreach (var term in terms)
+        {
+            if (ValidateScopeTerm(term) is { } error)
+            {
+                throw block.CreateError(key, $"{error}, got \"{ControlCharEscaper.Escape(term)}\"");
+            }
+        }
+
+        return terms;
+    }
+}

@@ -1,0 +1,123 @@
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>A request to invite a user. An existing user keeps the role and scope unless they are specified.</summary>
+internal sealed record InvitationOptions(string UserName)
+{
+    public Role? Role { get; init; }
+
+    public ImmutableArray<string> Nodes { get; init; } = [];
+
+    public ImmutableArray<string> Checks { get; init; } = [];
+
+    /// <summary>Gets the lifetime of the link, which also limits the access of a new user. If null, only the link expires.</summary>
+    public TimeSpan? Lifetime { get; init; }
+}
+
+/// <param name="IsNewUser">False if the user already existed, in which case the link resets the password.</param>
+internal sealed record CreatedInvitation(string Secret, DateTimeOffset ExpiresAt, User User, bool IsNewUser);
+
+/// <summary>
+/// Manages users, tokens and invitations in the <see cref="ConfigStore"/>. Methods that make changes block the calling thread and throw
+/// <see cref="DatabaseUnavailableError"/> if the database cannot be written.
+/// </summary>
+/// <param name="warn">Reports stored entries that are invalid.</param>
+internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<string> warn)
+{
+    public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(30);
+
+    private readonly Lock _lock = new();
+    private volatile AccountSnapshot _cached = AccountSnapshot.Empty;
+
+    public ConfigStore Store => store;
+
+    /// <summary>Gets the latest accounts without accessing the database.</summary>
+    public AccountSnapshot Current => GetSnapshot(store.Current);
+
+    public AccountSnapshot GetSnapshot(ConfigSnapshot config)
+    {
+        if (_cached is var cached && cached.Config == config)
+        {
+            return cached;
+        }
+
+        lock (_lock)
+        {
+            return _cached = _cached.Update(config, warn);
+        }
+    }
+
+    public void Update(string author, Func<AccountSnapshot, IEnumerable<ConfigChange>> getChanges) =>
+        store.Update(author, config => [.. getChanges(GetSnapshot(config))]);
+
+    /// <returns>The secret, which cannot be retrieved later.</returns>
+    public string CreateToken(string name, AccessRights rights, DateTimeOffset expiresAt, string author)
+    {
+        var secret = Secrets.Generate();
+        var hash = Secrets.Hash(secret);
+        store.Update(author, config => [new ApiToken(ApiToken.CreateKey(name, hash, config), name, rights, hash, expiresAt).ToChange()]);
+        return secret;
+    }
+
+    /// <summary>Creates a sign-in link, and creates the user if necessary.</summary>
+    /// <param name="validate">Receives the accounts and the updated user, and throws to reject the change.</param>
+    /// <exception cref="UserError">The role does not fit the scope, or the user signs in with an identity provider.</exception>
+    public CreatedInvitation Invite(InvitationOptions options, string author, Action<AccountSnapshot, User>? validate = null)
+    {
+        var now = time.GetUtcNow();
+        var expiresAt = now + (options.Lifetime ?? DefaultLifetime);
+        var secret = Secrets.Generate();
+        CreatedInvitation? result = null;
+        Update(author, accounts =>
+        {
+            var existing = accounts.FindUser(options.UserName, now);
+            if (existing?.External is { } external)
+            {
+                throw new UserError($"{existing.Name} signs in with {external.Issuer} and cannot be invited; use a different name");
+            }
+
+            var rights = new AccessRights(
+                options.Role ?? existing?.Rights.Role ?? Role.Viewer,
+                options is { Nodes: [], Checks: [] } ? existing?.Rights.Scope : AccessRights.CreateScope(options.Nodes, options.Checks));
+            if (rights.Validate() is { } error)
+            {
+                throw new UserError($"the role {error}");
+            }
+
+            var user = existing is null
+                ? User.Create(accounts.Users.Find(options.UserName)?.Name ?? options.UserName, rights) with
+                {
+                    ExpiresAt = options.Lifetime is null ? null : expiresAt,
+                }
+                : existing with { Rights = rights, ExpiresAt = existing.ExpiresAt < expiresAt ? expiresAt : existing.ExpiresAt };
+            validate?.Invoke(accounts, user);
+            result = new CreatedInvitation(secret, expiresAt, user, existing is null);
+            var invitation = new UserInvitation(Secrets.Hash(secret), expiresAt, user.Name, user.Id);
+            return user == existing ? [invitation.ToChange()] : [user.ToChange(), invitation.ToChange()];
+        });
+        return result!;
+    }
+
+    /// <summary>Deletes the user and all tokens, sessions and invitations with the specified name, ignoring case.</summary>
+    /// <returns>False if there are none.</returns>
+    public bool Revoke(string name, string author)
+    {
+        var now = time.GetUtcNow();
+        List<ConfigChange> changes = [];
+        Update(author, accounts =>
+        {
+            changes =
+            [
+                .. accounts.Users.Values.Where(user => HasName(user.Name)).SelectMany(user => accounts.GetDeletions(user, now)),
+                .. accounts.Tokens.Values.Where(token => HasName(token.Name) || HasName(token.Key)).Select(token => token.ToDeletion()),
+                .. accounts.Invitations.Values.OfType<ImportedInvitation>().Where(i => HasName(i.Name)).Select(i => i.ToDeletion()),
+            ];
+            return changes.Count == 0 ? [] : [.. changes, WebJsonImporter.CreateRevocationMarker(name)];
+        });
+        return changes.Count > 0;
+
+        bool HasName(string candidate) => candidate.Equals(name, StringComparison.OrdinalIgnoreCase);
+    }
+}

@@ -1,0 +1,45 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>
+/// A credential that has its own rights and does not belong to a user. The browser sessions in <c>web.json</c> are imported as tokens,
+/// because that file does not distinguish the two.
+/// </summary>
+/// <param name="Key">The unique name of the entry.</param>
+/// <param name="Name">The name shown in events. Several tokens can share a name, for example while one replaces another.</param>
+internal sealed record ApiToken(string Key, string Name, AccessRights Rights, string Hash, DateTimeOffset ExpiresAt)
+{
+    public const string Kind = "tokens";
+    public const string HashKey = "hash";
+
+    /// <summary>Returns an entry name that is unique and valid in a URL.</summary>
+    public static string CreateUniqueKey(string name, string hash) => $"{Slugify(name)}-{hash[..8]}";
+
+    /// <summary>Returns the name itself if it is available as an entry name, and a unique name otherwise.</summary>
+    public static string CreateKey(string name, string hash, ConfigSnapshot snapshot) =>
+        Slugify(name) == name && snapshot.Find(Kind, name) is null ? name : CreateUniqueKey(name, hash);
+
+    /// <exception cref="HoconException">The entry is invalid.</exception>
+    public static ApiToken Read(string key, ConfigBlock block) => new(
+        key,
+        block.GetOptionalString("name") ?? key,
+        AccessRights.Read(block, allowPurpose: true),
+        block.GetString(HashKey),
+        EntryBody.ReadRequiredTime(block, "expires"));
+
+    public ConfigChange ToChange() => new(
+        Kind,
+        Key,
+        Rights.ToBody().Add("name", Name == Key ? null : Name).Add("expires", ExpiresAt).Add(HashKey, Hash).ToString(),
+        ExpiresAt.ToUnixTimeMilliseconds());
+
+    /// <summary>The tombstone never expires, because another seed may still have a version of the token with a longer lifetime.</summary>
+    public ConfigChange ToDeletion() => new(Kind, Key, null);
+
+    private static string Slugify(string name) =>
+        string.Concat(name.Take(48).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-')).TrimStart('-', '.', '_')
+            is { Length: > 0 } slug
+            ? slug
+            : "token";
+}

@@ -1,0 +1,68 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>The parsed entries of one kind, indexed by a case-insensitive key. Unchanged entries are not parsed again.</summary>
+internal sealed class EntryIndex<T>
+    where T : class
+{
+    private readonly string _kind;
+    private readonly Func<string, ConfigBlock, T> _read;
+    private readonly Func<T, string> _getKey;
+    private readonly Dictionary<ConfigEntry, T?> _valuesByEntry = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<string, T> _valuesByKey = new(StringComparer.OrdinalIgnoreCase);
+    private ImmutableSortedDictionary<string, ConfigEntry>? _entries;
+
+    public EntryIndex(string kind, Func<string, ConfigBlock, T> read, Func<T, string> getKey)
+    {
+        _kind = kind;
+        _read = read;
+        _getKey = getKey;
+    }
+
+    public IEnumerable<T> Values => _valuesByEntry.Values.OfType<T>();
+
+    public T? Find(string key) => _valuesByKey.GetValueOrDefault(key);
+
+    /// <summary>Returns the index of a snapshot, which is this instance if no entry of the kind has changed.</summary>
+    /// <param name="warn">Called once for each invalid entry, which is then ignored.</param>
+    public EntryIndex<T> Update(ConfigSnapshot snapshot, Action<string> warn)
+    {
+        var entries = snapshot.GetAll(_kind);
+        if (ReferenceEquals(entries, _entries))
+        {
+            return this;
+        }
+
+        var updated = new EntryIndex<T>(_kind, _read, _getKey) { _entries = entries };
+        foreach (var entry in entries.Values)
+        {
+            var value = _valuesByEntry.TryGetValue(entry, out var parsed) ? parsed : Parse(entry, warn);
+            updated._valuesByEntry.Add(entry, value);
+            if (value is not null)
+            {
+                updated._valuesByKey.TryAdd(_getKey(value), value);
+            }
+        }
+
+        return updated;
+    }
+
+    private T? Parse(ConfigEntry entry, Action<string> warn)
+    {
+        try
+        {
+            var block = new ConfigBlock(entry.ParseBody(), "");
+            var value = _read(entry.Name, block);
+
+            // An unknown key may be a restriction from a newer version, so ignoring it could grant too much access.
+            block.RejectUnknownKeys();
+            return value;
+        }
+        catch (HoconException e)
+        {
+            warn($"Ignoring the invalid entry {entry.Kind}/{entry.Name}: {e.Problem}");
+            return null;
+        }
+    }
+}

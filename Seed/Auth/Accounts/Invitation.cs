@@ -1,0 +1,45 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>A single-use sign-in link.</summary>
+/// <param name="Hash">The hash of the secret in the link, which is also the name of the entry.</param>
+internal abstract record Invitation(string Hash, DateTimeOffset ExpiresAt)
+{
+    public const string Kind = "invitations";
+
+    /// <exception cref="HoconException">The entry is invalid.</exception>
+    public static Invitation Read(string hash, ConfigBlock block)
+    {
+        var expiresAt = EntryBody.ReadRequiredTime(block, "expires");
+        return block.Contains("user") ? new UserInvitation(hash, expiresAt, block.GetString("user"), block.GetString("user-id"))
+            : block.Contains("seed") ? new SetupInvitation(hash, expiresAt, block.GetString("seed"))
+            : new ImportedInvitation(hash, expiresAt, block.GetString("name"), AccessRights.Read(block, allowPurpose: true));
+    }
+
+    public ConfigChange ToChange() => new(Kind, Hash, ToBody().Add("expires", ExpiresAt).ToString(), ExpiresAt.ToUnixTimeMilliseconds());
+
+    public ConfigChange ToDeletion() => new(Kind, Hash, null, ExpiresAt.ToUnixTimeMilliseconds());
+
+    protected abstract EntryBody ToBody();
+}
+
+/// <summary>Signs in an existing user and lets the user set a password.</summary>
+internal sealed record UserInvitation(string Hash, DateTimeOffset ExpiresAt, string UserName, string UserId) : Invitation(Hash, ExpiresAt)
+{
+    protected override EntryBody ToBody() => new EntryBody().Add("user", UserName).Add("user-id", UserId);
+}
+
+/// <summary>Creates the first admin. It is valid only while there is no admin.</summary>
+/// <param name="Seed">The name of the seed that shows the link.</param>
+internal sealed record SetupInvitation(string Hash, DateTimeOffset ExpiresAt, string Seed) : Invitation(Hash, ExpiresAt)
+{
+    protected override EntryBody ToBody() => new EntryBody().Add("seed", Seed);
+}
+
+/// <summary>An invitation from <c>web.json</c>. It signs in one browser with fixed rights until it expires, and creates no user.</summary>
+internal sealed record ImportedInvitation(string Hash, DateTimeOffset ExpiresAt, string Name, AccessRights Rights)
+    : Invitation(Hash, ExpiresAt)
+{
+    protected override EntryBody ToBody() => Rights.ToBody().Add("name", Name);
+}

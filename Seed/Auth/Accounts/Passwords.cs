@@ -1,0 +1,35 @@
+using Microsoft.AspNetCore.Identity;
+using Microsoft.Extensions.Options;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>Validates and hashes passwords. Hashing or verifying a password takes at least 100 ms of CPU time.</summary>
+internal static class Passwords
+{
+    public const int MinLength = 8;
+    public const int MaxLength = 256;
+
+    // The OWASP recommendation for PBKDF2 with SHA-512.
+    private const int IterationCount = 210_000;
+
+    private static readonly PasswordHasher<string> Hasher =
+        new(Options.Create(new PasswordHasherOptions { IterationCount = IterationCount }));
+
+    /// <summary>Returns an error message such as "must be longer", or null if the password is acceptable.</summary>
+    public static string? Validate(string password) =>
+        password.Length is < MinLength or > MaxLength ? $"must be {MinLength} to {MaxLength} characters long" : null;
+
+    public static string Hash(string password) => Hasher.HashPassword("", password);
+
+    /// <summary>Takes the same time without a hash, so that the response time does not reveal which users exist.</summary>
+    public static bool Verify(string? hash, string password)
+    {
+        if (hash is null)
+        {
+            Hash(password);
+            return false;
+        }
+
+        return Hasher.VerifyHashedPassword("", hash, password) != PasswordVerificationResult.Failed;
+    }
+}

@@ -1,0 +1,41 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>Describes the browser that signed in, so that users can recognize their sessions.</summary>
+internal sealed record ClientInfo(string Address, string UserAgent);
+
+/// <summary>A signed-in browser. A session always has the current rights of its user.</summary>
+/// <param name="Hash">The hash of the cookie value, which is also the name of the entry.</param>
+internal sealed record Session(
+    string Hash, string UserName, string UserId, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, ClientInfo Client)
+{
+    public const string Kind = "sessions";
+
+    /// <summary>Gets the identifier used by the API. It cannot be used to authenticate.</summary>
+    public string Id => Hash[..16];
+
+    /// <exception cref="HoconException">The entry is invalid.</exception>
+    public static Session Read(string hash, ConfigBlock block) => new(
+        hash,
+        block.GetString("user"),
+        block.GetString("user-id"),
+        EntryBody.ReadRequiredTime(block, "created"),
+        EntryBody.ReadRequiredTime(block, "expires"),
+        new ClientInfo(block.GetString("address"), block.GetString("user-agent")));
+
+    public ConfigChange ToChange() => new(
+        Kind,
+        Hash,
+        new EntryBody()
+            .Add("user", UserName)
+            .Add("user-id", UserId)
+            .Add("created", CreatedAt)
+            .Add("expires", ExpiresAt)
+            .Add("address", Client.Address)
+            .Add("user-agent", Client.UserAgent)
+            .ToString(),
+        ExpiresAt.ToUnixTimeMilliseconds());
+
+    public ConfigChange ToDeletion() => new(Kind, Hash, null, ExpiresAt.ToUnixTimeMilliseconds());
+}

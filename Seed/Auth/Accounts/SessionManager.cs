@@ -1,0 +1,173 @@
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <param name="Secret">The cookie value.</param>
+internal sealed record NewSession(string Secret, Caller Caller, DateTimeOffset ExpiresAt);
+
+/// <summary>
+/// Starts and ends sessions. All methods block the calling thread. Redeeming an invitation and changing a password require the database and
+/// throw <see cref="DatabaseUnavailableError"/> without it.
+/// </summary>
+internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
+{
+    /// <summary>Signing in beyond this limit ends the user's oldest session.</summary>
+    public const int MaxSessionsPerUser = 100;
+
+    private static readonly TimeSpan SessionLifetime = TimeSpan.FromDays(30);
+
+    /// <summary>Short, so that removing a user at the identity provider takes effect within a day.</summary>
+    private static readonly TimeSpan ExternalSessionLifetime = TimeSpan.FromHours(12);
+
+    /// <summary>Verifies a password and starts a session.</summary>
+    /// <returns>Null if the name or password is incorrect.</returns>
+    public NewSession? SignInWithPassword(string name, string password, ClientInfo client)
+    {
+        var now = time.GetUtcNow();
+        var user = accounts.Current.FindUser(name, now);
+        if (!Passwords.Verify(user?.PasswordHash, password))
+        {
+            return null;
+        }
+
+        NewSession? session = null;
+        UpdateEventually(user!.Name, snapshot =>
+        {
+            // The password may have been changed while it was being verified.
+            session = null;
+            return snapshot.FindUser(name, now) is { } current && current.PasswordHash == user.PasswordHash
+                ? Start(snapshot, current, now + SessionLifetime, client, out session)
+                : [];
+        });
+        return session;
+    }
+
+    /// <summary>Starts a session for a user whom an identity provider has authenticated, and creates or updates that user.</summary>
+    /// <param name="name">The preferred name. A suffix is added if the name belongs to another user or is not valid.</param>
+    public NewSession SignInExternal(string name, ExternalIdentity identity, AccessRights rights, ClientInfo client)
+    {
+        var now = time.GetUtcNow();
+        NewSession? session = null;
+        UpdateEventually(name, snapshot =>
+        {
+            var existing = snapshot.Users.Values.FirstOrDefault(user => user.External == identity);
+            var user = existing is null ? CreateExternalUser(snapshot, name, identity, rights) : existing with { Rights = rights };
+            var changes = Start(snapshot, user, now + ExternalSessionLifetime, client, out session);
+            return user.ToChange() == existing?.ToChange() ? changes : [user.ToChange(), .. changes];
+        });
+        return session!;
+    }
+
+    /// <summary>Consumes an invitation and starts a session.</summary>
+    /// <param name="name">The name of the first admin. It is used only for a <see cref="SetupInvitation"/>.</param>
+    /// <param name="passwordHash">The new password, or null to sign in only this browser until the invitation expires.</param>
+    /// <returns>Null if the invitation is unknown, used or expired.</returns>
+    /// <exception cref="UsageError">The name of the first admin is already in use.</exception>
+    public NewSession? Redeem(string invitationHash, string name, string? passwordHash, ClientInfo client)
+    {
+        var now = time.GetUtcNow();
+        NewSession? session = null;
+        accounts.Update("sign-in", snapshot => snapshot.FindInvitation(invitationHash, now) switch
+        {
+            UserInvitation invitation => RedeemForUser(snapshot, invitation),
+            SetupInvitation => CreateFirstAdmin(snapshot),
+            ImportedInvitation invitation => RedeemImported(invitation),
+            _ => [],
+        });
+        return session;
+
+        List<ConfigChange> RedeemForUser(AccountSnapshot snapshot, UserInvitation invitation)
+        {
+            var user = snapshot.FindUser(invitation.UserName, now)!;
+            return passwordHash is null
+                ? [invitation.ToDeletion(), .. Start(snapshot, user, invitation.ExpiresAt, client, out session)]
+                :
+                [
+                    (user with { PasswordHash = passwordHash }).ToChange(),
+                    .. snapshot.GetSignOutChanges(user, now),
+                    .. Start(snapshot, user, now + SessionLifetime, client, out session),
+                ];
+        }
+
+        List<ConfigChange> CreateFirstAdmin(AccountSnapshot snapshot)
+        {
+            var existing = snapshot.Users.Find(name);
+            if (existing is { Rights.IsAdmin: false } && !existing.IsExpired(now))
+            {
+                throw new UsageError($"A user named {existing.Name} already exists. Choose a different name.");
+            }
+
+            var admin = User.Create(existing?.Name ?? name, new AccessRights(Role.Admin)) with { PasswordHash = passwordHash };
+            return
+            [
+                admin.ToChange(),
+                .. snapshot.Invitations.Values.OfType<SetupInvitation>().Select(invitation => invitation.ToDeletion()),
+                .. Start(snapshot, admin, now + SessionLifetime, client, out session),
+            ];
+        }
+
+        List<ConfigChange> RedeemImported(ImportedInvitation invitation)
+        {
+            var secret = Secrets.Generate();
+            var hash = Secrets.Hash(secret);
+            var key = ApiToken.CreateUniqueKey(invitation.Name, hash);
+            session = new NewSession(secret, invitation.Rights.ToCaller(invitation.Name, "token"), invitation.ExpiresAt);
+            return [invitation.ToDeletion(), new ApiToken(key, invitation.Name, invitation.Rights, hash, invitation.ExpiresAt).ToChange()];
+        }
+    }
+
+    /// <summary>Changes the password of a signed-in user, ends the user's other sessions and cancels the user's invitations.</summary>
+    /// <returns>False if the current password is incorrect or the session has ended.</returns>
+    public bool ChangePassword(Credential session, string currentPassword, string newPassword)
+    {
+        var verifiedHash = session.User?.PasswordHash;
+        if (!Passwords.Verify(verifiedHash, currentPassword))
+        {
+            return false;
+        }
+
+        var now = time.GetUtcNow();
+        var newHash = Passwords.Hash(newPassword);
+        var isChanged = false;
+        accounts.Update(session.Caller.Name, snapshot =>
+        {
+            var user = snapshot.FindCredential(session.Hash, now)?.User;
+            isChanged = user is not null && user.PasswordHash == verifiedHash;
+            return isChanged
+                ? snapshot.GetSignOutChanges(user!, now).Where(change => change.Name != session.Hash)
+                    .Append((user! with { PasswordHash = newHash }).ToChange())
+                : [];
+        });
+        return isChanged;
+    }
+
+    /// <summary>Revokes the session or token with the specified hash.</summary>
+    public void End(string hash, string author) => UpdateEventually(author, snapshot =>
+        (snapshot.Sessions.Find(hash)?.ToDeletion() ?? snapshot.Tokens.Find(hash)?.ToDeletion()) is { } deletion ? [deletion] : []);
+
+    private static User CreateExternalUser(AccountSnapshot snapshot, string name, ExternalIdentity identity, AccessRights rights)
+    {
+        if (User.ValidateName(name) is not null || snapshot.Users.Find(name) is not null)
+        {
+            name = ApiToken.CreateUniqueKey(name, Secrets.Hash($"{identity.Issuer}\n{identity.Subject}"));
+        }
+
+        return User.Create(name, rights) with { External = identity };
+    }
+
+    private List<ConfigChange> Start(AccountSnapshot snapshot, User user, DateTimeOffset expiresAt, ClientInfo client, out NewSession? result)
+    {
+        var now = time.GetUtcNow();
+        var secret = Secrets.Generate();
+        result = new NewSession(secret, user.Rights.ToCaller(user.Name, "session"), expiresAt);
+        return
+        [
+            .. snapshot.GetSessions(user, now).SkipLast(MaxSessionsPerUser - 1).Select(session => session.ToDeletion()),
+            new Session(Secrets.Hash(secret), user.Name, user.Id, now, expiresAt, client).ToChange(),
+        ];
+    }
+
+    private void UpdateEventually(string author, Func<AccountSnapshot, List<ConfigChange>> getChanges) =>
+        accounts.Update(author, getChanges);
+}

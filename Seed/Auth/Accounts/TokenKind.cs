@@ -1,0 +1,66 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>Creating a token returns its secret once. Changing a token keeps the secret.</summary>
+internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : AccountKind
+{
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(1_000_000);
+
+    public override string Name => ApiToken.Kind;
+
+    public override bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is [ApiToken.HashKey, ..];
+
+    public override PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        var now = time.GetUtcNow();
+        var current = accounts.GetSnapshot(snapshot);
+        var stored = current.Tokens.Values.FirstOrDefault(token => token.Key == name);
+        var existing = stored?.ExpiresAt > now ? stored : null;
+        if (body is null)
+        {
+            EnsureAdminRemains(current, existing, updated: null, now);
+            return new PreparedChange([new ConfigChange(Name, name, null)]);
+        }
+
+        ValidateName(name);
+        var block = new ConfigBlock(body, "");
+        var rights = AccessRights.Read(block, allowPurpose: true);
+        var displayName = block.GetOptionalString("name") ?? existing?.Name ?? name;
+        if (User.ValidateName(displayName) is { } error)
+        {
+            throw block.CreateError("name", error);
+        }
+
+        var expiresAt = (ReadExpiry(block, now), block.Contains("for")) switch
+        {
+            (not null, true) => throw block.CreateError("for", "cannot be combined with expires; remove one of them"),
+            (null, true) => now + block.GetDuration("for", default, TimeSpan.FromSeconds(1), MaxLifetime),
+            var (explicitTime, _) => explicitTime ?? existing?.ExpiresAt ?? now + AccountStore.DefaultLifetime,
+        };
+        EnsureUnchanged(block, ApiToken.HashKey, stored?.Hash, "to get a new secret, delete the token and create it again");
+        block.RejectUnknownKeys();
+        EnsureAdminRemains(current, existing, rights, now);
+
+        var secret = existing is null ? Secrets.Generate() : null;
+        var change = new ApiToken(name, displayName, rights, existing?.Hash ?? Secrets.Hash(secret!), expiresAt).ToChange();
+
+        // The entry must outlive its previous version, which a seed that is offline could otherwise restore.
+        var expiresMs = Math.Max(change.ExpiresMs, snapshot.Find(Name, name)?.ExpiresMs ?? 0);
+        return new PreparedChange([change with { ExpiresMs = expiresMs }]) { GeneratedSecret = secret };
+    }
+
+    private static void EnsureAdminRemains(AccountSnapshot snapshot, ApiToken? existing, AccessRights? updated, DateTimeOffset now)
+    {
+        if (existing is { Rights.IsAdmin: true }
+            && updated is not { IsAdmin: true }
+            && !snapshot.HasAdmin(now)
+            && !snapshot.Tokens.Values.Any(token => token.Rights.IsAdmin && token.ExpiresAt > now && token != existing))
+        {
+            throw new ConfigError(
+                QueryRefusal.Conflict,
+                $"{existing.Key} is the last admin token and there is no admin user; first add another admin, or use `Seed web revoke` on "
+                    + "the seed host");
+        }
+    }
+}

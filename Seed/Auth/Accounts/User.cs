@@ -1,0 +1,56 @@
+using System.Buffers.Text;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>The identity of a user at an OpenID Connect provider.</summary>
+internal sealed record ExternalIdentity(string Issuer, string Subject);
+
+/// <summary>A person who can sign in to the web UI. Names are case-insensitive.</summary>
+/// <param name="Id">A random value that binds sessions and invitations to this user and not to a later one with the same name.</param>
+internal sealed record User(string Name, string Id, AccessRights Rights)
+{
+    public const string Kind = "users";
+    public const string PasswordHashKey = "password-hash";
+    public const int MaxNameLength = 64;
+
+    public string? PasswordHash { get; init; }
+
+    public ExternalIdentity? External { get; init; }
+
+    /// <summary>Gets the time at which access ends, or null if it does not end.</summary>
+    public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>Gets a value indicating whether the user can start a session without an invitation.</summary>
+    public bool CanSignIn => PasswordHash is not null || External is not null;
+
+    public static User Create(string name, AccessRights rights) => new(name, Secrets.Hash(Secrets.Generate())[..16], rights);
+
+    /// <summary>Returns an error message such as "must be shorter", or null if the name is valid for a user or token.</summary>
+    public static string? ValidateName(string name) => name.Length is 0 or > MaxNameLength || name.Any(char.IsControl) || name != name.Trim()
+        ? $"must be 1 to {MaxNameLength} printable characters"
+        : null;
+
+    /// <exception cref="HoconException">The entry is invalid.</exception>
+    public static User Read(string name, ConfigBlock block) => new(name, block.GetString("id"), AccessRights.Read(block, allowPurpose: false))
+    {
+        PasswordHash = block.GetOptionalString(PasswordHashKey) is not { } hash ? null
+            : Base64.IsValid(hash) ? hash
+            : throw block.CreateError(PasswordHashKey, "must be Base64"),
+        External = block.GetOptionalString("issuer") is { } issuer ? new ExternalIdentity(issuer, block.GetString("subject")) : null,
+        ExpiresAt = EntryBody.ReadTime(block, "expires"),
+    };
+
+    public bool IsExpired(DateTimeOffset now) => ExpiresAt <= now;
+
+    public ConfigChange ToChange() => new(
+        Kind,
+        Name,
+        Rights.ToBody()
+            .Add("expires", ExpiresAt)
+            .Add("issuer", External?.Issuer)
+            .Add("subject", External?.Subject)
+            .Add("id", Id)
+            .Add(PasswordHashKey, PasswordHash)
+            .ToString());
+}

@@ -1,0 +1,86 @@
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+internal sealed class UserKind(AccountStore accounts, TimeProvider time) : AccountKind
+{
+    private const string PasswordKey = "password";
+
+    public override string Name => User.Kind;
+
+    /// <summary>Rejects a change that demotes, deletes or expires an admin unless another admin can sign in permanently.</summary>
+    /// <param name="updated">The new state of the user, or null if the user is deleted.</param>
+    /// <exception cref="ConfigError">No admin would remain.</exception>
+    public static void EnsureAdminRemains(AccountSnapshot snapshot, User? existing, User? updated, DateTimeOffset now)
+    {
+        if (existing is not { Rights.IsAdmin: true }
+            || existing.IsExpired(now)
+            || !(existing.CanSignIn || snapshot.GetSessions(existing, now).Any())
+            || (updated is { Rights.IsAdmin: true } && (updated.ExpiresAt is null || updated.ExpiresAt >= existing.ExpiresAt))
+            || snapshot.Users.Values.Any(user => user is { Rights.IsAdmin: true, CanSignIn: true, ExpiresAt: null } && user != existing))
+        {
+            return;
+        }
+
+        throw new ConfigError(
+            QueryRefusal.Conflict,
+            $"{existing.Name} is the last admin; first add another admin who has a password, or use `Seed web revoke` on the seed host");
+    }
+
+    public override bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is [PasswordKey or User.PasswordHashKey, ..];
+
+    public override PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        var now = time.GetUtcNow();
+        var current = accounts.GetSnapshot(snapshot);
+        var existing = current.Users.Values.FirstOrDefault(user => user.Name == name);
+        if (body is null)
+        {
+            EnsureAdminRemains(current, existing, updated: null, now);
+            return new PreparedChange(existing is null ? [new ConfigChange(Name, name, null)] : [.. current.GetDeletions(existing, now)])
+            {
+                Warnings =
+                [
+                    .. current.Tokens.Values
+                        .Where(token => token.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && token.ExpiresAt > now)
+                        .Select(token => $"tokens/{token.Key} has the same name and remains valid"),
+                ],
+            };
+        }
+
+        ValidateName(name);
+        if (existing is null && current.Users.Find(name) is { } other)
+        {
+            throw new ConfigError(QueryRefusal.Conflict, $"user names are case-insensitive; use the existing name {other.Name}");
+        }
+
+        var user = Read(name, new ConfigBlock(body, ""), existing, now);
+        EnsureAdminRemains(current, existing, user, now);
+        var signOutChanges = existing is not null && user.PasswordHash != existing.PasswordHash ? current.GetSignOutChanges(user, now) : [];
+        return new PreparedChange([user.ToChange(), .. signOutChanges])
+        {
+            Warnings = user.External is { } external ? [$"the next sign-in with {external.Issuer} overwrites the role and scope"] : [],
+        };
+    }
+
+    private static User Read(string name, ConfigBlock block, User? existing, DateTimeOffset now)
+    {
+        var rights = AccessRights.Read(block, allowPurpose: false);
+        var expiresAt = ReadExpiry(block, now);
+        var password = block.GetOptionalString(PasswordKey);
+        EnsureUnchanged(block, User.PasswordHashKey, existing?.PasswordHash, $"set {PasswordKey} instead");
+        EnsureUnchanged(block, "issuer", existing?.External?.Issuer, "it is set by signing in with an identity provider");
+        EnsureUnchanged(block, "subject", existing?.External?.Subject, "it is set by signing in with an identity provider");
+        EnsureUnchanged(block, "id", existing?.Id, "remove it");
+        block.RejectUnknownKeys();
+
+        var user = (existing ?? User.Create(name, rights)) with { Rights = rights, ExpiresAt = expiresAt };
+        return password is null ? user
+            : user.External is { } external ? throw block.CreateError(PasswordKey, $"cannot be set for a user of {external.Issuer}")
+            : Passwords.Validate(password) is { } error ? throw block.CreateError(PasswordKey, error)
+
+            // Repeating a request must not end the user's sessions.
+            : user.PasswordHash is not null && Passwords.Verify(user.PasswordHash, password) ? user
+            : user with { PasswordHash = Passwords.Hash(password) };
+    }
+}

@@ -1,0 +1,105 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Auth.Accounts;
+
+/// <summary>Imports the invitations, sessions and tokens of data formats 1 and 2 from <c>DATA/seed/web.json</c>.</summary>
+internal static partial class WebJsonImporter
+{
+    private const string MetaKind = "meta";
+    private const string RecoveryHint = "delete the file and invite all users again";
+
+    /// <summary>Imports the file in one transaction unless it has already been imported. The file is left in place.</summary>
+    /// <exception cref="UserError">The file is corrupt or cannot be read, or the database is unavailable.</exception>
+    public static void Import(DataFolder folder, ConfigStore store, TimeProvider time)
+    {
+        var path = Path.Combine(folder.SeedDirectory, "web.json");
+        if (ReadFile(path) is not { } content)
+        {
+            return;
+        }
+
+        // The marker names the content and not the seed, because commands often run without the config file that sets the seed's name.
+        var marker = $"imported-web@{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}";
+        if (store.Refresh().Find(MetaKind, marker) is not null)
+        {
+            return;
+        }
+
+        var guests = Parse(content, path).Where(guest => guest.Until > time.GetUtcNow()).ToList();
+        store.Update("import", config =>
+        [
+            .. guests
+                .Where(guest => config.Find(MetaKind, CreateRevocationMarker(guest.Name).Name) is null)
+                .SelectMany(ToChanges)
+                .Where(change => config.FindEntryOrTombstone(change.Kind, change.Name) is null),
+            new ConfigChange(MetaKind, marker, ""),
+        ]);
+    }
+
+    /// <summary>Creates the entry that prevents a revoked name from being imported later from the file of another seed.</summary>
+    public static ConfigChange CreateRevocationMarker(string name) => new(MetaKind, $"revoked-web@{name.ToUpperInvariant()}", "");
+
+    private static IEnumerable<ConfigChange> ToChanges(Guest guest)
+    {
+        // Operators in web.json could not change the configuration.
+        var rights = guest.IsOperator ? new AccessRights(Role.Operator, Purpose: TokenPurpose.Operations) : new AccessRights(Role.Viewer);
+        if (guest.Invitation.Length > 0)
+        {
+            yield return new ImportedInvitation(guest.Invitation, guest.Until, guest.Name, rights).ToChange();
+        }
+
+        if (guest.Session.Length > 0)
+        {
+            var key = ApiToken.CreateUniqueKey(guest.Name, guest.Session);
+            yield return new ApiToken(key, guest.Name, rights, guest.Session, guest.Until).ToChange();
+        }
+    }
+
+    private static byte[]? ReadFile(string path)
+    {
+        try
+        {
+            return File.Exists(path) ? File.ReadAllBytes(path) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(path, "read", e);
+        }
+    }
+
+    private static Guest[] Parse(byte[] content, string path)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(content, WebJsonContext.Default.Document) switch
+            {
+                null => throw new UserError($"{path} is corrupt (empty document); {RecoveryHint}"),
+                { Version: not 1 and var version } =>
+                    throw new UserError($"{path} has unsupported version {version} (expected 1); {RecoveryHint}"),
+                { Guests: var guests } when guests.All(g => g is { Invitation.Length: 0 or 64, Session.Length: 0 or 64 }) => guests,
+                _ => throw new UserError($"{path} is corrupt (invalid hash); {RecoveryHint}"),
+            };
+        }
+        catch (JsonException e)
+        {
+            throw new UserError($"{path} is corrupt (line {e.LineNumber + 1}: {e.Message.TrimEnd('.')}); {RecoveryHint}", e);
+        }
+    }
+
+    private sealed record Document(Guest[] Guests, int Version = 1);
+
+    /// <param name="Invitation">The hash of the secret in an unused link, or an empty string.</param>
+    /// <param name="Session">The hash of a cookie value or token, or an empty string.</param>
+    private sealed record Guest(string Name, bool IsOperator, string Invitation, string Session, DateTimeOffset Until);
+
+    [JsonSourceGenerationOptions(
+        PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true)]
+    [JsonSerializable(typeof(Document))]
+    private sealed partial class WebJsonContext : JsonSerializerContext;
+}

@@ -1,0 +1,31 @@
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Configuration.Store;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Registers users, tokens and sessions.</summary>
+internal static class AccountServiceCollectionExtensions
+{
+    public static IServiceCollection AddAccounts(this IServiceCollection services, SeedOptions options) => services
+        .AddSingleton(provider =>
+        {
+            var logger = provider.GetLogger<AccountStore>();
+            return new AccountStore(provider.GetRequiredService<ConfigStore>(), options.Time, text => logger.LogWarning("{Text}", text));
+        })
+        .AddSingleton<IConfigKind>(provider => new UserKind(provider.GetRequiredService<AccountStore>(), options.Time))
+        .AddSingleton<IConfigKind>(provider => new TokenKind(provider.GetRequiredService<AccountStore>(), options.Time))
+        .AddStartupStep(provider =>
+        {
+            try
+            {
+                WebJsonImporter.Import(options.Folder, provider.GetRequiredService<ConfigStore>(), options.Time);
+            }
+            catch (UserError e)
+            {
+                // Monitoring must not depend on this file. The next start or `Seed web` command retries the import.
+                provider.GetLogger<AccountStore>().LogError("Failed to import web users and tokens: {Error}", e.Message);
+            }
+        });
+}

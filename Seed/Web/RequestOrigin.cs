@@ -1,0 +1,48 @@
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web;
+
+/// <summary>Determines where a request comes from, taking reverse proxies into account.</summary>
+internal static class RequestOrigin
+{
+    /// <summary>Returns true if the Origin header matches this seed or is absent, as it is for non-browser clients.</summary>
+    public static bool IsSameOrigin(this WebSettings settings, HttpRequest request)
+    {
+        if (request.Headers.Origin.ToString() is not { Length: > 0 } origin)
+        {
+            return true;
+        }
+
+        // A proxy may not forward the original port or scheme, so also compare with monitor.seed.web.address.
+        return Uri.TryCreate(origin, UriKind.Absolute, out var originUri)
+            && (MatchesOrigin(settings.PublicUrl)
+                || ((originUri.Scheme == Uri.UriSchemeHttps || !settings.IsSecure(request))
+                    && Uri.TryCreate($"{originUri.Scheme}://{request.Host}", UriKind.Absolute, out var requestUri)
+                    && MatchesOrigin(requestUri)));
+
+        bool MatchesOrigin(Uri? expected) => expected is not null
+            && Uri.Compare(
+                originUri, expected, UriComponents.SchemeAndServer, UriFormat.UriEscaped, StringComparison.OrdinalIgnoreCase) == 0;
+    }
+
+    /// <summary>Returns true if the browser connection uses HTTPS, including behind a proxy that does not forward the scheme.</summary>
+    public static bool IsSecure(this WebSettings settings, HttpRequest request) => request.IsHttps
+        || (settings.PublicUrl is { } address && address.Scheme == Uri.UriSchemeHttps
+            && address.Host.Equals(request.Host.Host, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>
+    /// Returns the last address in X-Forwarded-For that is not a trusted proxy. Entries before it are supplied by the client and are
+    /// ignored. The connection's address is left unchanged, because the TLS requirement depends on it.
+    /// </summary>
+    public static IPAddress GetClientAddress(this WebSettings settings, HttpContext context)
+    {
+        var address = context.Connection.RemoteIpAddress ?? IPAddress.None;
+        var hops = context.Request.Headers.GetCommaSeparatedValues("X-Forwarded-For");
+        for (var i = hops.Length - 1; i >= 0 && settings.IsTrustedProxy(address) && IPEndPoint.TryParse(hops[i], out var hop); i--)
+        {
+            address = hop.Address;
+        }
+
+        return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Security.Claims;
+using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>
+/// Authenticates requests by session cookie or bearer token, and adds the <see cref="Auth.Caller"/> and its
+/// <see cref="Auth.Accounts.Credential"/> to <see cref="HttpContext.Features"/>.
+/// </summary>
+internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authenticator) : IAuthenticationHandler
+{
+    private const string SchemeName = "ClusterMonitor";
+
+    private HttpContext _context = null!;
+
+    /// <summary>Registers the scheme, and a fallback policy that requires it for every endpoint that is not marked as anonymous.</summary>
+    public static void Register(IServiceCollection services, RequestAuthenticator authenticator) => services
+        .AddTransient(_ => new CredentialAuthenticationHandler(authenticator))
+
+        // AddAuthentication would also start Data Protection, which writes a key ring to the home directory.
+        .AddAuthenticationCore(options =>
+        {
+            options.AddScheme<CredentialAuthenticationHandler>(SchemeName, displayName: null);
+            options.DefaultScheme = SchemeName;
+        })
+        .AddAuthorizationBuilder()
+        .SetFallbackPolicy(new AuthorizationPolicyBuilder().RequireAuthenticatedUser().Build());
+
+    public Task InitializeAsync(AuthenticationScheme scheme, HttpContext context)
+    {
+        _context = context;
+        return Task.CompletedTask;
+    }
+
+    public async Task<AuthenticateResult> AuthenticateAsync()
+    {
+        // Public pages must not wait for the lookup of a stale cookie.
+        if (_context.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is not null
+            || await authenticator.AuthenticateAsync(_context.Request).ConfigureAwait(false) is not { } credential)
+        {
+            return AuthenticateResult.NoResult();
+        }
+
+        _context.Features.Set(credential);
+        _context.Features.Set(credential.Caller);
+        Claim[] claims = [new(ClaimTypes.Name, credential.Caller.Name), new(ClaimTypes.Role, credential.Caller.Role.Name)];
+        return AuthenticateResult.Success(new AuthenticationTicket(new ClaimsPrincipal(new ClaimsIdentity(claims, SchemeName)), SchemeName));
+    }
+
+    public Task ChallengeAsync(AuthenticationProperties? properties)
+    {
+        var request = _context.Request;
+        _context.Response.Headers.WWWAuthenticate = "Bearer realm=\"ClusterMonitor\"";
+        return request.Path.StartsWithSegments("/api")
+            ? ErrorMiddleware.WriteErrorAsync(
+                _context,
+                StatusCodes.Status401Unauthorized,
+                "Authentication required. Sign in, or create an API token with `Seed web token NAME`.")
+            : SignInPages.CreatePasswordPage(returnUrl: (request.Path + request.QueryString)[1..])
+                .SendAsync(_context, StatusCodes.Status401Unauthorized);
+    }
+
+    public Task ForbidAsync(AuthenticationProperties? properties) =>
+        ErrorMiddleware.WriteErrorAsync(_context, StatusCodes.Status403Forbidden, "You do not have permission to access this resource.");
+}

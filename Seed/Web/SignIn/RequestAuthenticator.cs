@@ -1,0 +1,114 @@
+using System.Net.Http.Headers;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>
+/// Resolves secrets from the cached accounts. Only an unknown secret causes a database query, because it may have just been created by a
+/// command or another seed. Concurrent requests share one rate-limited query.
+/// </summary>
+internal sealed class RequestAuthenticator(AccountStore accounts, TimeProvider time, ILogger logger)
+{
+    private const int MaxSecretLength = 99;
+
+    private static readonly TimeSpan MinRefreshInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
+    private Task? _nextRefresh;
+    private Task _cooldown = Task.CompletedTask;
+
+    /// <summary>Returns the credential in the <c>Authorization: Bearer</c> header or a session cookie, or null if there is none.</summary>
+    public ValueTask<Credential?> AuthenticateAsync(HttpRequest request)
+    {
+        var secrets = SessionCookies.Read(request).Select(cookie => cookie.Secret);
+        if (AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var authorization)
+            && authorization.Scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
+        {
+            // An authenticating proxy may add its own bearer token to browser requests, so cookies are checked as well.
+            secrets = secrets.Prepend(authorization.Parameter ?? "");
+        }
+
+        return FindAsync(secrets, static (snapshot, hash, now) => snapshot.FindCredential(hash, now));
+    }
+
+    /// <summary>Like <see cref="AuthenticateAsync"/>, but ignores the Authorization header.</summary>
+    public ValueTask<Credential?> AuthenticateCookieAsync(HttpRequest request) => FindAsync(
+        SessionCookies.Read(request).Select(cookie => cookie.Secret), static (snapshot, hash, now) => snapshot.FindCredential(hash, now));
+
+    public ValueTask<Invitation?> FindInvitationAsync(string secret) =>
+        FindAsync([secret], static (snapshot, hash, now) => snapshot.FindInvitation(hash, now));
+
+    /// <summary>Returns true if the credential of a long-running request is still valid and has the same rights.</summary>
+    public bool IsUnchanged(HttpContext context)
+    {
+        var original = context.Features.GetRequiredFeature<Credential>();
+        return accounts.Current.FindCredential(original.Hash, time.GetUtcNow())?.Caller is { } caller
+            && caller.Permissions == original.Caller.Permissions
+            && AreEqual(caller.Scope, original.Caller.Scope);
+
+        static bool AreEqual(Scope? left, Scope? right) => left is null || right is null
+            ? ReferenceEquals(left, right)
+            : left.Nodes.SequenceEqual(right.Nodes) && left.Checks.SequenceEqual(right.Checks);
+    }
+
+    private async ValueTask<T?> FindAsync<T>(IEnumerable<string> secrets, Func<AccountSnapshot, string, DateTimeOffset, T?> find)
+        where T : class
+    {
+        var hashes = secrets.Where(secret => secret.Length is > 0 and <= MaxSecretLength).Select(Secrets.Hash).ToList();
+        if (Find() is var cached && (cached is not null || hashes.Count == 0))
+        {
+            return cached;
+        }
+
+        await RefreshAsync().WaitAsync(RefreshTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Find();
+
+        T? Find() => hashes.Select(hash => find(accounts.Current, hash, time.GetUtcNow())).FirstOrDefault(value => value is not null);
+    }
+
+    /// <summary>Returns a refresh that starts after this call, because one that is already running may miss the secret.</summary>
+    private Task RefreshAsync()
+    {
+        lock (_lock)
+        {
+            if (_nextRefresh is null)
+            {
+                _nextRefresh = RefreshAfterAsync(_cooldown);
+                _cooldown = CoolDownAfterAsync(_nextRefresh);
+            }
+
+            return _nextRefresh;
+        }
+    }
+
+    private async Task RefreshAfterAsync(Task cooldown)
+    {
+        await cooldown.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (_lock)
+        {
+            _nextRefresh = null;
+        }
+
+        try
+        {
+            accounts.Store.Refresh();
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            // The periodic refresh logs the outage as a warning.
+            logger.LogDebug("Failed to look up an unknown secret: {Error}", e.Message);
+        }
+    }
+
+    private async Task CoolDownAfterAsync(Task refresh)
+    {
+        await refresh.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(MinRefreshInterval, time).ConfigureAwait(false);
+    }
+}

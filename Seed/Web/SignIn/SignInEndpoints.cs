@@ -1,0 +1,167 @@
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>Maps the pages for signing in with a password or an invitation, and for signing out.</summary>
+internal sealed class SignInEndpoints(
+    WebSettings settings,
+    RequestAuthenticator authenticator,
+    SessionManager sessions,
+    SessionCookies cookies,
+    SignInThrottle throttle,
+    ILogger logger)
+{
+    private const int MaxUserAgentLength = 200;
+
+    public void Map(WebApplication app)
+    {
+        app.MapGet("/signin", ShowAsync).WithMetadata(new AllowAnonymousMetadata());
+        app.MapPost("/signin", SignInAsync).WithMetadata(new AllowAnonymousMetadata());
+        app.MapPost("/signout", SignOutAsync).WithMetadata(new AllowAnonymousMetadata());
+    }
+
+    private static void Redirect(HttpContext context, string relativeUrl)
+    {
+        // The "./" prefix keeps the target on this server, even if the URL starts with a scheme or with slashes.
+        context.Response.StatusCode = StatusCodes.Status303SeeOther;
+        context.Response.Headers.Location = "./" + (relativeUrl.All(c => c is > ' ' and <= '~') ? relativeUrl : "");
+    }
+
+    private static async Task<IFormCollection> ReadFormAsync(HttpContext context)
+    {
+        try
+        {
+            return context.Request.HasFormContentType
+                ? await context.Request.ReadFormAsync(context.RequestAborted).ConfigureAwait(false)
+                : FormCollection.Empty;
+        }
+        catch (InvalidDataException e)
+        {
+            throw new BadHttpRequestException($"invalid form data: {e.Message}", e);
+        }
+    }
+
+    private static string? ValidateInvitationForm(Invitation invitation, string name, string password, IFormCollection form) =>
+        invitation is SetupInvitation && User.ValidateName(name) is { } nameError ? $"The name {nameError}."
+        : invitation is ImportedInvitation && password.Length > 0 ? "This link cannot set a password. Ask an admin for a new link."
+        : (invitation is SetupInvitation || password.Length > 0) && Passwords.Validate(password) is { } error ? $"The password {error}."
+        : form.TryGetValue("confirm", out var confirmation) && confirmation != password ? "The passwords do not match."
+        : null;
+
+    private async Task ShowAsync(HttpContext context)
+    {
+        var secret = context.Request.Query["k"].ToString();
+        if (secret.Length == 0)
+        {
+            await SignInPages.CreatePasswordPage(returnUrl: "").SendAsync(context, StatusCodes.Status200OK).ConfigureAwait(false);
+        }
+        else if (await authenticator.FindInvitationAsync(secret).ConfigureAwait(false) is { } invitation)
+        {
+            await SignInPages.CreateInvitationPage(invitation, secret).SendAsync(context, StatusCodes.Status200OK).ConfigureAwait(false);
+        }
+        else
+        {
+            await RejectInvitationAsync(context).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SignInAsync(HttpContext context)
+    {
+        var form = await ReadFormAsync(context).ConfigureAwait(false);
+        await (form.ContainsKey("name") && !form.ContainsKey("k") ? SignInWithPasswordAsync(context, form) : RedeemAsync(context, form))
+            .ConfigureAwait(false);
+    }
+
+    private async Task SignInWithPasswordAsync(HttpContext context, IFormCollection form)
+    {
+        var name = form["name"].ToString().Trim();
+        var returnUrl = form["next"].ToString();
+        var client = GetClient(context);
+        NewSession? session = null;
+        var result = await throttle.RunAsync(
+            name,
+            settings.GetClientAddress(context),
+            () => (session = sessions.SignInWithPassword(name, form["password"].ToString(), client)) is not null).ConfigureAwait(false);
+        if (session is not null)
+        {
+            cookies.Set(context, session);
+            Redirect(context, returnUrl);
+        }
+        else if (result == AttemptResult.Throttled)
+        {
+            context.Response.Headers.RetryAfter = SignInThrottle.MaxDelay.TotalSeconds.ToString(CultureInfo.InvariantCulture);
+            await SignInPages.CreatePasswordPage(returnUrl, name, "Too many sign-in attempts. Try again in a few seconds.")
+                .SendAsync(context, StatusCodes.Status429TooManyRequests).ConfigureAwait(false);
+        }
+        else
+        {
+            await SignInPages.CreatePasswordPage(returnUrl, name, "Incorrect name or password.")
+                .SendAsync(context, StatusCodes.Status403Forbidden).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RedeemAsync(HttpContext context, IFormCollection form)
+    {
+        var secret = form["k"].ToString();
+        if (await authenticator.FindInvitationAsync(secret).ConfigureAwait(false) is not { } invitation)
+        {
+            await RejectInvitationAsync(context).ConfigureAwait(false);
+            return;
+        }
+
+        var name = form["name"].ToString().Trim();
+        var password = form["password"].ToString();
+        try
+        {
+            if (ValidateInvitationForm(invitation, name, password, form) is { } error)
+            {
+                throw new UsageError(error);
+            }
+
+            var passwordHash = password.Length == 0 ? null : Passwords.Hash(password);
+            if (sessions.Redeem(invitation.Hash, name, passwordHash, GetClient(context)) is not { } session)
+            {
+                await RejectInvitationAsync(context).ConfigureAwait(false);
+                return;
+            }
+
+            cookies.Set(context, session);
+            Redirect(context, "");
+        }
+        catch (UsageError e)
+        {
+            await SignInPages.CreateInvitationPage(invitation, secret, name, e.Message)
+                .SendAsync(context, StatusCodes.Status400BadRequest).ConfigureAwait(false);
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            logger.LogWarning("Failed to redeem an invitation: {Error}", e.Message);
+            await SignInPages.CreateInvitationPage(invitation, secret, name, "The database is unavailable. Try this link again later.")
+                .SendAsync(context, StatusCodes.Status503ServiceUnavailable).ConfigureAwait(false);
+        }
+    }
+
+    private async Task RejectInvitationAsync(HttpContext context) =>
+        await SignInPages.CreateExpiredLinkPage(await authenticator.AuthenticateAsync(context.Request).ConfigureAwait(false))
+            .SendAsync(context, StatusCodes.Status403Forbidden).ConfigureAwait(false);
+
+    private async Task SignOutAsync(HttpContext context)
+    {
+        var credential = await authenticator.AuthenticateCookieAsync(context.Request).ConfigureAwait(false);
+        cookies.Clear(context);
+        if (credential is not null)
+        {
+            sessions.End(credential.Hash, credential.Caller.Name);
+        }
+
+        Redirect(context, "signin");
+    }
+
+    private ClientInfo GetClient(HttpContext context) => new(
+        settings.GetClientAddress(context).ToString(),
+        string.Concat(context.Request.Headers.UserAgent.ToString().Where(c => !char.IsControl(c)).Take(MaxUserAgentLength)));
+}

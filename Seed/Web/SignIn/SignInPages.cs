@@ -1,0 +1,103 @@
+using System.Text.Encodings.Web;
+using ClusterMonitor.Seed.Auth.Accounts;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>A page without navigation or scripts. All URLs are relative, so that it works behind a proxy with a path.</summary>
+/// <param name="TitleHtml">The title and heading.</param>
+internal sealed record MessagePage(string TitleHtml, string TextHtml, string FormHtml = "")
+{
+    public Task SendAsync(HttpContext context, int statusCode)
+    {
+        context.Response.StatusCode = statusCode;
+        return new CompressedResponse("text/html; charset=utf-8", Encoding.UTF8.GetBytes($"""
+            <!doctype html>
+            <html lang="en">
+            <meta charset="utf-8">
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <title>{TitleHtml}</title>
+            <link rel="icon" href="icon.svg">
+            <link rel="stylesheet" href="look.css">
+            <body class="door">
+            <main><p class="brand">ClusterMonitor</p><h1>{TitleHtml}</h1><p>{TextHtml}</p>{FormHtml}</main>
+            </body>
+            </html>
+            """)).SendAsync(context);
+    }
+}
+
+/// <summary>Renders the sign-in and invitation pages.</summary>
+internal static class SignInPages
+{
+    private const string NewLinkHint = "ask an admin, or run <code>Seed web invite NAME</code> on the seed host.";
+
+    /// <param name="returnUrl">The relative URL to open after signing in.</param>
+    public static MessagePage CreatePasswordPage(string returnUrl, string name = "", string error = "") => new(
+        "Sign in",
+        "Enter your name and password.",
+        CreateForm(
+            "Sign in",
+            error,
+            CreateHiddenField("next", returnUrl),
+            CreateNameField(name, name.Length == 0 ? "required autofocus" : "required"),
+            CreatePasswordField("password", "Password", "current-password", name.Length == 0 ? "required" : "required autofocus"))
+            + $"""<p class="quiet">No account, or forgot your password? To get a sign-in link, {NewLinkHint}</p>""");
+
+    /// <summary>Renders a form, so that link previews in messaging apps do not consume the single-use link.</summary>
+    public static MessagePage CreateInvitationPage(Invitation invitation, string secret, string name = "", string error = "")
+    {
+        var secretField = CreateHiddenField("k", secret);
+        return invitation switch
+        {
+            UserInvitation { UserName: var userName } => new MessagePage(
+                "Welcome",
+                "Choose a password to sign in from any browser. Without a password, this link signs in only this browser. "
+                    + "The link can be used only once.",
+                CreateForm("Sign in", error, secretField, CreateNameField(userName, "readonly"), CreateNewPasswordFields(""))),
+            SetupInvitation => new MessagePage(
+                "Create the first admin",
+                "An admin can invite other users and change all settings.",
+                CreateForm(
+                    "Create admin", error, secretField, CreateNameField(name, "required autofocus"), CreateNewPasswordFields("required"))),
+            _ => new MessagePage(
+                "Welcome",
+                "This link can be used only once and is valid only for the browser that you sign in with.",
+                CreateForm("Sign in", error, secretField)),
+        };
+    }
+
+    /// <param name="current">The browser's session. Users may have bookmarked the link, so they are offered a way to continue.</param>
+    public static MessagePage CreateExpiredLinkPage(Credential? current) => new(
+        "This link has expired or has already been used",
+        current is null ? $"To get a new link, {NewLinkHint}" : $"You are already signed in with the {current.Caller.Role.Name} role.",
+        $"""<form action="./"><button class="first">{(current is null ? "Sign in with a password" : "Continue")}</button></form>""");
+
+    private static string CreateForm(string button, string error, params ReadOnlySpan<string> fields)
+    {
+        var alert = error.Length == 0 ? "" : $"""<p class="critical" role="alert">{Encode(error)}</p>""";
+        return $"""
+            <form class="fields" method="post" action="signin">{alert}{string.Concat(fields)}<button class="first">{button}</button></form>
+            """;
+    }
+
+    private static string CreateHiddenField(string name, string value) => $"""<input type="hidden" name="{name}" value="{Encode(value)}">""";
+
+    private static string CreateNameField(string value, string attributes) => $"""
+        <label>Name <input type="text" name="name" value="{Encode(value)}" maxlength="{User.MaxNameLength}" autocomplete="username"
+          autocapitalize="none" spellcheck="false" {attributes}></label>
+        """;
+
+    private static string CreateNewPasswordFields(string attributes) =>
+        CreatePasswordField(
+            "password",
+            $"New password (at least {Passwords.MinLength} characters)",
+            "new-password",
+            $"minlength=\"{Passwords.MinLength}\" {attributes}")
+        + CreatePasswordField("confirm", "Confirm password", "new-password", attributes);
+
+    private static string CreatePasswordField(string name, string label, string autocomplete, string attributes) =>
+        $"""<label>{label} <input type="password" name="{name}" autocomplete="{autocomplete}" {attributes}></label>""";
+
+    private static string Encode(string text) => HtmlEncoder.Default.Encode(text);
+}

@@ -1,0 +1,31 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Tests.Auth;
+
+/// <summary>Creates credentials for tests. A seed that runs on the same data directory accepts them at once.</summary>
+internal static class TestAccounts
+{
+    /// <summary>Opens the accounts in the SQLite store of a data directory. An invalid entry fails the test.</summary>
+    public static AccountStore Open(DataFolder folder, TimeProvider? time = null)
+    {
+        folder.CreateSubdirectory(folder.SeedDirectory);
+        var store = new ConfigStore(ControlDatabase.CreateSqlite(folder.ConfigDatabaseFile), time ?? TimeProvider.System);
+        store.Refresh();
+        return new AccountStore(store, time ?? TimeProvider.System, Assert.Fail);
+    }
+
+    /// <summary>Returns the secret of a new token that does not expire during the test.</summary>
+    public static string CreateToken(DataFolder folder, Role role, Scope? scope = null, string? purpose = null, string name = "ann") =>
+        Open(folder).CreateToken(role, scope, purpose, name);
+
+    /// <inheritdoc cref="CreateToken(DataFolder, Role, Scope?, string?, string)"/>
+    public static string CreateToken(
+        this AccountStore accounts, Role role, Scope? scope = null, string? purpose = null, string name = "ann") => accounts.CreateToken(
+            name,
+            new AccessRights(role, scope, purpose is null ? null : TokenPurpose.All.Single(p => p.Name == purpose)),
+            new DateTimeOffset(2200, 1, 1, 0, 0, 0, TimeSpan.Zero),
+            "test");
+}
