@@ -23,9 +23,10 @@ internal sealed class CredentialOptions
     }
 
     /// <exception cref="UserError">The name is invalid.</exception>
-    public string GetName(CommandInvocation run) => run.Arguments.GetValue(_name)!.Trim() is var name && User.ValidateName(name) is { } error
-        ? throw new UserError($"invalid user name \"{ControlCharEscaper.Escape(name)}\": {error}")
-        : name;
+    public string GetName(CommandInvocation run) =>
+        run.Arguments.GetValue(_name)!.Trim() is var name && User.ValidateName(name) is { } error
+            ? throw new UserError($"invalid user name \"{ControlCharEscaper.Escape(name)}\": {error}")
+            : name;
 
     public Role? GetRole(CommandInvocation run) => Role.All.FirstOrDefault(role => role.Name == run.Arguments.GetValue(_role));
 
@@ -41,7 +42,9 @@ internal sealed class CredentialOptions
         {
             HelpName = "PATTERNS",
             Description = $"Limit access to the {subject} that match these names and labels, for example '{example}'",
-        }.WithValidator(text => SplitTerms(text).DefaultIfEmpty("").Select(AccessRights.ValidateScopeTerm).FirstOrDefault(e => e is not null));
+        }.WithValidator(
+            text => SplitTerms(text).DefaultIfEmpty("").Select(AccessRights.ValidateScopeTerm).FirstOrDefault(e => e is not null));
 
-    private static ImmutableArray<string> SplitTerms(string? text) => [.. text?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries) ?? []];
+    private static ImmutableArray<string> SplitTerms(string? text) =>
+        [.. text?.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries) ?? []];
 }

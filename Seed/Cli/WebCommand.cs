@@ -191,7 +191,8 @@ internal static class WebCommand
 
     private static string FormatTime(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z";
 
-    private static Task PrintNoteAsync(CommandInvocation run, string text) => run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(text));
+    private static Task PrintNoteAsync(CommandInvocation run, string text) =>
+        run.Context.Error.WriteLineAsync(ControlCharEscaper.Escape(text));
 
     private sealed record Row(string Name, AccessRights Rights, string State, DateTimeOffset? Until);
 }

@@ -11,7 +11,8 @@ internal abstract class AccountKind : IConfigKind
 
     public Permission WritePermission => Permission.Administer;
 
-    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => ImmutableDictionary<string, HoconObject>.Empty;
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) =>
+        ImmutableDictionary<string, HoconObject>.Empty;
 
     public abstract bool IsSecret(HoconObject body, IReadOnlyList<string> path);
 

@@ -7,8 +7,8 @@ namespace ClusterMonitor.Seed.Auth.Accounts;
 internal sealed record NewSession(string Secret, Caller Caller, DateTimeOffset ExpiresAt);
 
 /// <summary>
-/// Starts and ends sessions. All methods block the calling thread. Redeeming an invitation and changing a password require the database and
-/// throw <see cref="DatabaseUnavailableError"/> without it.
+/// Starts and ends sessions, which also works while the database is down. Redeeming an invitation and changing a password block the calling
+/// thread and throw <see cref="DatabaseUnavailableError"/> without the database.
 /// </summary>
 internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 {
@@ -20,7 +20,9 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
     /// <summary>Short, so that removing a user at the identity provider takes effect within a day.</summary>
     private static readonly TimeSpan ExternalSessionLifetime = TimeSpan.FromHours(12);
 
-    /// <summary>Verifies a password and starts a session.</summary>
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Verifies a password and starts a session. Call <see cref="FlushAsync"/> before responding.</summary>
     /// <returns>Null if the name or password is incorrect.</returns>
     public NewSession? SignInWithPassword(string name, string password, ClientInfo client)
     {
@@ -31,32 +33,28 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             return null;
         }
 
-        NewSession? session = null;
-        UpdateEventually(user!.Name, snapshot =>
+        // The password may have been changed while it was being verified.
+        var snapshot = accounts.Current;
+        if (snapshot.FindUser(name, now) is not { } current || current.PasswordHash != user!.PasswordHash)
         {
-            // The password may have been changed while it was being verified.
-            session = null;
-            return snapshot.FindUser(name, now) is { } current && current.PasswordHash == user.PasswordHash
-                ? Start(snapshot, current, now + SessionLifetime, client, out session)
-                : [];
-        });
+            return null;
+        }
+
+        accounts.Store.UpdateEventually(current.Name, Start(snapshot, current, now + SessionLifetime, client, out var session));
         return session;
     }
 
     /// <summary>Starts a session for a user whom an identity provider has authenticated, and creates or updates that user.</summary>
     /// <param name="name">The preferred name. A suffix is added if the name belongs to another user or is not valid.</param>
-    public NewSession SignInExternal(string name, ExternalIdentity identity, AccessRights rights, ClientInfo client)
+    public async Task<NewSession> SignInExternalAsync(string name, ExternalIdentity identity, AccessRights rights, ClientInfo client)
     {
-        var now = time.GetUtcNow();
-        NewSession? session = null;
-        UpdateEventually(name, snapshot =>
-        {
-            var existing = snapshot.Users.Values.FirstOrDefault(user => user.External == identity);
-            var user = existing is null ? CreateExternalUser(snapshot, name, identity, rights) : existing with { Rights = rights };
-            var changes = Start(snapshot, user, now + ExternalSessionLifetime, client, out session);
-            return user.ToChange() == existing?.ToChange() ? changes : [user.ToChange(), .. changes];
-        });
-        return session!;
+        var snapshot = accounts.Current;
+        var existing = snapshot.Users.Values.FirstOrDefault(user => user.External == identity);
+        var user = existing is null ? CreateExternalUser(snapshot, name, identity, rights) : existing with { Rights = rights };
+        var changes = Start(snapshot, user, time.GetUtcNow() + ExternalSessionLifetime, client, out var session);
+        accounts.Store.UpdateEventually(user.Name, user.ToChange() == existing?.ToChange() ? changes : [user.ToChange(), .. changes]);
+        await FlushAsync().ConfigureAwait(false);
+        return session;
     }
 
     /// <summary>Consumes an invitation and starts a session.</summary>
@@ -143,8 +141,20 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
     }
 
     /// <summary>Revokes the session or token with the specified hash.</summary>
-    public void End(string hash, string author) => UpdateEventually(author, snapshot =>
-        (snapshot.Sessions.Find(hash)?.ToDeletion() ?? snapshot.Tokens.Find(hash)?.ToDeletion()) is { } deletion ? [deletion] : []);
+    public Task EndAsync(string hash, string author)
+    {
+        var snapshot = accounts.Current;
+        var deletion = snapshot.Sessions.Find(hash)?.ToDeletion() ?? snapshot.Tokens.Find(hash)?.ToDeletion();
+        accounts.Store.UpdateEventually(author, deletion is null ? [] : [deletion]);
+        return FlushAsync();
+    }
+
+    /// <summary>
+    /// Waits briefly until the changes are saved, so that the browser's next request can go to another seed. A failure is not an error
+    /// here: the changes already apply, and the periodic refresh retries the write and logs the cause.
+    /// </summary>
+    public async Task FlushAsync() =>
+        await Task.Run(accounts.Store.Flush).WaitAsync(FlushTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private static User CreateExternalUser(AccountSnapshot snapshot, string name, ExternalIdentity identity, AccessRights rights)
     {
@@ -156,7 +166,8 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         return User.Create(name, rights) with { External = identity };
     }
 
-    private List<ConfigChange> Start(AccountSnapshot snapshot, User user, DateTimeOffset expiresAt, ClientInfo client, out NewSession? result)
+    private List<ConfigChange> Start(
+        AccountSnapshot snapshot, User user, DateTimeOffset expiresAt, ClientInfo client, out NewSession result)
     {
         var now = time.GetUtcNow();
         var secret = Secrets.Generate();
@@ -167,7 +178,4 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             new Session(Secrets.Hash(secret), user.Name, user.Id, now, expiresAt, client).ToChange(),
         ];
     }
-
-    private void UpdateEventually(string author, Func<AccountSnapshot, List<ConfigChange>> getChanges) =>
-        accounts.Update(author, getChanges);
 }

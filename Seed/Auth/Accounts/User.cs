@@ -27,19 +27,21 @@ internal sealed record User(string Name, string Id, AccessRights Rights)
     public static User Create(string name, AccessRights rights) => new(name, Secrets.Hash(Secrets.Generate())[..16], rights);
 
     /// <summary>Returns an error message such as "must be shorter", or null if the name is valid for a user or token.</summary>
-    public static string? ValidateName(string name) => name.Length is 0 or > MaxNameLength || name.Any(char.IsControl) || name != name.Trim()
-        ? $"must be 1 to {MaxNameLength} printable characters"
-        : null;
+    public static string? ValidateName(string name) =>
+        name.Length is 0 or > MaxNameLength || name.Any(char.IsControl) || name != name.Trim()
+            ? $"must be 1 to {MaxNameLength} printable characters"
+            : null;
 
     /// <exception cref="HoconException">The entry is invalid.</exception>
-    public static User Read(string name, ConfigBlock block) => new(name, block.GetString("id"), AccessRights.Read(block, allowPurpose: false))
-    {
-        PasswordHash = block.GetOptionalString(PasswordHashKey) is not { } hash ? null
-            : Base64.IsValid(hash) ? hash
-            : throw block.CreateError(PasswordHashKey, "must be Base64"),
-        External = block.GetOptionalString("issuer") is { } issuer ? new ExternalIdentity(issuer, block.GetString("subject")) : null,
-        ExpiresAt = EntryBody.ReadTime(block, "expires"),
-    };
+    public static User Read(string name, ConfigBlock block) =>
+        new(name, block.GetString("id"), AccessRights.Read(block, allowPurpose: false))
+        {
+            PasswordHash = block.GetOptionalString(PasswordHashKey) is not { } hash ? null
+                : Base64.IsValid(hash) ? hash
+                : throw block.CreateError(PasswordHashKey, "must be Base64"),
+            External = block.GetOptionalString("issuer") is { } issuer ? new ExternalIdentity(issuer, block.GetString("subject")) : null,
+            ExpiresAt = EntryBody.ReadTime(block, "expires"),
+        };
 
     public bool IsExpired(DateTimeOffset now) => ExpiresAt <= now;
 

@@ -24,20 +24,23 @@ internal static partial class WebJsonImporter
 
         // The marker names the content and not the seed, because commands often run without the config file that sets the seed's name.
         var marker = $"imported-web@{Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, 8))}";
-        if (store.Refresh().Find(MetaKind, marker) is not null)
+        var config = store.Refresh();
+        if (config.Find(MetaKind, marker) is not null)
         {
             return;
         }
 
-        var guests = Parse(content, path).Where(guest => guest.Until > time.GetUtcNow()).ToList();
-        store.Update("import", config =>
-        [
-            .. guests
-                .Where(guest => config.Find(MetaKind, CreateRevocationMarker(guest.Name).Name) is null)
-                .SelectMany(ToChanges)
-                .Where(change => config.FindEntryOrTombstone(change.Kind, change.Name) is null),
-            new ConfigChange(MetaKind, marker, ""),
-        ]);
+        var now = time.GetUtcNow();
+        var changes = Parse(content, path)
+            .Where(guest => guest.Until > now && config.Find(MetaKind, CreateRevocationMarker(guest.Name).Name) is null)
+            .SelectMany(ToChanges)
+            .Append(new ConfigChange(MetaKind, marker, ""));
+
+        // With the lowest revision, an imported entry loses against any change or deletion, even one that this seed has not received yet.
+        store.Merge(
+            changes.Select(c => new ConfigEntry(c.Kind, c.Name, Revision: 1, "import", UpdatedMs: 0, c.Body, c.ExpiresMs)),
+            completesSync: false);
+        store.Flush();
     }
 
     /// <summary>Creates the entry that prevents a revoked name from being imported later from the file of another seed.</summary>

@@ -23,7 +23,8 @@ internal sealed class PrometheusMetricsWriter
             "clustermonitor_token_expiry_time_seconds",
             "seconds",
             "Expiration time of the token used for this request since unix epoch in seconds.");
-        writer.WriteSample("clustermonitor_token_expiry_time_seconds", credential.ExpiresAt.ToUnixTimeSeconds(), ("name", credential.Caller.Name));
+        writer.WriteSample(
+            "clustermonitor_token_expiry_time_seconds", credential.ExpiresAt.ToUnixTimeSeconds(), ("name", credential.Caller.Name));
         var rows = fleet.Rows.OrderBy(r => r.Name, StringComparer.Ordinal).ToList();
         writer.WriteStateMetrics("node", [.. rows.Select(r => (r.Name, r.State))]);
         var checks = checkInfos.OrderBy(s => s.Name, StringComparer.Ordinal);

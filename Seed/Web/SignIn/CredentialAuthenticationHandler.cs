@@ -47,7 +47,8 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
         _context.Features.Set(credential);
         _context.Features.Set(credential.Caller);
         Claim[] claims = [new(ClaimTypes.Name, credential.Caller.Name), new(ClaimTypes.Role, credential.Caller.Role.Name)];
-        return AuthenticateResult.Success(new AuthenticationTicket(new ClaimsPrincipal(new ClaimsIdentity(claims, SchemeName)), SchemeName));
+        return AuthenticateResult.Success(
+            new AuthenticationTicket(new ClaimsPrincipal(new ClaimsIdentity(claims, SchemeName)), SchemeName));
     }
 
     public Task ChallengeAsync(AuthenticationProperties? properties)

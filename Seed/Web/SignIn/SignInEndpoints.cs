@@ -88,6 +88,7 @@ internal sealed class SignInEndpoints(
             () => (session = sessions.SignInWithPassword(name, form["password"].ToString(), client)) is not null).ConfigureAwait(false);
         if (session is not null)
         {
+            await sessions.FlushAsync().ConfigureAwait(false);
             cookies.Set(context, session);
             Redirect(context, returnUrl);
         }
@@ -155,7 +156,7 @@ internal sealed class SignInEndpoints(
         cookies.Clear(context);
         if (credential is not null)
         {
-            sessions.End(credential.Hash, credential.Caller.Name);
+            await sessions.EndAsync(credential.Hash, credential.Caller.Name).ConfigureAwait(false);
         }
 
         Redirect(context, "signin");

@@ -81,7 +81,8 @@ internal static class SignInPages
             """;
     }
 
-    private static string CreateHiddenField(string name, string value) => $"""<input type="hidden" name="{name}" value="{Encode(value)}">""";
+    private static string CreateHiddenField(string name, string value) =>
+        $"""<input type="hidden" name="{name}" value="{Encode(value)}">""";
 
     private static string CreateNameField(string value, string attributes) => $"""
         <label>Name <input type="text" name="name" value="{Encode(value)}" maxlength="{User.MaxNameLength}" autocomplete="username"

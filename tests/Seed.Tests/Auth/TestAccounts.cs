@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
+using Scope = ClusterMonitor.Seed.Auth.Scope;
 
 namespace ClusterMonitor.Seed.Tests.Auth;
 

@@ -8,6 +8,7 @@ using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Web;
 using ClusterMonitor.Seed.Web.StatusPage;
+using Scope = ClusterMonitor.Seed.Auth.Scope;
 
 namespace ClusterMonitor.Seed.Tests.Web;
 
