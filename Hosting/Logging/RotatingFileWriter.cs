@@ -83,7 +83,13 @@ public sealed class RotatingFileWriter : TextWriter
         };
         if (!OperatingSystem.IsWindows())
         {
-            options.UnixCreateMode = FileModes.GroupFile;
+            options.UnixCreateMode = FileModes.OwnerFile;
+
+            // The log can contain a sign-in link, and earlier releases made the file readable by the group.
+            if (File.Exists(_path) && new FileInfo(_path) is { UnixFileMode: FileModes.GroupFile } file)
+            {
+                file.UnixFileMode = FileModes.OwnerFile;
+            }
         }
 
         return new FileStream(_path, options);

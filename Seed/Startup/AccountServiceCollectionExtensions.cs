@@ -1,6 +1,8 @@
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Web.SignIn;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterMonitor.Seed.Startup;
@@ -28,4 +30,12 @@ internal static class AccountServiceCollectionExtensions
                 provider.GetLogger<AccountStore>().LogError("Failed to import web users and tokens: {Error}", e.Message);
             }
         });
+
+    public static IServiceCollection AddFirstAdminLink(this IServiceCollection services, SeedOptions options) =>
+        options.Web is null ? services : services.AddSingleton<IHostedService>(provider => new FirstAdminService(
+            provider.GetRequiredService<AccountStore>(),
+            options.Folder,
+            options.Name,
+            options.Time,
+            provider.GetLogger<FirstAdminService>()));
 }

@@ -68,6 +68,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddEmbeddedAgent(options)
             .AddStartupCallback(events.OnReady)
             .AddAccounts(options)
+            .AddFirstAdminLink(options)
             .AddStatusPage(options)
             .AddWebServer(options);
 

@@ -36,6 +36,33 @@ public sealed class CompositionRootTests : DataFolderTestBase
     }
 
     [Fact]
+    public async Task The_logged_link_creates_an_admin_who_can_sign_out_and_sign_in_with_a_password()
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(Folder, out _);
+        await using var seed = await StartAsync(TestSeed.IgnoreEvents);
+        using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false }) { BaseAddress = await GetWebAddressAsync() };
+        var secret = Regex.Match(await _log.WaitForLineAsync("No admin exists"), @"k=(\S+)").Groups[1].Value;
+
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("signin", $"k={secret}"));
+        Assert.Equal(HttpStatusCode.SeeOther, await PostAsync("signin", $"k={secret}&name=ann&password=long-enough"));
+        Assert.Equal(HttpStatusCode.Forbidden, await PostAsync("signin", $"k={secret}&name=bob&password=long-enough"));
+        Assert.Equal(HttpStatusCode.SeeOther, await PostAsync("signout", ""));
+        Assert.Equal(HttpStatusCode.Unauthorized, await GetStatusAsync(http, "api/v1/me"));
+        Assert.Equal(HttpStatusCode.Forbidden, await PostAsync("signin", "name=ann&password=incorrect"));
+        Assert.Equal(HttpStatusCode.SeeOther, await PostAsync("signin", "name=ANN&password=long-enough"));
+        Assert.Contains("\"admin\"", await http.GetStringAsync(new Uri("api/v1/me", UriKind.Relative)), StringComparison.Ordinal);
+        await seed.StopAsync();
+
+        async Task<HttpStatusCode> PostAsync(string path, string form)
+        {
+            using var content = new StringContent(form, Encoding.UTF8, "application/x-www-form-urlencoded");
+            using var response = await http.PostAsync(new Uri(path, UriKind.Relative), content);
+            return response.StatusCode;
+        }
+    }
+
+    [Fact]
     public async Task Monitors_while_the_web_port_is_in_use()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

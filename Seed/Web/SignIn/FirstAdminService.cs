@@ -1,0 +1,65 @@
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>Logs a link that creates the first admin whenever there is no admin.</summary>
+internal sealed class FirstAdminService(
+    AccountStore accounts, DataFolder folder, string seedName, TimeProvider time, ILogger<FirstAdminService> logger) : BackgroundService
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LinkLifetime = TimeSpan.FromDays(1);
+
+    private string _linkHash = "";
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var lastError = "";
+        using var timer = new PeriodicTimer(PollInterval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        {
+            try
+            {
+                // Database calls cannot be canceled, so shutdown stops waiting for them instead.
+                await Task.Run(Poll, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
+                lastError = "";
+            }
+            catch (UserError e)
+            {
+                if (e.Message != lastError)
+                {
+                    lastError = e.Message;
+                    logger.LogWarning("Failed to update the link for the first admin: {Error}", e.Message);
+                }
+            }
+        }
+    }
+
+    private void Poll()
+    {
+        // A seed that has just joined does not know the admins yet.
+        if (!accounts.Store.IsSynchronized)
+        {
+            return;
+        }
+
+        var now = time.GetUtcNow();
+        var snapshot = accounts.Current;
+        var links = snapshot.Invitations.Values.OfType<SetupInvitation>().ToList();
+        if (snapshot.HasAdmin(now))
+        {
+            // Old links would otherwise become valid again when the last admin is removed.
+            accounts.Store.UpdateEventually(seedName, links.Select(link => link.ToDeletion()));
+        }
+        else if (snapshot.FindInvitation(_linkHash, now) is null && new WebUrlFile(folder).Read() is { } baseUrl)
+        {
+            var secret = Secrets.Generate();
+            var link = new SetupInvitation(Secrets.Hash(secret), now + LinkLifetime, seedName);
+            accounts.Update(seedName, _ => [.. links.Where(old => old.Seed == seedName).Select(old => old.ToDeletion()), link.ToChange()]);
+            _linkHash = link.Hash;
+            logger.LogInformation("No admin exists. To create one, open {BaseUrl}signin?k={Secret} within 24 hours", baseUrl, secret);
+        }
+    }
+}
