@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -46,6 +47,7 @@ internal static class WebCommand
             var accounts = OpenAccounts(run);
             var baseUrl = GetBaseUrl(run);
             var (secret, _, user, isNewUser) = accounts.Invite(request, GetAuthor(run));
+            run.Audit(new AuditEvent("invitation.create", user.Name, $"role {user.Rights.Role.Name}") { IsAdminOnly = true });
             await run.Context.Out.WriteLineAsync($"{baseUrl}signin?k={secret}").ConfigureAwait(false);
             if (!isNewUser)
             {
@@ -88,6 +90,7 @@ internal static class WebCommand
             var expiresAt = run.Context.Time.GetUtcNow() + (options.GetLifetime(run) ?? AccountStore.DefaultLifetime);
             await run.Context.Out.WriteLineAsync(OpenAccounts(run).CreateToken(name, rights, expiresAt, GetAuthor(run)))
                 .ConfigureAwait(false);
+            run.Audit(new AuditEvent("token.create", name, $"role {rights.Role.Name}") { IsAdminOnly = true });
             await PrintNoteAsync(run, $"API token for {name} expires at {FormatTime(expiresAt)}").ConfigureAwait(false);
             return ExitCodes.Success;
         });
@@ -158,6 +161,8 @@ internal static class WebCommand
         {
             throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see `Seed web list`");
         }
+
+        run.Audit(new AuditEvent("access.revoke", name) { IsAdminOnly = true });
 
         // A running seed polls the store. Wait for it, so that access has ended when this command reports success.
         if (new WebUrlFile(run.GetDataFolder()).Read() is not null)

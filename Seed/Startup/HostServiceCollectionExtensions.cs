@@ -108,9 +108,11 @@ internal static class HostServiceCollectionExtensions
         {
             var router = provider.GetRequiredService<ActorSystemService>().RequestRouter;
             var statusPage = options.StatusPage is null ? null : provider.GetRequiredService<StatusPageService>();
+            var audit = provider.GetRequiredService<Audit.AuditLog>();
             var logger = provider.GetLogger<WebServer>();
             return new WebServerStarter(
-                () => WebServer.StartAsync(settings, router, provider.GetRequiredService<AccountStore>(), options.Time, statusPage, logger),
+                () => WebServer.StartAsync(
+                    settings, router, provider.GetRequiredService<AccountStore>(), audit, options.Time, statusPage, logger),
                 settings,
                 options.Folder,
                 options.Time,

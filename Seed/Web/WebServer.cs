@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Text.Encodings.Web;
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Web.Endpoints;
@@ -44,6 +45,7 @@ internal sealed class WebServer : IAsyncDisposable
         WebSettings settings,
         IActorRef router,
         AccountStore accounts,
+        AuditLog audit,
         TimeProvider time,
         StatusPageService? statusPage,
         ILogger<WebServer> logger)
@@ -78,7 +80,8 @@ internal sealed class WebServer : IAsyncDisposable
         _app.Use(InvokeEndpointAsync);
         WebAssets.Map(_app);
         var sessions = new SessionManager(accounts, time);
-        new SignInEndpoints(settings, authenticator, sessions, new SessionCookies(settings, accounts, time), _throttle, logger).Map(_app);
+        var cookies = new SessionCookies(settings, accounts, time);
+        new SignInEndpoints(settings, authenticator, sessions, cookies, _throttle, audit, logger).Map(_app);
         new ReadinessEndpoint(router).Map(_app);
         var feed = new LiveFeed(router, time);
         new WebApi(router, time, statusPage).Map(_app, settings.BasePath);
@@ -99,11 +102,12 @@ internal sealed class WebServer : IAsyncDisposable
         WebSettings settings,
         IActorRef router,
         AccountStore accounts,
+        AuditLog audit,
         TimeProvider time,
         StatusPageService? statusPage,
         ILogger<WebServer> logger)
     {
-        var server = new WebServer(settings, router, accounts, time, statusPage, logger);
+        var server = new WebServer(settings, router, accounts, audit, time, statusPage, logger);
         try
         {
             await server._app.StartAsync().ConfigureAwait(false);

@@ -22,6 +22,8 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
+    public bool IsKnownUser(string name) => accounts.Current.Users.Find(name) is not null;
+
     /// <summary>Verifies a password and starts a session. Call <see cref="FlushAsync"/> before responding.</summary>
     /// <returns>Null if the name or password is incorrect.</returns>
     public NewSession? SignInWithPassword(string name, string password, ClientInfo client)

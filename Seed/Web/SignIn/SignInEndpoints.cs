@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.AspNetCore.Builder;
@@ -13,6 +14,7 @@ internal sealed class SignInEndpoints(
     SessionManager sessions,
     SessionCookies cookies,
     SignInThrottle throttle,
+    AuditLog audit,
     ILogger logger)
 {
     private const int MaxUserAgentLength = 200;
@@ -90,6 +92,7 @@ internal sealed class SignInEndpoints(
         {
             await sessions.FlushAsync().ConfigureAwait(false);
             cookies.Set(context, session);
+            Audit(context, session.Caller, "session.create", "password");
             Redirect(context, returnUrl);
         }
         else if (result == AttemptResult.Throttled)
@@ -100,6 +103,14 @@ internal sealed class SignInEndpoints(
         }
         else
         {
+            // An unknown name is not recorded, because it may be a password that was typed into the wrong field.
+            var failure = new AuditEvent("session.create", sessions.IsKnownUser(name) ? name : "", $"password from {client.Address}")
+            {
+                IsAdminOnly = true,
+                Outcome = AuditOutcome.Denied,
+                Error = "incorrect name or password",
+            };
+            audit.Append("anonymous", "none", failure);
             await SignInPages.CreatePasswordPage(returnUrl, name, "Incorrect name or password.")
                 .SendAsync(context, StatusCodes.Status403Forbidden).ConfigureAwait(false);
         }
@@ -131,6 +142,7 @@ internal sealed class SignInEndpoints(
             }
 
             cookies.Set(context, session);
+            Audit(context, session.Caller, "session.create", password.Length == 0 ? "invitation" : "invitation with a new password");
             Redirect(context, "");
         }
         catch (UsageError e)
@@ -157,10 +169,14 @@ internal sealed class SignInEndpoints(
         if (credential is not null)
         {
             await sessions.EndAsync(credential.Hash, credential.Caller.Name).ConfigureAwait(false);
+            Audit(context, credential.Caller, "session.end", "sign-out");
         }
 
         Redirect(context, "signin");
     }
+
+    private void Audit(HttpContext context, Auth.Caller caller, string action, string method) => audit.Append(
+        caller, new AuditEvent(action, caller.Name, $"{method} from {settings.GetClientAddress(context)}") { IsAdminOnly = true });
 
     private ClientInfo GetClient(HttpContext context) => new(
         settings.GetClientAddress(context).ToString(),

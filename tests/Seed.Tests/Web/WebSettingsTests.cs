@@ -195,7 +195,7 @@ public sealed class WebSettingsTests : WebTestKit
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []);
         await using var first = await StartAsync(settings);
         await using var second = await WebServer.StartAsync(
-            settings, ActorRefs.Nobody, otherUsers, TimeProvider.System, statusPage: null, NullLogger<WebServer>.Instance);
+            settings, ActorRefs.Nobody, otherUsers, AuditLog, TimeProvider.System, statusPage: null, NullLogger<WebServer>.Instance);
         foreach (var (server, users) in new[] { (first, Users), (second, otherUsers) })
         {
             Invite(users);
@@ -229,7 +229,8 @@ public sealed class WebSettingsTests : WebTestKit
     }
 
     private Task<WebServer> StartAsync(WebSettings settings) =>
-        WebServer.StartAsync(settings, ActorRefs.Nobody, Users, TimeProvider.System, statusPage: null, NullLogger<WebServer>.Instance);
+        WebServer.StartAsync(
+            settings, ActorRefs.Nobody, Users, AuditLog, TimeProvider.System, statusPage: null, NullLogger<WebServer>.Instance);
 
     private static CertificateRequest CreateCaRequest(string name, ECDsa key)
     {

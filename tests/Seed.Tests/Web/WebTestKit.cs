@@ -62,7 +62,8 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
                 statusPageSettings, router, Folder, _time, new TestLogger<StatusPageService>(StatusPageWarnings.Enqueue));
         await (_statusPage?.StartAsync(CancellationToken.None) ?? Task.CompletedTask);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address };
-        Server = await WebServer.StartAsync(settings, router, Users, _time, _statusPage, new TestLogger<WebServer>(Warnings.Enqueue));
+        Server = await WebServer.StartAsync(
+            settings, router, Users, AuditLog, _time, _statusPage, new TestLogger<WebServer>(Warnings.Enqueue));
     }
 
     /// <summary>Starts the real pipeline. It sends every request to the given actor, including those that have a local handler.</summary>
