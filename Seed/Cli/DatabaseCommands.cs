@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Data.Common;
-using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
 using Microsoft.Data.Sqlite;
@@ -39,42 +38,14 @@ internal static class DatabaseCommands
             "move", "Migrate the history to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
             .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
 
-        var forget = root.AddCommand("forget", "Remove a node and permanently delete its history. Does not revoke its certificate");
+        var forget = root.AddCommand("forget", "Remove a node, revoke its certificate and permanently delete its history");
         var node = new Argument<string>("NODE") { Description = "Node name or ID" };
         forget.Command.Add(node);
         forget.SetHandler(run => RunForgetAsync(run, run.Arguments.GetValue(node)!));
     }
 
-    private static async Task<int> RunForgetAsync(CommandInvocation run, string node)
-    {
-        var exitCode = await run.SendCommandAsync(user => new ForgetNode { Node = node, Who = user }).ConfigureAwait(false);
-        List<CertificateEntry> valid;
-        try
-        {
-            var now = run.Context.Time.GetUtcNow();
-            valid = [.. new EnrollmentStore(run.GetDataFolder(), run.Context.Time).Read().Certificates.Values
-                .Where(c => c.Revoked is null && c.Expires > now)];
-        }
-        catch (UserError e)
-        {
-            // The node has been removed, so the command has succeeded.
-            run.Context.WriteError($"cannot check whether the certificate of {node} is still valid: {e.Message}");
-            return exitCode;
-        }
-
-        if (valid.Find(c => c.Role == PeerRoles.Agent && (c.HasName(node) || c.NodeId == node)) is { Name: var name })
-        {
-            await run.PrintAsync(
-                $"The certificate of {name} is still valid, so the node will rejoin when its agent starts. "
-                    + $"To prevent this, run `Seed cert revoke {name}`").ConfigureAwait(false);
-            foreach (var role in valid.Where(c => c.Role != PeerRoles.Agent && c.HasName(name)).Select(c => c.Role).Distinct())
-            {
-                await run.PrintAsync($"That command also revokes the {role} certificate with the same name").ConfigureAwait(false);
-            }
-        }
-
-        return exitCode;
-    }
+    private static Task<int> RunForgetAsync(CommandInvocation run, string node) =>
+        run.SendCommandAsync(user => new ForgetNode { Node = node, Who = user });
 
     private static Task<int> RunBackupAsync(CommandInvocation run, string file)
     {

@@ -2,6 +2,7 @@ using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,8 +18,12 @@ internal static class RequestServiceCollectionExtensions
         where TRequest : class, IMessage => services.AddKeyedSingleton<RequestHandler>(
         typeof(TRequest), (provider, _) => (request, caller) => handler(provider, (TRequest)request, caller));
 
-    public static IServiceCollection AddRequestHandlers(this IServiceCollection services, SeedOptions options) =>
-        services.AddRequestHandler<MakeToken>(
+    public static IServiceCollection AddRequestHandlers(this IServiceCollection services, SeedOptions options) => services
+        .AddRequestHandler<ForgetNode>((provider, request, _) => new NodeRemovalHandler(
+            provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
+            new EnrollmentStore(options.Folder, options.Time),
+            options.Time).HandleAsync(request))
+        .AddRequestHandler<MakeToken>(
             (_, request, _) => new MakeTokenHandler(options.Folder, options.Settings, options.Time).CreateAsync(request));
 
     public static IServiceCollection AddAuditLog(this IServiceCollection services, SeedOptions options) => services

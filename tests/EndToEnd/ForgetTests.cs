@@ -5,7 +5,7 @@ public sealed class ForgetTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Reports_a_certificate_only_if_it_is_still_valid(bool isRevoked)
+    public async Task Revokes_the_certificate_if_it_is_still_valid(bool isRevoked)
     {
         await using var fleet = new MonitoredFleet();
         await fleet.StartSeedAsync();
@@ -22,15 +22,7 @@ public sealed class ForgetTests
 
         var output = await fleet.RunSeedCommandAsync("forget", "old-1");
 
-        string[] expected = isRevoked
-            ? ["Removed old-1"]
-            :
-            [
-                "Removed old-1",
-                "The certificate of old-1 is still valid, so the node will rejoin when its agent starts. "
-                    + "To prevent this, run `Seed cert revoke old-1`",
-            ];
-        Assert.Equal(expected, output.TrimEnd().Split(Environment.NewLine));
-        Assert.Matches($"old-1 +agent +{(isRevoked ? "revoked" : "valid")} ", await fleet.RunSeedCommandAsync("cert", "list"));
+        Assert.Equal(isRevoked ? "Removed old-1" : "Removed old-1 and revoked its certificate", output.TrimEnd());
+        Assert.Matches("old-1 +agent +revoked ", await fleet.RunSeedCommandAsync("cert", "list"));
     }
 }

@@ -116,6 +116,16 @@ internal sealed class HistoryEndpoints
                     ? $"ended maintenance on {node}"
                     : $"started maintenance on {node} for {Durations.Say(maintenance.ToMs - maintenance.FromMs)}",
             };
-        return alerts.Deeds.Concat(maintenanceEntries).OrderBy(d => d.Word.TimeMs).Select(d => new AuditEntryDto(d));
+        var scheduleQuery = new AuditQuery { FromMs = from, ToMs = to + 1, Node = nodeFilter, Action = "maintenance" };
+        var scheduleEntries =
+            from entry in (await request.AskAsync<object>(scheduleQuery).ConfigureAwait(false) as AuditPage)?.Entries ?? []
+            where entry is { Action: "maintenance.create" or "maintenance.delete", Outcome: AuditOutcome.Succeeded }
+            select new AlertDeed
+            {
+                Word = new AlertWord { Who = entry.User, TimeMs = entry.TimeMs },
+                What = $"{(entry.Action == "maintenance.create" ? "added" : "removed")} recurring maintenance {entry.Target}",
+            };
+        return alerts.Deeds.Concat(maintenanceEntries).Concat(scheduleEntries)
+            .OrderBy(d => d.Word.TimeMs).Select(d => new AuditEntryDto(d));
     }
 }

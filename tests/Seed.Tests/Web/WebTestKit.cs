@@ -66,11 +66,15 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
             settings, router, Users, AuditLog, _time, _statusPage, new TestLogger<WebServer>(Warnings.Enqueue));
     }
 
-    /// <summary>Starts the real pipeline. It sends every request to the given actor, including those that have a local handler.</summary>
+    /// <summary>Starts the real pipeline. It sends all requests except audit queries to the given actor.</summary>
     private IActorRef StartPipeline(IActorRef router)
     {
         var dependencies = new RequestPipelineDependencies(
-            router, _ => (request, _) => router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)), _ => null, _ => null, AuditLog, _time);
+            router,
+            _ => async (request, _) => request is AuditQuery query
+                ? AuditStore.Query(query, includeAdminOnly: false)
+                : await router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)),
+            _ => null, _ => null, AuditLog, _time);
         return Sys.ActorOf(Props.Create(() => new RequestPipeline(dependencies)));
     }
 
