@@ -171,6 +171,8 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("j37", typeof(AlertsSnapshot), AlertsSnapshot.Parser),
 
         // Report queries and related journal events
+        ("d170", typeof(ScopeQuery), ScopeQuery.Parser),
+        ("d171", typeof(ResolvedScope), ResolvedScope.Parser),
         ("d110", typeof(ReportQuery), ReportQuery.Parser),
         ("d111", typeof(ReportAnswer), ReportAnswer.Parser),
         ("d112", typeof(ServicesQuery), ServicesQuery.Parser),

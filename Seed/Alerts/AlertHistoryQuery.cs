@@ -13,9 +13,9 @@ internal static class AlertHistoryQuery
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: end is before start" };
         }
 
-        var state = suppressions.State;
+        var view = new AlertView(suppressions, new ScopeMatcher(query.Scope));
         var limit = query.Limit > 0 ? query.Limit : DefaultLimit;
-        var matches = state.ResolvedAlerts.Select(suppressions.ToResolvedView).Concat(state.OpenAlerts.Values.Select(suppressions.ToView))
+        var matches = view.ResolvedAlerts.Concat(view.OpenAlerts)
             .Where(a => query.Id.Length > 0
                 ? a.Id == query.Id
                 : a.FiredMs < query.ToMs && (a.ResolvedMs == 0 || a.ResolvedMs >= query.FromMs))
@@ -25,7 +25,7 @@ internal static class AlertHistoryQuery
         var response = new AlertsAnswer();
         response.Alerts.Add(matches.Skip(matches.Count - limit));
         response.Deeds.Add(
-            state.AuditLog.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
+            view.AuditEntries.Where(d => d.Word.TimeMs >= query.FromMs && d.Word.TimeMs < query.ToMs
                 && (query.Id.Length == 0 || d.AlertId == query.Id)
                 && (query.Node.Length == 0 || (d.Action is { } a && MatchesNode(query.Node, a.Node, a.NodeId)))));
         return response;

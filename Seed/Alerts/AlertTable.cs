@@ -26,21 +26,42 @@ internal sealed class AlertTable(ulong seedIncarnation)
     /// <param name="rulesError">The error in the rules file, or an empty string if the file is valid.</param>
     public bool Update(AlertSuppressions suppressions, IEnumerable<ReceiverTrouble> receiverErrors, string rulesError, long nowMs)
     {
-        var state = suppressions.State;
-        var open = state.OpenAlerts.Values.Select(suppressions.ToView).ToList();
-        var pending = suppressions.PendingAlerts.Take(MaxPendingAlerts).Select(p => p.Alert).ToList();
-        var resolved = state.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts)
-            .Select(suppressions.ToResolvedView);
-        var summary = new AlertsFrame { RulesProblem = rulesError, Counts = CountAlerts(open.Concat(pending)) };
-        summary.Silences.Add(state.Silences.Values.Select(s => s.Info));
-        summary.Troubles.Add(receiverErrors);
+        var view = new AlertView(suppressions, ScopeMatcher.All);
+        var (alerts, counts) = SelectRows(view, nowMs);
+        return Update(
+            alerts,
+            new AlertsFrame { RulesProblem = rulesError, Counts = counts, Silences = { view.Silences }, Troubles = { receiverErrors } });
+    }
+
+    /// <summary>Returns a full frame for a scope. The shared rows cannot be used because they may have been truncated.</summary>
+    public AlertsFrame CreateScopedFrame(AlertSuppressions suppressions, ResolvedScope scope, long nowMs)
+    {
+        var view = new AlertView(suppressions, new ScopeMatcher(scope));
+        var (alerts, counts) = SelectRows(view, nowMs);
+        return new AlertsFrame
+        {
+            SeedIncarnation = seedIncarnation,
+            Full = true,
+            TimeMs = nowMs,
+            Alerts = { alerts },
+            Counts = counts,
+            Silences = { view.Silences },
+        };
+    }
+
+    private static (List<AlertInfo> Alerts, AlertCounts Counts) SelectRows(AlertView view, long nowMs)
+    {
+        var open = view.OpenAlerts.ToList();
+        var pending = view.PendingAlerts.Take(MaxPendingAlerts).ToList();
+        var resolved = view.GetRecentlyResolved(nowMs - ResolvedRetentionMs).Take(MaxResolvedAlerts);
+        var counts = CountAlerts(open.Concat(pending));
         if (open.Count > MaxOpenAlerts)
         {
             // Limit the frame size. The counts still include all open alerts.
             open = [.. open.OrderByDescending(a => a.Severity).ThenByDescending(a => a.FiredMs).Take(MaxOpenAlerts)];
         }
 
-        return Update([.. open, .. pending, .. resolved], summary);
+        return ([.. open, .. pending, .. resolved], counts);
     }
 
     /// <summary>Replaces all rows. Returns true if anything changed.</summary>
@@ -109,7 +130,7 @@ internal sealed class AlertTable(ulong seedIncarnation)
                 case { Acknowledged: not null }:
                     counts.Acknowledged++;
                     break;
-                case { SilenceId.Length: > 0 } or { Held: true } or { Cause.Length: > 0 }:
+                case { SilencedUntilMs: > 0 } or { Held: true } or { Cause.Length: > 0 }:
                     counts.Silenced++;
                     break;
                 case { State: AlertState.Unknown }:

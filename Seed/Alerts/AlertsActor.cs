@@ -174,6 +174,8 @@ internal sealed partial class AlertsActor : WriteBehindActor<AlertsState>
         Receive<PeerConnected>(peer => SendSnapshot(peer.Name), _ => !IsFollower);
         Receive<LeaderElected>(HandleLeaderElected);
         Receive<AlertsPull>(
+            pull => pull.Scope is not null, pull => Sender.Tell(_table.CreateScopedFrame(_engine.Suppressions, pull.Scope, Now.WallMs)));
+        Receive<AlertsPull>(
             pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _table.Version));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
         Receive<MaintenanceQuery>(_ => Sender.Tell(_engine.Evaluator.Rules.ListMaintenance(Now.WallMs)));

@@ -103,9 +103,10 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
             return CreateRejection(QueryRefusal.Unspecified, "failed to read the availability history; see the seed log for details");
         }
 
+        var nodesInScope = new ScopeMatcher(query.Scope).Filter(fleet.Nodes);
         var (nodes, nextCursor) = query.Parts
-            ? FleetFramePaginator.Paginate(fleet.Nodes, query.After, maxPageBytes, HistoryBytesPerNode)
-            : (fleet.Nodes, "");
+            ? FleetFramePaginator.Paginate(nodesInScope, query.After, maxPageBytes, HistoryBytesPerNode)
+            : (nodesInScope, "");
         var availableNodes = nodes.Where(
             n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
         var snapshots = await _history.ReadAtAsync([.. availableNodes.Select(n => n.NodeId)], query.TimeMs).ConfigureAwait(false);
@@ -172,7 +173,7 @@ internal sealed class HistoryQueryHandler : ReceiveActor, IWithTimers
     {
         var reader = new TopNodesReader(_history);
         return await GetStatusAsync(_membership, NowMs).ConfigureAwait(false) is FleetStatus fleet
-            ? await reader.ReadAsync(query, fleet.Nodes, cancellationToken).ConfigureAwait(false)
+            ? await reader.ReadAsync(query, new ScopeMatcher(query.Scope).Filter(fleet.Nodes), cancellationToken).ConfigureAwait(false)
             : CreateRejection(QueryRefusal.Unspecified, "failed to read the node list; see the seed log for details");
     }
 

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Actions;
+using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Metrics.Query;
 
@@ -44,10 +45,12 @@ internal sealed class RequestRouter : ReceiveActor, IWithTimers
             Props.Create(() => new WorkloadQueryHandler(nodes, membership, localNodeName, dependencies.Clock)), "workloads");
         Receive<DashboardHello>(HandleHello);
         Receive<SeedsKnown>(known => _seeds = known);
+        Receive<ScopeQuery>(q => ScopeResolver.ResolveAsync(q, dependencies.Fleet, dependencies.Checks).PipeTo(Sender, Self));
         Receive<NodeQuery>(HandleNodeQuery);
         Receive<EventsQuery>(q => q.Node.Length == 0, HandleAllEventsQuery);
         RouteByNode<EventsQuery>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
         RouteByNode<HistoryQuery>(q => q.Node, (q, id) => q.Node = id, nodes);
+        Receive<SetMaintenance>(q => q.IsCheck, q => dependencies.Checks.Tell(RequestLimits.Truncate(q), Sender));
         RouteByNode<SetMaintenance>(q => q.Node, (q, id) => q.Node = id, membership, dependencies.Checks);
         RouteByNode<ForgetNode>(q => q.Node, (q, id) => q.Node = id, membership);
         RouteByNode<ProcessesQuery>(q => q.Node, (q, id) => q.Node = id, processes);

@@ -51,7 +51,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
 
     private async Task<IMessage> HandleQueryAsync(WorkloadsQuery query)
     {
-        var allNodes = await GetNodesAsync().ConfigureAwait(false);
+        var allNodes = new ScopeMatcher(query.Scope).Filter(await GetNodesAsync().ConfigureAwait(false));
         if (query.Node.Length == 0)
         {
             var availableNodes = allNodes

@@ -77,7 +77,8 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     /// </summary>
     private void HandleDuringRecovery(object message)
     {
-        if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery)
+        if (message is ChecksPull or MeshPull or TryCheck or SetMaintenance or EventsQuery or FleetStatusQuery or StateTimelinesQuery
+            or ScopeMatchQuery)
         {
             Sender.Tell(new QueryRefused
             {
@@ -138,6 +139,9 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         Receive<EventsQuery>(query => Sender.Tell(QueryEvents(query)));
         Receive<FleetStatusQuery>(
             query => Sender.Tell(new FleetStatus([.. _engine.Services.Values.Select(s => s.ToNode(query.TimeMs))])));
+        Receive<ScopeMatchQuery>(query => Sender.Tell(new ScopeMatches(_engine.Services.Values
+            .Where(s => query.Matches(s.Check.Name, s.Check.Labels))
+            .ToDictionary(s => s.Check.Name, s => s.Check.Name, StringComparer.Ordinal))));
         Receive<StateTimelinesQuery>(query => Sender.Tell(State.GetTimelines(query)));
         Receive<LongPollExpired>(expired => _subscribers.Respond(expired.Subscriber));
         Receive<TryCheck>(request => WithService(request.Check, service => StartOnDemandCheck(service, Sender)));
@@ -170,7 +174,11 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             return new QueryRefused { Reason = QueryRefusal.BadRange, Text = "invalid time range: the end is before the start" };
         }
 
-        var histories = State.Services.Where(s => query.Node.Length == 0 || s.Key == query.Node).Select(s => s.Value).ToList();
+        var scope = new ScopeMatcher(query.Scope);
+        var histories = State.Services
+            .Where(s => (query.Node.Length == 0 || s.Key == query.Node) && scope.ContainsCheck(s.Key))
+            .Select(s => s.Value)
+            .ToList();
         return query.Node.Length > 0 && histories.Count == 0
             ? MembershipQueries.CreateUnknownNodeError(query.Node)
             : new EventsAnswer { Services = { AvailabilityHistory.Find(query, histories) } };

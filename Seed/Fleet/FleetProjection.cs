@@ -84,7 +84,9 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
             _droppedSamples.RemoveNode(r.NodeId);
             ScheduleFlush();
         });
+        Receive<FleetPull>(pull => Sender.Tell(CreateScopedFrame(pull)), pull => pull.Scope is not null);
         Receive<FleetPull>(HandlePull);
+        Receive<ScopeMatchQuery>(query => Sender.Tell(_table.Match(query)));
         Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.CreateUnknownNodeError(q.NameOrId)));
         Receive<NodeRequest>(ForwardNodeRequest);
         Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
@@ -195,6 +197,20 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         frame.Seed.Pages = _seed.WebUrl;
         frame.Seed.HistoryBytes = _historySize.Bytes;
         frame.Seed.HistoryExpectedBytes = _historySize.ExpectedBytes;
+        return frame;
+    }
+
+    private FleetFrame CreateScopedFrame(FleetPull pull)
+    {
+        // A delta is valid only for the same set of nodes. Deriving the incarnation from the set forces a full frame when a node enters or
+        // leaves the scope, without any state per viewer.
+        var nodeIds = pull.Scope.Nodes.Keys;
+        var incarnation = nodeIds.Aggregate(
+            _seed.Incarnation, (sum, id) => unchecked(sum + (uint)id.GetHashCode(StringComparison.Ordinal)));
+        var frame = _table.CreateScopedFrame(pull.SeedIncarnation == incarnation ? pull.KnownVersion : 0, nodeIds);
+        frame.SeedIncarnation = incarnation;
+        frame.TimeMs = NowMs;
+        frame.Seed.MergeFrom(_seed.ToInfo(dashboardCount: 0));
         return frame;
     }
 

@@ -9,6 +9,7 @@ internal sealed class FleetTable
 
     private readonly Dictionary<string, Row> _rows = new(StringComparer.Ordinal);
     private readonly List<(long Version, string NodeId)> _tombstones = [];
+    private readonly Dictionary<string, ScopeMatches> _matchesByScope = new(StringComparer.Ordinal);
 
     // Viewers with an older version may have missed removals and require a full frame.
     private long _minDeltaVersion;
@@ -26,6 +27,7 @@ internal sealed class FleetTable
         {
             row.Identity = change.Identity;
             row.IdentityVersion = Version;
+            _matchesByScope.Clear();
         }
 
         if (change.Status is not null)
@@ -65,6 +67,7 @@ internal sealed class FleetTable
             return;
         }
 
+        _matchesByScope.Clear();
         _tombstones.Add((++Version, removed.NodeId));
         if (_tombstones.Count > MaxTombstones)
         {
@@ -73,7 +76,7 @@ internal sealed class FleetTable
         }
     }
 
-    public int ContainerCount => _rows.Values.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Containers ?? 0);
+    public int ContainerCount => CountContainers(_rows.Values);
 
     public int ConnectedCount => _rows.Values.Count(r => r.IsConnected);
 
@@ -85,6 +88,19 @@ internal sealed class FleetTable
 
     public FleetNode? Find(string nameOrId) => FindRow(nameOrId)?.ToNode(0, includeCpuHistory: true);
 
+    /// <summary>Returns the nodes that match a scope. The result is cached until a node is added, changed or removed.</summary>
+    public ScopeMatches Match(ScopeMatchQuery query)
+    {
+        if (!_matchesByScope.TryGetValue(query.Key, out var matches))
+        {
+            _matchesByScope[query.Key] = matches = new ScopeMatches(_rows.Values
+                .Where(r => r.Identity is { } identity && query.Matches(identity.Name, identity.Labels))
+                .ToDictionary(r => r.NodeId, r => r.Identity!.Name, StringComparer.Ordinal));
+        }
+
+        return matches;
+    }
+
     public ByteString GetCpuHistory(string nodeId) => UnsafeByteOperations.UnsafeWrap(_rows[nodeId].CpuHistory.ToArray());
 
     /// <summary>
@@ -92,21 +108,41 @@ internal sealed class FleetTable
     /// </summary>
     public FleetFrame CreateFrame(long knownVersion)
     {
+        var frame = CreateFrame(knownVersion, _rows.Values);
+        if (!frame.Full)
+        {
+            frame.Removed.Add(_tombstones.Where(r => r.Version > knownVersion).Select(r => r.NodeId));
+        }
+
+        return frame;
+    }
+
+    /// <summary>
+    /// Returns the changes and totals of the specified nodes. Removals are not reported, so the caller must request a full frame whenever
+    /// the set of nodes changes.
+    /// </summary>
+    public FleetFrame CreateScopedFrame(long knownVersion, IEnumerable<string> nodeIds)
+    {
+        List<Row> rows = [.. nodeIds.Select(id => _rows.GetValueOrDefault(id)).OfType<Row>()];
+        var frame = CreateFrame(knownVersion, rows);
+        frame.Seed = new SeedInfo { AgentsConnected = rows.Count(r => r.IsConnected), Containers = CountContainers(rows) };
+        return frame;
+    }
+
+    private static int CountContainers(IEnumerable<Row> rows) => rows.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Containers ?? 0);
+
+    private FleetFrame CreateFrame(long knownVersion, IEnumerable<Row> rows)
+    {
         var isFullFrame = knownVersion <= 0 || knownVersion < _minDeltaVersion || knownVersion > Version;
         var sinceVersion = isFullFrame ? 0 : knownVersion;
         var frame = new FleetFrame { Version = Version, Full = isFullFrame };
-        foreach (var row in _rows.Values)
+        foreach (var row in rows)
         {
             // Vitals can arrive before the node's identity, so skip rows that have no identity yet.
             if (row.LatestVersion > sinceVersion && row.Identity is not null)
             {
                 frame.Nodes.Add(row.ToNode(sinceVersion, includeCpuHistory: isFullFrame || row.IdentityVersion > sinceVersion));
             }
-        }
-
-        if (!isFullFrame)
-        {
-            frame.Removed.Add(_tombstones.Where(r => r.Version > sinceVersion).Select(r => r.NodeId));
         }
 
         return frame;

@@ -37,7 +37,9 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
             return CreateUnknownNodeError(query.Node);
         }
 
+        var scope = new ScopeMatcher(query.Scope);
         var nodes = query.Node.Length > 0 ? [tracker.State.Find(query.Node)!] : tracker.State.Nodes.Values.ToList();
+        nodes.RemoveAll(n => !scope.ContainsNode(n.Hello.NodeId));
         var response = new EventsAnswer();
         response.Transitions.Add(Membership.AvailabilityHistory.Find(query, nodes.Select(n => n.History)));
         response.Maintenance.Add(nodes

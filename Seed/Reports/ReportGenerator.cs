@@ -77,7 +77,7 @@ internal sealed class ReportGenerator : ReceiveActor, IWithTimers
         }
         else
         {
-            _reader.ReadAsync(period, _quotas).PipeTo(
+            _reader.ReadAsync(period, _quotas, new ScopeMatcher(job.Query.Scope)).PipeTo(
                 Self,
                 Self,
                 report => new JobResult(job, report),

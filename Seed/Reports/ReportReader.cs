@@ -16,7 +16,7 @@ internal sealed class ReportReader(ReportSources sources)
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(20);
 
     /// <exception cref="QueryRefusedException">The period has not started or the data is unavailable.</exception>
-    public async Task<ReportAnswer> ReadAsync(ReportPeriod period, ImmutableArray<TrafficQuota> quotas)
+    public async Task<ReportAnswer> ReadAsync(ReportPeriod period, ImmutableArray<TrafficQuota> quotas, ScopeMatcher scope)
     {
         var nowMs = sources.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         var fromMs = period.FromMs;
@@ -27,6 +27,8 @@ internal sealed class ReportReader(ReportSources sources)
         }
 
         var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(fromMs, toMs)).ConfigureAwait(false);
+        nodes = new StateTimelines([.. nodes.Timelines.Where(t => scope.ContainsNode(t.Id))]);
+        checks = new StateTimelines([.. checks.Timelines.Where(t => scope.ContainsCheck(t.Id))]);
         var alerts = await AskAsync<AlertsAnswer>(
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
         var activeNodes = nodes.Timelines.Where(l => l.Spans.Count > 0).ToList();
@@ -55,7 +57,7 @@ internal sealed class ReportReader(ReportSources sources)
         report.Outages.Add(outages.OrderByDescending(o => o.ToMs - o.FromMs).ThenBy(o => o.FromMs).Take(MaxOutages));
         report.OutagesLeftOut = Math.Max(0, outages.Count - MaxOutages);
         AddUsage(report, activeNodes, usage, quotas);
-        AddAlerts(report, alerts.Alerts, nodes.Timelines);
+        AddAlerts(report, alerts.Alerts, nodes.Timelines, scope);
         return report;
     }
 
@@ -135,7 +137,8 @@ internal sealed class ReportReader(ReportSources sources)
         report.Disks.Add(disks.OrderBy(d => d.FullMs == 0 ? long.MaxValue : d.FullMs).ThenByDescending(d => d.Used));
     }
 
-    private static void AddAlerts(ReportAnswer report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes)
+    private static void AddAlerts(
+        ReportAnswer report, IReadOnlyList<AlertInfo> alerts, IReadOnlyList<StateTimeline> nodes, ScopeMatcher scope)
     {
         if (alerts.Count >= Alerts.Lifecycle.AlertsState.MaxResolvedAlerts && alerts.Min(a => a.FiredMs) is var oldestFiredMs
             && oldestFiredMs > report.FromMs)
@@ -143,7 +146,7 @@ internal sealed class ReportReader(ReportSources sources)
             report.AlertsFromMs = oldestFiredMs;
         }
 
-        var fired = alerts.Where(a => a.FiredMs >= report.FromMs && a.FiredMs < report.ToMs).ToList();
+        var fired = alerts.Where(a => a.FiredMs >= report.FromMs && a.FiredMs < report.ToMs && scope.ContainsAlert(a)).ToList();
         foreach (var rule in fired.GroupBy(a => a.Rule).OrderByDescending(r => r.Count()).ThenBy(r => r.Key, StringComparer.Ordinal))
         {
             report.Rules.Add(new ReportedRule

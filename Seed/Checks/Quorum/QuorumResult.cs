@@ -4,6 +4,7 @@ using static ClusterMonitor.Messages.AvailabilityState;
 
 namespace ClusterMonitor.Seed.Checks.Quorum;
 
+/// <param name="Reason">The explanation. A phrase that names or counts nodes needs a matching pattern in <c>ReasonRedactor</c>.</param>
 internal readonly record struct QuorumResult(AvailabilityState State, string Reason)
 {
     private const int MaxListedItems = 3;

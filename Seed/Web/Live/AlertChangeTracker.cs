@@ -27,13 +27,17 @@ internal sealed class AlertChangeTracker
         var previousErrors = State.ReceiverErrors;
         var previousRulesError = State.RulesError;
         var previousSilences = State.Silences;
+
+        // A scoped feed receives a full frame on every poll.
+        var haveAlertsChanged = changes.Full
+            ? !changes.Alerts.SequenceEqual(State.Alerts)
+            : changes.Alerts.Count + changes.Removed.Count > 0;
         if (!State.Apply(changes))
         {
             return;
         }
 
-        if (isInitial || changes.Alerts.Count + changes.Removed.Count > 0
-            || previousRulesError != State.RulesError || !previousErrors.SequenceEqual(State.ReceiverErrors))
+        if (isInitial || haveAlertsChanged || previousRulesError != State.RulesError || !previousErrors.SequenceEqual(State.ReceiverErrors))
         {
             _alertsChangedFrame = frame;
         }

@@ -79,7 +79,8 @@ function drawAnswer() {
   writeAnswer(part('answer'), ...looks[level], `${text}${since ? moment(since) : ''}${rest}`);
   write(part('more'), fleet.warning || hint);
   write(part('share'), shares.length ? `${availability(mean)} available` : '', '');
-  document.title = level === 'good' ? fleet.seed : `${text.split(/[,;]| since /)[0]} - ${fleet.seed}`;
+  const site = fleet.seed || 'ClusterMonitor';
+  document.title = level === 'good' ? site : `${text.split(/[,;]| since /)[0]} - ${site}`;
 }
 
 // A page that starts, or was hidden for a while, gets everything; then only the changes since its last frame.

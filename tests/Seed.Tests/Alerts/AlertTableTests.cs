@@ -34,4 +34,26 @@ public sealed class AlertTableTests(ITestOutputHelper output)
         Assert.Equal(10_000, frame.Counts.Critical);
         Assert.InRange(frame.CalculateSize(), 1, 2 << 20);
     }
+
+    [Fact]
+    public void Scope_is_applied_before_the_frame_and_the_history_are_truncated()
+    {
+        var state = new AlertsState();
+        for (var i = 0; i < 3_000; i++)
+        {
+            var severity = i == 0 ? Severity.Warning : Severity.Critical;
+            var alert = new AlertInfo { Id = $"a{i}", NodeId = $"n{i}", FiredMs = i, Severity = severity, State = AlertState.Firing };
+            state.Apply(new AlertFired { Alert = alert }, Now);
+        }
+
+        var suppressions = new AlertSuppressions(state, RuleSet.Empty, [], _ => false, new Dictionary<string, long>(), Now);
+        var scope = new ResolvedScope { Nodes = { ["n0"] = "web-0" } };
+
+        var frame = new AlertTable(1).CreateScopedFrame(suppressions, scope, Now.WallMs);
+        var history = AlertHistoryQuery.Execute(new AlertsQuery { ToMs = Now.WallMs, Limit = 1, Scope = scope }, suppressions);
+
+        Assert.Equal("a0", Assert.Single(frame.Alerts).Id);
+        Assert.Equal(new AlertCounts { Warning = 1 }, frame.Counts);
+        Assert.Equal("a0", Assert.Single(Assert.IsType<AlertsAnswer>(history).Alerts).Id);
+    }
 }

@@ -172,7 +172,8 @@ public sealed class MonthlyReportSimulationTests : AkkaTestKit
         var alerts = Sys.ActorOf(Props.Create(() => new ResponderActor(_ => new AlertsAnswer())));
         var clock = new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(_now.WallMs));
         Assert.True(ReportPeriod.TryParse(month, Berlin, out var period));
-        return new ReportReader(new ReportSources(membership, checks, alerts, new EmptyNodeHistory(), clock)).ReadAsync(period, []);
+        return new ReportReader(new ReportSources(membership, checks, alerts, new EmptyNodeHistory(), clock))
+            .ReadAsync(period, [], ScopeMatcher.All);
     }
 
     private sealed class ResponderActor : ReceiveActor

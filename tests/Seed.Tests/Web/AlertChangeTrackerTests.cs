@@ -27,6 +27,15 @@ public sealed class AlertChangeTrackerTests
     }
 
     [Fact]
+    public void Sends_a_full_frame_only_if_its_alerts_differ()
+    {
+        _deltas.Apply(CreateFrame(new AlertInfo { Id = "a1" }), 2);
+        Assert.Empty(GetPropertyNames(1));
+        _deltas.Apply(new AlertsFrame { SeedIncarnation = 1, Full = true, Silences = { Silence } }, 3);
+        Assert.Equal(["alerts", "troubles"], GetPropertyNames(2));
+    }
+
+    [Fact]
     public void Sends_the_error_while_the_seed_rejects_alert_queries()
     {
         _deltas.Apply(new QueryRefused { Text = "still loading" }, 2);

@@ -1,0 +1,62 @@
+using ClusterMonitor.Seed.Alerts.Routing;
+
+namespace ClusterMonitor.Seed.Alerts;
+
+/// <summary>The alerts and silences within a scope, without references to those outside it.</summary>
+internal sealed class AlertView(AlertSuppressions suppressions, ScopeMatcher scope)
+{
+    public IEnumerable<AlertInfo> OpenAlerts =>
+        suppressions.State.OpenAlerts.Values.Where(scope.ContainsAlert).Select(a => RemoveHiddenReferences(suppressions.ToView(a)));
+
+    public IEnumerable<AlertInfo> PendingAlerts =>
+        suppressions.PendingAlerts.Select(p => p.Alert).Where(scope.ContainsAlert).Select(RemoveHiddenReferences);
+
+    /// <summary>Gets the resolved alerts, oldest first.</summary>
+    public IEnumerable<AlertInfo> ResolvedAlerts => ToResolvedViews(suppressions.State.ResolvedAlerts);
+
+    public IEnumerable<SilenceInfo> Silences => suppressions.State.Silences.Values.Select(s => s.Info).Where(ContainsSilence);
+
+    public IEnumerable<AlertDeed> AuditEntries => scope.IsUnlimited
+        ? suppressions.State.AuditLog
+        : suppressions.State.AuditLog.Where(e => e.Action is { } action ? ContainsAction(action) : ContainsAlert(e.AlertId));
+
+    /// <summary>Returns the alerts that were resolved at or after a time, newest first.</summary>
+    public IEnumerable<AlertInfo> GetRecentlyResolved(long sinceMs) =>
+        ToResolvedViews(suppressions.State.ResolvedAlerts.Reverse().TakeWhile(a => a.ResolvedMs >= sinceMs));
+
+    private IEnumerable<AlertInfo> ToResolvedViews(IEnumerable<AlertInfo> alerts) =>
+        alerts.Where(scope.ContainsAlert).Select(a => RemoveHiddenReferences(suppressions.ToResolvedView(a)));
+
+    private bool ContainsAlert(string id) => suppressions.State.Find(id) is { } alert && scope.ContainsAlert(alert);
+
+    private bool ContainsAction(MachineAction action) =>
+        scope.ContainsNode(action.NodeId) && (action.Alert.Length == 0 || ContainsAlert(action.Alert));
+
+    /// <summary>A silence is visible only if it is confined to one visible alert, node or check. A pattern may also match others.</summary>
+    private bool ContainsSilence(SilenceInfo silence) =>
+        scope.IsUnlimited
+        || (silence.AlertId.Length > 0
+            ? ContainsAlert(silence.AlertId)
+            : (scope.ContainsNodeName(silence.Node) || scope.ContainsCheck(silence.Node))
+                && !silence.Labels.Keys.Any(key => key == "node" || ScopeMatcher.IsReferenceAttribute(key)));
+
+    private AlertInfo RemoveHiddenReferences(AlertInfo alert)
+    {
+        if (scope.IsUnlimited)
+        {
+            return alert;
+        }
+
+        // The alert stays silenced until the same time even if its silence is hidden.
+        var hasVisibleSilence = suppressions.State.Silences.TryGetValue(alert.SilenceId, out var silence) && ContainsSilence(silence.Info);
+        var copy = new AlertInfo(alert)
+        {
+            Cause = ContainsAlert(alert.Cause) ? alert.Cause : "",
+            MachineId = scope.ContainsNode(alert.MachineId) ? alert.MachineId : "",
+            SilenceId = hasVisibleSilence ? alert.SilenceId : "",
+        };
+        copy.Actions.Clear();
+        copy.Actions.Add(alert.Actions.Where(ContainsAction));
+        return copy;
+    }
+}

@@ -1,0 +1,66 @@
+namespace ClusterMonitor.Seed.Api.Scopes;
+
+/// <summary>The scope rules for requests about alerts and silences.</summary>
+/// <remarks>Commands are checked before they are sent, because the leader that executes them may run a release without scopes.</remarks>
+internal static class AlertScopeRules
+{
+    public static Task<IMessage> ApplyAsync(AlertsPull pull, ScopeContext context) =>
+        context.SendAsync<AlertsFrame>(new AlertsPull { Scope = context.Resolved }, context.Responses.Filter);
+
+    public static Task<IMessage> ApplyAsync(AlertsQuery query, ScopeContext context) =>
+        context.SendAsync<AlertsAnswer>(new AlertsQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
+
+    /// <summary>Acknowledges a visible alert, or the visible alerts of a group.</summary>
+    public static async Task<IMessage> ApplyAsync(AckAlert ack, ScopeContext context)
+    {
+        var query = new AlertsQuery { ToMs = long.MaxValue, FromMs = long.MaxValue, Limit = int.MaxValue, Scope = context.Resolved };
+        var response = await context.SendAsync(query).ConfigureAwait(false);
+        if (response is not AlertsAnswer { Alerts: var openAlerts })
+        {
+            return response;
+        }
+
+        List<AlertInfo> group = [.. openAlerts.Where(a => ack.Id.Length > 0 && a.Incident == ack.Id)];
+        if (group.Count == 0)
+        {
+            return await WithAlertAsync(ack.Id, context, () => AcknowledgeAsync(ack.Id)).ConfigureAwait(false);
+        }
+
+        group.RemoveAll(a => ack.Undo && a.Acknowledged is null);
+        var results = await Task.WhenAll(group.Select(a => AcknowledgeAsync(a.Id))).ConfigureAwait(false);
+        return results switch
+        {
+            [] => new QueryRefused { Text = $"{ack.Id} is not acknowledged" },
+            [var single] => single,
+            _ => results.FirstOrDefault(r => r is QueryRefused)
+                ?? new OperatorDone { Text = $"{(ack.Undo ? "Unacknowledged" : "Acknowledged")} {results.Length} alerts" },
+        };
+
+        // The result quotes the alert text.
+        Task<IMessage> AcknowledgeAsync(string id) => context.SendAsync<OperatorDone>(
+            new AckAlert(ack) { Id = id }, done => new OperatorDone { Text = ReasonRedactor.Redact(done.Text, context.Matcher) });
+    }
+
+    /// <summary>Allows only silences for one alert. Matchers can also match alerts that fire later outside the scope.</summary>
+    public static Task<IMessage> ApplyAsync(SetSilence silence, ScopeContext context) =>
+        silence is { AlertId.Length: > 0, Rule: "", Node: "", Labels.Count: 0 }
+            ? WithAlertAsync(silence.AlertId, context, () => context.SendAsync(silence))
+            : ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, "a user or token with a scope can silence alerts only by alert ID");
+
+    public static async Task<IMessage> ApplyAsync(EndSilence end, ScopeContext context) =>
+        await context.SendAsync(new AlertsPull { Scope = context.Resolved }).ConfigureAwait(false) switch
+        {
+            AlertsFrame frame when frame.Silences.Any(s => s.Id == end.Id) => await context.SendAsync(end).ConfigureAwait(false),
+            AlertsFrame => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"silence \"{end.Id}\" not found" },
+            var error => error,
+        };
+
+    /// <summary>Calls the handler if the alert is visible. A hidden alert gets the same error as one that does not exist.</summary>
+    public static async Task<IMessage> WithAlertAsync(string id, ScopeContext context, Func<Task<IMessage>> handler) =>
+        await context.SendAsync(new AlertsQuery { Id = id, Scope = context.Resolved }).ConfigureAwait(false) switch
+        {
+            AlertsAnswer answer when answer.Alerts.Any(a => a.Id == id) => await handler().ConfigureAwait(false),
+            AlertsAnswer => new QueryRefused { Reason = QueryRefusal.NotFound, Text = $"alert \"{id}\" not found" },
+            var error => error,
+        };
+}

@@ -1,0 +1,103 @@
+namespace ClusterMonitor.Seed.Api.Scopes;
+
+/// <summary>The scope rules for requests about nodes, checks and their history.</summary>
+internal static class NodeScopeRules
+{
+    public static Task<IMessage> ApplyAsync(FleetPull pull, ScopeContext context) => context.SendAsync<FleetFrame>(
+        new FleetPull { SeedIncarnation = pull.SeedIncarnation, KnownVersion = pull.KnownVersion, Scope = context.Resolved },
+        context.Responses.Filter);
+
+    public static Task<IMessage> ApplyAsync(FleetAtQuery query, ScopeContext context) =>
+        context.SendAsync<FleetAt>(new FleetAtQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
+
+    public static Task<IMessage> ApplyAsync(NodeQuery query, ScopeContext context) =>
+        context.WithNodeAsync(query.Node, id => context.SendAsync<NodeDetail>(new NodeQuery { Node = id }, context.Responses.Filter));
+
+    public static Task<IMessage> ApplyAsync(HistoryQuery query, ScopeContext context) => context.WithNodeAsync(
+        query.Node, id => RejectHiddenSeries(query.Selectors, context) ?? context.SendAsync(new HistoryQuery(query) { Node = id }));
+
+    public static Task<IMessage> ApplyAsync(TopQuery query, ScopeContext context) =>
+        RejectHiddenSeries([query.Selector ?? new MetricSelector()], context)
+            ?? context.SendAsync(new TopQuery(query) { Scope = context.Resolved });
+
+    public static Task<IMessage> ApplyAsync(ProcessesQuery query, ScopeContext context) =>
+        context.WithNodeAsync(query.Node, id => context.SendAsync(new ProcessesQuery(query) { Node = id }));
+
+    public static Task<IMessage> ApplyAsync(WorkloadsQuery query, ScopeContext context) =>
+        context.SendAsync(new WorkloadsQuery(query) { Scope = context.Resolved });
+
+    public static Task<IMessage> ApplyAsync(ReportQuery query, ScopeContext context) =>
+        context.SendAsync<ReportAnswer>(new ReportQuery(query) { Scope = context.Resolved }, context.Responses.Filter);
+
+    public static Task<IMessage> ApplyAsync(EventsQuery query, ScopeContext context)
+    {
+        // Select a check through the scope instead of by name, because a hidden node with the same name would take precedence.
+        return query.Node.Length == 0 ? QueryAsync(context.Resolved)
+            : context.FindNodeId(query.Node) is null && context.Matcher.ContainsCheck(query.Node)
+                ? QueryAsync(new ResolvedScope { Checks = { query.Node } })
+            : context.WithNodeAsync(query.Node, id => QueryAsync(new ResolvedScope { Nodes = { [id] = context.Resolved.Nodes[id] } }));
+
+        Task<IMessage> QueryAsync(ResolvedScope scope) =>
+            context.SendAsync<EventsAnswer>(new EventsQuery(query) { Node = "", Scope = scope }, context.Responses.Filter);
+    }
+
+    /// <summary>Always returns a full frame, because a delta does not report checks that enter or leave the scope.</summary>
+    public static Task<IMessage> ApplyAsync(ChecksPull pull, ScopeContext context) =>
+        pull.Check.Length == 0 || context.Matcher.ContainsCheck(pull.Check)
+            ? context.SendAsync<ChecksFrame>(new ChecksPull { Check = pull.Check }, context.Responses.Filter)
+            : RejectUnknownCheckAsync(pull.Check);
+
+    public static Task<IMessage> ApplyAsync(TryCheck request, ScopeContext context) => context.Matcher.ContainsCheck(request.Check)
+        ? context.SendAsync<CheckTried>(request, context.Responses.Filter)
+        : RejectUnknownCheckAsync(request.Check);
+
+    public static Task<IMessage> ApplyAsync(MeshPull pull, ScopeContext context) =>
+        context.SendAsync<MeshFrame>(pull, context.Responses.Filter);
+
+    public static Task<IMessage> ApplyAsync(SetMaintenance command, ScopeContext context) =>
+        (command.IsCheck ? null : context.FindNodeId(command.Node)) is { } id ? context.SendAsync(new SetMaintenance(command) { Node = id })
+        : context.Matcher.ContainsCheck(command.Node) ? context.SendAsync(new SetMaintenance(command) { IsCheck = true })
+        : ScopeContext.RejectAsync(QueryRefusal.UnknownNode, $"node or check \"{command.Node}\" not found");
+
+    /// <summary>Lists the schedules whose selectors consist of visible names and of the scope's own terms.</summary>
+    public static Task<IMessage> ApplyAsync(MaintenanceQuery query, ScopeContext context)
+    {
+        return context.SendAsync<PlannedMaintenances>(
+            query, response => new PlannedMaintenances { Plans = { response.Plans.Where(p => p.Nodes.Split(' ').All(IsVisible)) } });
+
+        bool IsVisible(string term) => context.Matcher.ContainsNodeName(term) || context.Matcher.ContainsCheck(term)
+            || context.Scope.Nodes.Contains(term) || context.Scope.Checks.Contains(term);
+    }
+
+    /// <summary>Requires a node name, because the default is the seed's node, which the error would reveal.</summary>
+    public static Task<IMessage> ApplyAsync(ReportJob report, ScopeContext context) => report.Node.Length == 0
+        ? ScopeContext.RejectAsync(QueryRefusal.Unspecified, "\"node\" is required for a user or token with a scope")
+        : context.WithNodeAsync(report.Node, id => context.SendAsync(new ReportJob(report) { Node = id }));
+
+    public static Task<IMessage> ApplyAsync(ActionsQuery query, ScopeContext context) =>
+        context.WithNodeAsync(query.Node, id => context.SendAsync(new ActionsQuery(query) { Node = id }));
+
+    public static Task<IMessage> ApplyAsync(DoAction action, ScopeContext context) => context.WithNodeAsync(action.Node, id =>
+        action.Alert.Length == 0
+            ? context.SendAsync(new DoAction(action) { Node = id })
+            : AlertScopeRules.WithAlertAsync(action.Alert, context, () => context.SendAsync(new DoAction(action) { Node = id })));
+
+    public static Task<IMessage> ApplyAsync(ActionNext next, ScopeContext context) =>
+        context.WithNodeAsync(next.Node, id => context.SendAsync(new ActionNext(next) { Node = id }));
+
+    public static Task<IMessage> ApplyAsync(ActionStop stop, ScopeContext context) =>
+        context.WithNodeAsync(stop.Node, id => context.SendAsync(new ActionStop(stop) { Node = id }));
+
+    private static Task<IMessage> RejectUnknownCheckAsync(string name) =>
+        ScopeContext.RejectAsync(QueryRefusal.UnknownNode, $"check \"{name}\" not found");
+
+    /// <summary>
+    /// Rejects a selector that may match a series about a hidden node or check. Returns null if there is no such selector.
+    /// </summary>
+    private static Task<IMessage>? RejectHiddenSeries(IEnumerable<MetricSelector> selectors, ScopeContext context) =>
+        selectors.FirstOrDefault(s => !context.Matcher.ContainsSeries(s)) is { Metric: var metric }
+            ? ScopeContext.RejectAsync(
+                QueryRefusal.UnknownMetric,
+                $"no matching series found; use {metric}{{{ScopeMatcher.GetReferenceAttribute(metric)}=NAME}} with a name in your scope")
+            : null;
+}

@@ -1,0 +1,164 @@
+namespace ClusterMonitor.Seed.Api.Scopes;
+
+/// <summary>Builds the responses for a scoped caller.</summary>
+/// <remarks>
+/// A message that can describe several nodes is rebuilt from its allowed fields, so a field that is added later stays hidden until it is
+/// listed here. The inputs may be shared with other callers and are never modified.
+/// </remarks>
+internal sealed class ResponseFilter(ScopeMatcher scope)
+{
+    public FleetFrame Filter(FleetFrame frame) => new()
+    {
+        SeedIncarnation = frame.SeedIncarnation,
+        Version = frame.Version,
+        Full = frame.Full,
+        TimeMs = frame.TimeMs,
+        Seed = Filter(frame.Seed),
+        Nodes = { scope.Filter(frame.Nodes).Select(Filter) },
+    };
+
+    public FleetAt Filter(FleetAt snapshot) => new()
+    {
+        TimeMs = snapshot.TimeMs,
+        NowMs = snapshot.NowMs,
+        More = snapshot.More,
+        Seed = Filter(snapshot.Seed),
+        Nodes = { scope.Filter(snapshot.Nodes).Select(Filter) },
+    };
+
+    public NodeDetail Filter(NodeDetail detail)
+    {
+        List<int> visible = [.. Enumerable.Range(0, detail.Metrics.Count).Where(i => ContainsSeries(detail.Metrics[i]))];
+        return new NodeDetail
+        {
+            Node = Filter(detail.Node),
+            Metrics = { SelectVisible(detail.Metrics) },
+            Current = { SelectVisible(detail.Current) },
+            Totals = { SelectVisible(detail.Totals) },
+            Processes = { detail.Processes },
+            Transitions = { detail.Transitions.Select(Filter) },
+            Counters = detail.Counters,
+            SeedShedSamples = detail.SeedShedSamples,
+            TimeMs = detail.TimeMs,
+            FirstSeenMs = detail.FirstSeenMs,
+            BlocksStored = detail.BlocksStored,
+            BytesStored = detail.BytesStored,
+            Maintenance = { detail.Maintenance },
+            Outages = { detail.Outages.Select(Filter) },
+        };
+
+        IEnumerable<T> SelectVisible<T>(IReadOnlyList<T> values) => visible.Where(i => i < values.Count).Select(i => values[i]);
+    }
+
+    public EventsAnswer Filter(EventsAnswer events) => new()
+    {
+        Transitions = { events.Transitions.Where(t => scope.ContainsNode(t.NodeId)).Select(Filter) },
+        Maintenance = { events.Maintenance.Where(m => scope.ContainsNode(m.NodeId)) },
+        Services = { events.Services.Where(t => scope.ContainsCheck(t.NodeId)).Select(Filter) },
+    };
+
+    public AlertsFrame Filter(AlertsFrame frame) => new()
+    {
+        SeedIncarnation = frame.SeedIncarnation,
+        Full = frame.Full,
+        TimeMs = frame.TimeMs,
+        Alerts = { frame.Alerts.Where(scope.ContainsAlert).Select(Filter) },
+        Silences = { frame.Silences },
+        Counts = frame.Counts,
+    };
+
+    public AlertsAnswer Filter(AlertsAnswer answer) => new()
+    {
+        Alerts = { answer.Alerts.Where(scope.ContainsAlert).Select(Filter) },
+        Deeds = { answer.Deeds },
+    };
+
+    public ChecksFrame Filter(ChecksFrame frame) => new()
+    {
+        SeedIncarnation = frame.SeedIncarnation,
+        Full = frame.Full,
+        TimeMs = frame.TimeMs,
+        Services = { frame.Services.Where(s => scope.ContainsCheck(s.Name)).Select(Filter) },
+    };
+
+    public CheckTried Filter(CheckTried result) => new() { Places = { result.Places.Where(p => scope.ContainsNode(p.NodeId)) } };
+
+    public MeshFrame Filter(MeshFrame frame) => new()
+    {
+        TimeMs = frame.TimeMs,
+        Pairs = { frame.Pairs.Where(p => scope.ContainsNodeName(p.From) && scope.ContainsNodeName(p.To)) },
+    };
+
+    /// <summary>Redacts the outage reasons of a report that was generated for the scope.</summary>
+    public ReportAnswer Filter(ReportAnswer report)
+    {
+        var copy = report.Clone();
+        foreach (var outage in copy.Outages)
+        {
+            outage.Reason = Redact(outage.Reason);
+        }
+
+        return copy;
+    }
+
+    public QueryRefused Filter(QueryRefused error) =>
+        new() { Reason = error.Reason, Text = error.Text, Choices = { error.Choices.Where(scope.ContainsSeries) } };
+
+    private bool ContainsSeries(MetricDescriptorProto metric) =>
+        scope.ContainsSeries(metric.Name, key => metric.Attributes.FirstOrDefault(a => a.Key == key)?.Value);
+
+    private string Redact(string text) => ReasonRedactor.Redact(text, scope);
+
+    /// <summary>The name and address of a seed identify its node. The handlers count agents and containers within the scope.</summary>
+    private SeedInfo Filter(SeedInfo seed) => new()
+    {
+        Name = scope.ContainsNodeName(seed.Name) ? seed.Name : "",
+        Address = scope.ContainsNodeName(seed.Name) ? seed.Address : "",
+        Version = seed.Version,
+        StartedMs = seed.StartedMs,
+        AgentsConnected = seed.AgentsConnected,
+        Containers = seed.Containers,
+    };
+
+    private FleetNode Filter(FleetNode node) => new()
+    {
+        NodeId = node.NodeId,
+        Identity = node.Identity,
+        Standing = Filter(node.Standing),
+        Vitals = node.Vitals,
+        CpuTrail = node.CpuTrail,
+    };
+
+    private NodeStanding? Filter(NodeStanding? status) => status is null ? null : new(status) { Reason = Redact(status.Reason) };
+
+    private OutageSpan Filter(OutageSpan outage) => new() { FromMs = outage.FromMs, ToMs = outage.ToMs, Reason = Redact(outage.Reason) };
+
+    /// <summary>Omits the evidence, which names the observing seed and every location of a check.</summary>
+    private StateChanged Filter(StateChanged change) => new()
+    {
+        NodeId = change.NodeId,
+        Name = change.Name,
+        TimeMs = change.TimeMs,
+        From = change.From,
+        To = change.To,
+        Reason = Redact(change.Reason),
+    };
+
+    private AlertInfo Filter(AlertInfo alert) => new(alert) { Text = Redact(alert.Text), Ended = Redact(alert.Ended) };
+
+    private ServiceInfo Filter(ServiceInfo check) => new()
+    {
+        Name = check.Name,
+        Kind = check.Kind,
+        Target = check.Target,
+        Standing = Filter(check.Standing),
+        Places = { check.Places.Where(p => scope.ContainsNode(p.NodeId)) },
+        IntervalMs = check.IntervalMs,
+        Agree = check.Agree,
+        SlowerThanMs = check.SlowerThanMs,
+        Labels = { check.Labels },
+        Machine = scope.ContainsNodeName(check.Machine) ? check.Machine : "",
+        Transitions = { check.Transitions.Select(Filter) },
+        Outages = { check.Outages.Select(Filter) },
+    };
+}

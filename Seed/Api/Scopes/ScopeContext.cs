@@ -1,0 +1,56 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Membership;
+
+namespace ClusterMonitor.Seed.Api.Scopes;
+
+/// <summary>Executes a request within a scope and returns only what the caller may see.</summary>
+internal delegate Task<IMessage> ScopeRule<in TRequest>(TRequest request, ScopeContext context);
+
+/// <summary>The scope of one request, as it was resolved when the request arrived.</summary>
+internal sealed class ScopeContext
+{
+    private readonly Func<IMessage, Task<IMessage>> _send;
+
+    /// <param name="send">Sends a request to its handler without further checks.</param>
+    public ScopeContext(Auth.Scope scope, ResolvedScope resolved, Func<IMessage, Task<IMessage>> send)
+    {
+        _send = send;
+        Scope = scope;
+        Resolved = resolved;
+        Matcher = new ScopeMatcher(resolved);
+        Responses = new ResponseFilter(Matcher);
+    }
+
+    public Auth.Scope Scope { get; }
+    public ResolvedScope Resolved { get; }
+    public ScopeMatcher Matcher { get; }
+    public ResponseFilter Responses { get; }
+
+    /// <summary>Sends a request whose response describes only the node or alert that the request names.</summary>
+    public Task<IMessage> SendAsync(IMessage request) => SendAsync<IMessage>(request, response => response);
+
+    /// <summary>Sends a request and filters its response or error.</summary>
+    public async Task<IMessage> SendAsync<TResponse>(IMessage request, Func<TResponse, IMessage> filter) =>
+        await _send(request).ConfigureAwait(false) switch
+        {
+            QueryRefused error => Responses.Filter(error),
+            TResponse response => filter(response),
+            var other => throw new InvalidOperationException($"unexpected response {other.Descriptor.Name} to {request.Descriptor.Name}"),
+        };
+
+    /// <summary>
+    /// Resolves a node ID or case-insensitive name within the scope. Returns null if the node is hidden or does not exist.
+    /// </summary>
+    public string? FindNodeId(string nameOrId) => Resolved.Nodes.ContainsKey(nameOrId)
+        ? nameOrId
+        : Resolved.Nodes.FirstOrDefault(n => n.Value == nameOrId).Key
+            ?? Resolved.Nodes.FirstOrDefault(n => n.Value.Equals(nameOrId, StringComparison.OrdinalIgnoreCase)).Key;
+
+    /// <summary>Calls the handler with the ID of a visible node, so that the name cannot resolve to a different node later.</summary>
+    public Task<IMessage> WithNodeAsync(string nameOrId, Func<string, Task<IMessage>> handler) => FindNodeId(nameOrId) is { } id
+        ? handler(id)
+        : Task.FromResult<IMessage>(MembershipQueries.CreateUnknownNodeError(nameOrId));
+
+    public static Task<IMessage> RejectAsync(QueryRefusal reason, string text) =>
+        Task.FromResult<IMessage>(new QueryRefused { Reason = reason, Text = text });
+}
