@@ -1,0 +1,138 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Seed.Checks.Definitions;
+
+namespace ClusterMonitor.Seed.Api.Scopes;
+
+/// <summary>The scope rules for configuration requests. Checks are the only kind that a scoped caller can read or change.</summary>
+/// <remarks>A check is matched by the labels in its entry, because a disabled or newly stored check is not in the resolved scope.</remarks>
+internal static class ConfigScopeRules
+{
+    private const string Kind = ChecksFile.Kind;
+    private const string LocationsKey = "from";
+    private const string HostNodeKey = "runs-on";
+    private const string AnyRevision = "*";
+
+    public static Task<IMessage> ApplyAsync(ListConfigKinds request, ScopeContext context) =>
+        context.SendAsync<ConfigKindList>(request, list => new ConfigKindList { Kinds = { list.Kinds.Where(k => k.Name == Kind) } });
+
+    public static Task<IMessage> ApplyAsync(ListConfig request, ScopeContext context) => request.Kind != Kind
+        ? RejectKindAsync()
+        : context.SendAsync<ConfigList>(
+            request, list => new ConfigList { Items = { list.Items.Where(i => IsInScope(i, context)).Select(i => Filter(i, context)) } });
+
+    public static Task<IMessage> ApplyAsync(GetConfig request, ScopeContext context) => WithCheckAsync(
+        request.Kind,
+        request.Name,
+        context,
+        item => item is not null && IsInScope(item, context)
+            ? Task.FromResult<IMessage>(Filter(item, context))
+            : RejectUnknownCheckAsync(request.Name));
+
+    public static Task<IMessage> ApplyAsync(DeleteConfig request, ScopeContext context) => WithCheckAsync(
+        request.Kind,
+        request.Name,
+        context,
+        item => item is not null && IsInScope(item, context)
+            ? ChangeAsync(new DeleteConfig(request) { Precondition = Pin(request.Precondition, item) }, context)
+            : RejectUnknownCheckAsync(request.Name));
+
+    public static Task<IMessage> ApplyAsync(PutConfig request, ScopeContext context) =>
+        WithCheckAsync(request.Kind, request.Name, context, item =>
+        {
+            var body = HoconReader.Read(request.Body, $"{Kind}/{request.Name}");
+            var error = !IsInScope(request.Name, body, context) || (item is not null && !IsInScope(item, context))
+                    ? "the name and labels of the check must be in your scope"
+                : !NamesVisibleNodes(body.Find([LocationsKey]), context)
+                    ? $"\"{LocationsKey}\" must list the names of nodes in your scope"
+                : body.Find([HostNodeKey]) is { } hostNode && !NamesVisibleNodes(hostNode, context)
+                    ? $"\"{HostNodeKey}\" must be the name of a node in your scope"
+                : null;
+            return error is null
+                ? ChangeAsync(new PutConfig(request) { Precondition = Pin(request.Precondition, item) }, context)
+                : ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, error);
+        });
+
+    private static Task<IMessage> RejectKindAsync() =>
+        ScopeContext.RejectAsync(QueryRefusal.NotAuthorized, $"users and tokens that have a scope can access only {Kind}");
+
+    /// <summary>Replaces the usual error, which suggests similar names.</summary>
+    private static Task<IMessage> RejectUnknownCheckAsync(string name) =>
+        ScopeContext.RejectAsync(QueryRefusal.NotFound, $"{Kind}/{FreeTextTruncator.Truncate(name)} not found");
+
+    /// <param name="handler">Receives the entry whether or not it is in scope, or null if it does not exist.</param>
+    private static async Task<IMessage> WithCheckAsync(
+        string kind, string name, ScopeContext context, Func<ConfigItem?, Task<IMessage>> handler) => kind != Kind
+        ? await RejectKindAsync().ConfigureAwait(false)
+        : await context.SendAsync(new GetConfig { Kind = kind, Name = name }).ConfigureAwait(false) switch
+        {
+            ConfigItem item => await handler(item).ConfigureAwait(false),
+            QueryRefused { Reason: QueryRefusal.NotFound } => await handler(null).ConfigureAwait(false),
+            var error => error,
+        };
+
+    private static Task<IMessage> ChangeAsync(IMessage request, ScopeContext context) => context.SendAsync<ConfigResult>(
+        request, result => new ConfigResult { Created = result.Created, Item = result.Item is { } item ? Filter(item, context) : null });
+
+    /// <summary>Makes the change fail if the entry is created or replaced after its scope was checked.</summary>
+    private static ConfigPrecondition Pin(ConfigPrecondition? requested, ConfigItem? current)
+    {
+        var precondition = requested?.Clone() ?? new ConfigPrecondition();
+        if (current is null)
+        {
+            precondition.IfNoneMatch.Add(AnyRevision);
+        }
+        else if (precondition.IfMatch.Count == 0 || precondition.IfMatch.Any(r => r == AnyRevision || r == current.Revision))
+        {
+            precondition.IfMatch.Clear();
+            precondition.IfMatch.Add(current.Revision);
+        }
+
+        return precondition;
+    }
+
+    private static bool IsInScope(ConfigItem item, ScopeContext context) =>
+        IsInScope(item.Name, HoconReader.Read(item.Body, item.Name), context);
+
+    private static bool IsInScope(string name, HoconObject body, ScopeContext context)
+    {
+        try
+        {
+            return context.Scope.ContainsCheck(name, new ConfigBlock(body, name).GetDictionary("labels"));
+        }
+        catch (HoconException)
+        {
+            // Invalid labels cannot be matched, and the error would name a check that may be hidden.
+            return false;
+        }
+    }
+
+    /// <summary>Returns false for patterns, labels and the keyword <c>all</c>, which can select hidden nodes.</summary>
+    private static bool NamesVisibleNodes(HoconValue? value, ScopeContext context) => value switch
+    {
+        HoconScalar name => name is { IsNull: false, Text: not "all" } && context.Matcher.ContainsNodeName(name.Text),
+        HoconArray names => names.Items.Any() && names.Items.All(name => NamesVisibleNodes(name, context)),
+        _ => false,
+    };
+
+    private static ConfigItem Filter(ConfigItem item, ScopeContext context)
+    {
+        var body = HoconReader.Read(item.Body, item.Name);
+        var json = JsonNode.Parse(item.Body)!.AsObject();
+        foreach (var key in new[] { LocationsKey, HostNodeKey }.Where(key => !NamesVisibleNodes(body.Find([key]), context)))
+        {
+            json.Remove(key);
+        }
+
+        return new ConfigItem
+        {
+            Name = item.Name,
+            Body = json.ToJsonString(),
+            Source = item.Source,
+            Revision = item.Revision,
+            File = item.File,
+            Line = item.Line,
+            Author = item.Author,
+            UpdatedMs = item.UpdatedMs,
+        };
+    }
+}
