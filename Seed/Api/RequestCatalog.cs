@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using static ClusterMonitor.Seed.Auth.Permission;
@@ -13,42 +14,42 @@ internal static class RequestCatalog
     private static readonly Dictionary<Type, RequestDefinition> Definitions = new[]
     {
         Query<DashboardHello>(ReadMetrics, RequestTarget.Router),
-        Query<FleetPull>(ReadMetrics, RequestTarget.Fleet),
-        Query<NodeQuery>(ReadMetrics, RequestTarget.Router),
-        Query<HistoryQuery>(ReadMetrics, RequestTarget.Router),
+        Query<FleetPull>(ReadMetrics, RequestTarget.Fleet, NodeScopeRules.ApplyAsync),
+        Query<NodeQuery>(ReadMetrics, RequestTarget.Router, NodeScopeRules.ApplyAsync),
+        Query<HistoryQuery>(ReadMetrics, RequestTarget.Router, NodeScopeRules.ApplyAsync),
         Query<HistoryOpen>(ReadMetrics, RequestTarget.Router),
         Query<HistoryNext>(ReadMetrics, RequestTarget.History),
         Query<HistoryStop>(ReadMetrics, RequestTarget.History),
-        Query<FleetAtQuery>(ReadMetrics, RequestTarget.History),
-        Query<TopQuery>(ReadMetrics, RequestTarget.History),
+        Query<FleetAtQuery>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
+        Query<TopQuery>(ReadMetrics, RequestTarget.History, NodeScopeRules.ApplyAsync),
         Query<ReplayQuery>(Read, RequestTarget.History),
-        Query<EventsQuery>(Read, RequestTarget.Router),
-        Query<ProcessesQuery>(Read, RequestTarget.Router),
-        Query<WorkloadsQuery>(Read, RequestTarget.Workloads),
-        Query<AlertsPull>(Read, RequestTarget.Alerts),
-        Query<AlertsQuery>(Read, RequestTarget.Alerts),
-        Query<MaintenanceQuery>(Read, RequestTarget.Alerts),
-        Query<ChecksPull>(Read, RequestTarget.Checks),
-        Query<MeshPull>(Read, RequestTarget.Checks),
-        Query<ReportQuery>(Read, RequestTarget.Reports),
+        Query<EventsQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
+        Query<ProcessesQuery>(Read, RequestTarget.Router, NodeScopeRules.ApplyAsync),
+        Query<WorkloadsQuery>(Read, RequestTarget.Workloads, NodeScopeRules.ApplyAsync),
+        Query<AlertsPull>(Read, RequestTarget.Alerts, AlertScopeRules.ApplyAsync),
+        Query<AlertsQuery>(Read, RequestTarget.Alerts, AlertScopeRules.ApplyAsync),
+        Query<MaintenanceQuery>(Read, RequestTarget.Alerts, NodeScopeRules.ApplyAsync),
+        Query<ChecksPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
+        Query<MeshPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
+        Query<ReportQuery>(Read, RequestTarget.Reports, NodeScopeRules.ApplyAsync),
         Query<ServicesQuery>(Read, RequestTarget.Reports),
         Query<AuditQuery>(Read, RequestTarget.Local),
 
         // A job report is monitoring data, like a sample, so it is not audited.
-        Query<ReportJob>(ReportJobs, RequestTarget.Workloads),
+        Query<ReportJob>(ReportJobs, RequestTarget.Workloads, NodeScopeRules.ApplyAsync),
 
-        Command<AckAlert>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe),
-        Command<SetSilence>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe),
-        Command<EndSilence>(Operate, RequestTarget.Alerts, r => new("silence.expire", r.Id)),
-        Command<SetMaintenance>(Operate, RequestTarget.Router, CommandDescriptions.Describe),
+        Command<AckAlert>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe, AlertScopeRules.ApplyAsync),
+        Command<SetSilence>(Operate, RequestTarget.Alerts, CommandDescriptions.Describe, AlertScopeRules.ApplyAsync),
+        Command<EndSilence>(Operate, RequestTarget.Alerts, r => new("silence.expire", r.Id), AlertScopeRules.ApplyAsync),
+        Command<SetMaintenance>(Operate, RequestTarget.Router, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Command<KeepMaintenance>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
 
-        Query<ActionsQuery>(RunActions, RequestTarget.Actions),
-        Query<ActionNext>(RunActions, RequestTarget.Actions),
-        Query<ActionStop>(RunActions, RequestTarget.Actions),
-        Command<DoAction>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe),
+        Query<ActionsQuery>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
+        Query<ActionNext>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
+        Query<ActionStop>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
+        Command<DoAction>(RunActions, RequestTarget.Actions, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
 
-        Command<TryCheck>(Configure, RequestTarget.Checks, r => new("check.test", r.Check) { Check = r.Check }),
+        Command<TryCheck>(Configure, RequestTarget.Checks, r => new("check.test", r.Check) { Check = r.Check }, NodeScopeRules.ApplyAsync),
         Command<KeepRule>(Configure, RequestTarget.Local, r => new("rule.create", r.Name, r.Remark)),
         Command<KeepReceiver>(Configure, RequestTarget.Local, r => new("receiver.create", r.Name)),
         Command<TestReceiver>(Configure, RequestTarget.Local, r => new("receiver.test", r.Name)),
@@ -56,12 +57,14 @@ internal static class RequestCatalog
         Command<ForgetNode>(Configure, RequestTarget.Local, r => new("node.remove", r.Node) { Node = r.Node }),
 
         // The pipeline replaces these permissions with those of the kind. See RequestDefinition.ApplyConfigKind.
-        Query<ListConfigKinds>(Read, RequestTarget.Local),
-        Query<ListConfig>(Read, RequestTarget.Local),
-        Query<GetConfig>(Read, RequestTarget.Local),
+        Query<ListConfigKinds>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),
+        Query<ListConfig>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),
+        Query<GetConfig>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),
         Query<ExportConfig>(Read, RequestTarget.Local),
-        Command<PutConfig>(Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.set", $"{r.Kind}/{r.Name}")),
-        Command<DeleteConfig>(Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.delete", $"{r.Kind}/{r.Name}")),
+        Command<PutConfig>(
+            Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.set", $"{r.Kind}/{r.Name}"), ConfigScopeRules.ApplyAsync),
+        Command<DeleteConfig>(
+            Operate, RequestTarget.Local, r => r.DryRun ? null : new("config.delete", $"{r.Kind}/{r.Name}"), ConfigScopeRules.ApplyAsync),
     }.ToDictionary(definition => definition.Type);
 
     public static IEnumerable<RequestDefinition> All => Definitions.Values;

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -30,9 +31,6 @@ internal delegate Task<IMessage> RequestHandler(IMessage request, Caller caller)
 /// Executes a request for a scoped caller. The filter can reject or narrow the request, and removes what is out of scope.
 /// </summary>
 internal delegate Task<IMessage> ScopeFilter<in TRequest>(TRequest request, ScopeContext context);
-
-/// <param name="SendAsync">Sends a request of any type to its handler, without checking permission or scope.</param>
-internal sealed record ScopeContext(Caller Caller, Auth.Scope Scope, Func<IMessage, Task<IMessage>> SendAsync);
 
 /// <summary>Declares how the <see cref="RequestPipeline"/> processes a request type.</summary>
 /// <param name="Describe">Describes a command for the audit log. Returns null for queries and dry runs.</param>

@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Alerts.Lifecycle;
+using ClusterMonitor.Seed.Api.Scopes;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -147,7 +148,8 @@ internal sealed class RequestPipeline : ReceiveActor
         try
         {
             response = await (caller.Scope is { } scope
-                ? definition.ScopeFilter!(request, new ScopeContext(caller, scope, inner => SendAsync(inner, caller, timeout)))
+                ? ScopeContext.ExecuteAsync(
+                    scope, inner => SendScopedAsync(inner, caller, timeout), context => definition.ScopeFilter!(request, context))
                 : SendAsync(request, caller, timeout)).ConfigureAwait(false);
         }
         catch (AskTimeoutException)
@@ -165,6 +167,19 @@ internal sealed class RequestPipeline : ReceiveActor
             QueryRefused => AuditOutcome.Failed,
             _ => AuditOutcome.Succeeded,
         });
+    }
+
+    /// <summary>Returns the exception of a local handler as a response, so that the scope filter can inspect or replace it.</summary>
+    private async Task<IMessage> SendScopedAsync(IMessage request, Caller caller, TimeSpan timeout)
+    {
+        try
+        {
+            return await SendAsync(request, caller, timeout).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not AskTimeoutException)
+        {
+            return ToRefusal(e, request);
+        }
     }
 
     private Task<IMessage> SendAsync(IMessage request, Caller caller, TimeSpan timeout) =>

@@ -83,7 +83,7 @@ internal sealed class WebServer : IAsyncDisposable
         var cookies = new SessionCookies(settings, accounts, time);
         new SignInEndpoints(settings, authenticator, sessions, cookies, _throttle, audit, logger).Map(_app);
         new ReadinessEndpoint(router).Map(_app);
-        var feed = new LiveFeed(router, time);
+        var feed = new LiveFeedRegistry(router, time);
         new WebApi(router, time, statusPage).Map(_app, settings.BasePath);
         new ReportEndpoints(router, time).Map(_app);
         statusPage?.Map(_app);

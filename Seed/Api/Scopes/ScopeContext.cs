@@ -1,10 +1,6 @@
-using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Membership;
 
 namespace ClusterMonitor.Seed.Api.Scopes;
-
-/// <summary>Executes a request within a scope and returns only what the caller may see.</summary>
-internal delegate Task<IMessage> ScopeRule<in TRequest>(TRequest request, ScopeContext context);
 
 /// <summary>The scope of one request, as it was resolved when the request arrived.</summary>
 internal sealed class ScopeContext
@@ -19,6 +15,14 @@ internal sealed class ScopeContext
         Resolved = resolved;
         Matcher = new ScopeMatcher(resolved);
         Responses = new ResponseFilter(Matcher);
+    }
+
+    /// <summary>Resolves the scope and executes a request within it.</summary>
+    public static async Task<IMessage> ExecuteAsync(
+        Auth.Scope scope, Func<IMessage, Task<IMessage>> send, Func<ScopeContext, Task<IMessage>> execute)
+    {
+        var response = await send(new ScopeQuery { Nodes = { scope.Nodes }, Checks = { scope.Checks } }).ConfigureAwait(false);
+        return response is ResolvedScope resolved ? await execute(new ScopeContext(scope, resolved, send)).ConfigureAwait(false) : response;
     }
 
     public Auth.Scope Scope { get; }

@@ -1,9 +1,11 @@
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Web.Endpoints;
 
 namespace ClusterMonitor.Seed.Web.Live;
 
-/// <summary>Polls and serializes fleet changes once for all web clients. Polling stops while no client is connected.</summary>
-internal sealed class LiveFeed(IActorRef router, TimeProvider time)
+/// <summary>Polls and serializes fleet changes once for all web clients of a scope. Polling stops while no client is connected.</summary>
+/// <param name="caller">The caller whose scope limits the feed, or null for the whole fleet.</param>
+internal sealed class LiveFeed(IActorRef router, TimeProvider time, Caller? caller)
 {
     /// <summary>
     /// The offset of the first poll within each second. Agents sample at the start of the second, and most samples arrive within this time.
@@ -96,6 +98,8 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
         }
     }
 
+    private object WithCaller(IMessage request) => caller is null ? request : new CallerRequest(caller, request);
+
     private Task<LiveFrame> GetOrStartPoll()
     {
         lock (_pollLock)
@@ -117,7 +121,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
             }
 
             pull ??= new FleetPull { SeedIncarnation = _fleet.SeedIncarnation, KnownVersion = _fleet.Version };
-            var changes = await router.AskAsync<FleetFrame>(pull, CancellationToken.None, FleetTimeout).ConfigureAwait(false);
+            var changes = await router.AskAsync<FleetFrame>(WithCaller(pull), CancellationToken.None, FleetTimeout).ConfigureAwait(false);
             if (changes.Nodes.Count + changes.Removed.Count > 0 || changes.TimeMs / 1_000 != _latestFrame?.TimeMs / 1_000)
             {
                 if (ApplyChanges(changes, await PullAlertsAsync().ConfigureAwait(false)) is { } frame)
@@ -138,7 +142,7 @@ internal sealed class LiveFeed(IActorRef router, TimeProvider time)
     {
         try
         {
-            return await router.Ask<object>(_alertTracker.State.CreatePullRequest(), AlertsTimeout).ConfigureAwait(false);
+            return await router.Ask<object>(WithCaller(_alertTracker.State.CreatePullRequest()), AlertsTimeout).ConfigureAwait(false);
         }
         catch (AskTimeoutException e)
         {

@@ -15,7 +15,7 @@ namespace ClusterMonitor.Seed.Web.Live;
 /// </summary>
 /// <param name="isAuthenticated">Returns true if the client is still signed in with the same rights.</param>
 internal sealed class LiveWebSocketHandler(
-    LiveFeed feed, IActorRef router, ConnectionLimiter limiter, Func<HttpContext, bool> isAuthenticated)
+    LiveFeedRegistry feeds, IActorRef router, ConnectionLimiter limiter, Func<HttpContext, bool> isAuthenticated)
 {
     private const int MaxRequestBytes = 1_000;
 
@@ -63,6 +63,9 @@ internal sealed class LiveWebSocketHandler(
             return;
         }
 
+        // The socket is closed when the rights of its caller change, so the scope is constant.
+        var caller = context.Features.GetRequiredFeature<Caller>();
+        using var lease = feeds.Acquire(caller.Scope);
         LiveFrame? lastFrame = null;
         var request = context.Request.Query["ask"].ToString() is { Length: > 0 } initialRequest
             ? initialRequest
@@ -71,9 +74,9 @@ internal sealed class LiveWebSocketHandler(
         {
             slot.RecordActivity();
             var (command, argument) = SplitFirstWord(request);
-            lastFrame = await WaitForUpdateAsync(command, argument, lastFrame, context.RequestAborted).ConfigureAwait(false);
+            lastFrame = await WaitForUpdateAsync(lease.Feed, command, argument, lastFrame, context.RequestAborted).ConfigureAwait(false);
             var response =
-                await CreateResponseAsync(context.Features.GetRequiredFeature<Caller>(), command, argument, context.RequestAborted)
+                await CreateResponseAsync(lease.Feed, caller, command, argument, context.RequestAborted)
                     .ConfigureAwait(false);
             await socket.SendAsync(response, WebSocketMessageType.Binary, endOfMessage: true, context.RequestAborted).ConfigureAwait(false);
             request = await ReceiveRequestAsync(context, socket, evicted).ConfigureAwait(false);
@@ -108,8 +111,8 @@ internal sealed class LiveWebSocketHandler(
     /// Waits for the next update. Fleet requests wait for any change, node requests wait for the next sample, and all other requests wait
     /// for the next second.
     /// </summary>
-    private async Task<LiveFrame> WaitForUpdateAsync(
-        string command, string argument, LiveFrame? lastFrame, CancellationToken cancellationToken)
+    private static async Task<LiveFrame> WaitForUpdateAsync(
+        LiveFeed feed, string command, string argument, LiveFrame? lastFrame, CancellationToken cancellationToken)
     {
         var frame = await feed.GetNextFrameAsync(lastFrame, cancellationToken).ConfigureAwait(false);
         while (lastFrame is not null && !HasUpdate())
@@ -127,7 +130,8 @@ internal sealed class LiveWebSocketHandler(
         };
     }
 
-    private async Task<byte[]> CreateResponseAsync(Caller caller, string command, string argument, CancellationToken cancellationToken)
+    private async Task<byte[]> CreateResponseAsync(
+        LiveFeed feed, Caller caller, string command, string argument, CancellationToken cancellationToken)
     {
         try
         {

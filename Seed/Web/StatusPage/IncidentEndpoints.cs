@@ -11,8 +11,12 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
         "the status page is disabled; set monitor.seed.web.status-page.enabled = on to enable it", StatusCodes.Status404NotFound);
 
     /// <summary>Returns all incidents, newest first.</summary>
-    public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request) =>
-        Task.FromResult(RequiredStatusPage.Incidents.Read().Incidents.Reverse().Select(i => StatusPageMapper.ToDto(i, time.GetUtcNow())));
+    public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request)
+    {
+        RejectScopedCaller(request);
+        return Task.FromResult(
+            RequiredStatusPage.Incidents.Read().Incidents.Reverse().Select(i => StatusPageMapper.ToDto(i, time.GetUtcNow())));
+    }
 
     /// <summary>
     /// Creates an incident from a body such as <c>{"title": "Orders are slow", "text": "…", "services": ["Orders"], "alert": "a17"}</c>.
@@ -20,6 +24,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
     /// </summary>
     public Task<IncidentDto> CreateAsync(ApiRequest request, IncidentRequest body)
     {
+        RejectScopedCaller(request);
         var now = time.GetUtcNow();
         var start = now;
         if (body.From is { Length: > 0 } from && !TimeParser.TryParse(from, time, out start))
@@ -50,22 +55,35 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
             until,
             null,
             [CreateUpdate(request, body.Text)]);
-        return ApplyAsync(incidents => incidents.Open(incident, now));
+        return ApplyAsync(request, incidents => incidents.Open(incident, now));
     }
 
     /// <summary>Adds an update from a body such as <c>{"text": "A disk was full."}</c>.</summary>
     public Task<IncidentDto> UpdateAsync(ApiRequest request, TextRequest body) =>
-        ApplyAsync(incidents => incidents.AddUpdate(GetIncidentId(request), CreateUpdate(request, body.Text)));
+        ApplyAsync(request, incidents => incidents.AddUpdate(GetIncidentId(request), CreateUpdate(request, body.Text)));
 
     /// <summary>Resolves an incident. The final update text is optional.</summary>
     public Task<IncidentDto> ResolveAsync(ApiRequest request, TextRequest body) =>
-        ApplyAsync(incidents => incidents.Resolve(GetIncidentId(request), CreateUpdate(request, body.Text)));
+        ApplyAsync(request, incidents => incidents.Resolve(GetIncidentId(request), CreateUpdate(request, body.Text)));
 
     private static int GetIncidentId(ApiRequest request) =>
         int.TryParse(request.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0;
 
     private IncidentUpdate CreateUpdate(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.Caller.Name);
 
-    private Task<IncidentDto> ApplyAsync(Func<IncidentsDocument, (IncidentsDocument Document, Incident Incident)> update) =>
-        Task.FromResult(StatusPageMapper.ToDto(RequiredStatusPage.Incidents.Update(update), time.GetUtcNow()));
+    private Task<IncidentDto> ApplyAsync(
+        ApiRequest request, Func<IncidentsDocument, (IncidentsDocument Document, Incident Incident)> update)
+    {
+        RejectScopedCaller(request);
+        return Task.FromResult(StatusPageMapper.ToDto(RequiredStatusPage.Incidents.Update(update), time.GetUtcNow()));
+    }
+
+    private static void RejectScopedCaller(ApiRequest request)
+    {
+        if (request.Caller.Scope is not null)
+        {
+            throw new BadHttpRequestException(
+                "incidents are not available to users and tokens that have a scope", StatusCodes.Status403Forbidden);
+        }
+    }
 }

@@ -101,7 +101,7 @@ function isMuted({ acknowledged, silenced_until: until, maintenance, cause }) {
 // Why an alert is muted.
 function reasonOf({ silence, silenced_until: until, maintenance, cause }) {
   if (until) {
-    return `silenced until ${moment(Date.parse(until))} (ID ${silence})`;
+    return `silenced until ${moment(Date.parse(until))}${silence ? ` (ID ${silence})` : ''}`;
   }
   return maintenance ? 'maintenance' : `inhibited by ${cause}`;
 }

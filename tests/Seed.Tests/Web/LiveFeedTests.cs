@@ -13,7 +13,7 @@ public sealed class LiveFeedTests : AkkaTestKit
     public LiveFeedTests()
     {
         _router = CreateTestProbe();
-        _feed = new LiveFeed(_router.Ref, TimeProvider.System);
+        _feed = new LiveFeed(_router.Ref, TimeProvider.System, caller: null);
     }
 
     [Fact]

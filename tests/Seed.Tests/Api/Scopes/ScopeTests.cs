@@ -1,0 +1,258 @@
+using System.IO.Compression;
+using System.Net.WebSockets;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Tests.Auth;
+
+namespace ClusterMonitor.Seed.Tests.Api.Scopes;
+
+/// <summary>Runs a complete seed. Every name, ID and label in the scope contains "apple", and every other one contains "zebra".</summary>
+public sealed class ScopeTests : DataFolderTestBase
+{
+    private const string Rules = """
+        rules.busy { metric = system.cpu.utilization, attributes.state = user, above = 5%, for = 0s }
+        rules.slow-peer { metric = ping.round_trip, above = 1ms, for = 0s }
+        rules.service-down.for = 0s
+        maintenance.zebra-patching { nodes = zebra-2, from = "03:00", to = "03:01" }
+        """;
+
+    private const string Checks = """
+        apple-shop { http = "http://shop.invalid/", from = all, runs-on = zebra-1, labels.team = apple }
+        zebra-shop { http = "http://zebra.invalid/", from = all, runs-on = apple-1, labels.team = zebra }
+        """;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly ClusterMonitor.Seed.Auth.Scope Apple = new(["team=apple"], ["team=apple"]);
+
+    private readonly StringWriter _log = new();
+    private readonly Dictionary<string, IActorRef> _agents = [];
+    private Uri _address = null!;
+    private string _viewer = "";
+    private string _operator = "";
+    private string _scopedViewer = "";
+    private string _scopedOperator = "";
+
+    private static long NowMs => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+
+    [Fact]
+    public async Task Scoped_viewer_finds_no_trace_of_other_nodes()
+    {
+        await using var seed = await StartAsync();
+        foreach (var team in new[] { "apple", "zebra" })
+        {
+            var alert = await FindAlertAsync($"{team}-1");
+            await PostAsync(_operator, $"alerts/{alert}/acknowledge", $$"""{"why": "{{team}}"}""");
+            await PostAsync(_operator, $"alerts/{alert}/silence", $$"""{"for": "1h", "why": "{{team}}"}""");
+            await PostAsync(_operator, $"nodes/{team}-2/maintenance", $$"""{"for": "1h", "why": "{{team}}"}""");
+        }
+
+        await WaitUntilAsync(async () => (await GetAsync(_viewer, "alerts"))["silences"]!.AsArray().Count == 2);
+        var query = $"?metric=system.cpu.utilization&period={TimeProvider.System.GetUtcNow():yyyy-MM}&zone=UTC";
+        var documented = (await GetAsync(_viewer, "openapi.json"))["paths"]!.AsObject().Where(p => p.Value!["get"] is not null);
+        var revealing = new HashSet<string>();
+        foreach (var route in documented.Select(p => p.Key).Concat(["/api/v1/deeds", "/metrics", "/report", "/report.csv"]))
+        {
+            foreach (var name in new[] { "apple-1", "apple-shop" })
+            {
+                var path = Regex.Replace(route.Replace("{kind}", "checks", StringComparison.Ordinal), @"\{\w+\}", name) + query;
+                foreach (var url in new[] { path, $"{path}&at=now" })
+                {
+                    var (status, body) = await SendAsync(_scopedViewer, HttpMethod.Get, url);
+                    Assert.False(status >= 500 || body.Contains("zebra", StringComparison.Ordinal), $"{url}: {status} {body}");
+                    if ((await SendAsync(_viewer, HttpMethod.Get, url)).Body.Contains("zebra", StringComparison.Ordinal))
+                    {
+                        revealing.Add(route.Replace("/api/v1", "", StringComparison.Ordinal));
+                    }
+                }
+            }
+        }
+
+        Assert.Superset(
+            new HashSet<string>(
+                ["/nodes", "/nodes/{name}", "/top", "/events", "/alerts", "/checks", "/jobs", "/maintenance", "/metrics", "/report"]),
+            revealing);
+        Assert.Equal(2, (await GetAsync(_scopedViewer, "nodes"))["nodes"]!.AsArray().Count);
+        Assert.Single((await GetAsync(_scopedViewer, "alerts"))["silences"]!.AsArray());
+        Assert.Single((await GetAsync(_scopedViewer, "checks"))["services"]!.AsArray());
+        Assert.Contains("apple-2", (await GetAsync(_scopedViewer, "top?metric=system.cpu.utilization&count=1")).ToJsonString());
+        Assert.Contains("apple-shop", (await GetAsync(_scopedViewer, "config/checks")).ToJsonString());
+        Assert.Contains("clustermonitor_seed_agents 2\n", (await SendAsync(_scopedViewer, HttpMethod.Get, "/metrics")).Body);
+        Assert.DoesNotContain("zebra-shop", (await SendAsync(_scopedViewer, HttpMethod.Get, "config/checks/zebra-shob")).Body);
+        foreach (var route in new[] { "nodes/X", "nodes/X/history?metric=system.cpu.utilization", "events?node=X", "jobs?node=X" })
+        {
+            var hidden = await SendAsync(_scopedViewer, HttpMethod.Get, route.Replace("X", "zebra-1", StringComparison.Ordinal));
+            var missing = await SendAsync(_scopedViewer, HttpMethod.Get, route.Replace("X", "other-1", StringComparison.Ordinal));
+            Assert.Equal((404, missing.Body.Replace("other-1", "zebra-1", StringComparison.Ordinal)), hidden);
+        }
+
+        using var scoped = await ConnectAsync(_scopedViewer);
+        using var unscoped = await ConnectAsync(_viewer);
+        foreach (var request in new[] { "fleet 0", "numbers 0", "alerts 0", "time", "node apple-1", $"past {NowMs}" })
+        {
+            Assert.Contains("zebra", await AskAsync(unscoped, request));
+            Assert.DoesNotContain("zebra", await AskAsync(scoped, request));
+        }
+
+        await seed.StopAsync();
+    }
+
+    [Fact]
+    public async Task Scoped_operator_changes_only_what_is_in_scope()
+    {
+        await using var seed = await StartAsync();
+        foreach (var (node, expected) in new[] { ("zebra-1", 404), ("apple-1", 200) })
+        {
+            var alert = await FindAlertAsync(node);
+            await PostAsync(_scopedOperator, $"alerts/{alert}/acknowledge", "{}", expected);
+            await PostAsync(_scopedOperator, $"alerts/{alert}/silence", """{"for": "1h"}""", expected);
+            await PostAsync(_scopedOperator, $"nodes/{node}/maintenance", """{"for": "1h"}""", expected);
+            await PostAsync(_scopedOperator, "jobs/backup", $$"""{"node": "{{node}}", "exit_code": 0}""", expected);
+            Assert.Equal(expected, (await SendAsync(_scopedOperator, HttpMethod.Get, $"nodes/{node}/actions")).Status);
+        }
+
+        await PostAsync(_operator, $"alerts/{await FindAlertAsync("zebra-1")}/silence", """{"for": "1h"}""");
+        await PostAsync(_scopedOperator, "silences/s2/end", "{}", 404);
+        await PostAsync(_scopedOperator, "silences/s1/end", "{}");
+        await PostAsync(_scopedOperator, "nodes/apple-shop/maintenance", """{"for": "1h"}""");
+        await PostAsync(_scopedOperator, "maintenance", """{"nodes": "*", "at": "02:00", "for": "1h"}""", 403);
+        await PostAsync(_scopedOperator, "incidents", """{"title": "Outage"}""", 403);
+        foreach (var (path, from, team, expected) in new[]
+        {
+            ("checks/new", "zebra-1", "apple", 403), ("checks/new", "all", "apple", 403), ("checks/new", "apple-1", "zebra", 403),
+            ("checks/zebra-shop", "apple-1", "apple", 403), ("rules/new", "apple-1", "apple", 403), ("checks/new", "apple-1", "apple", 201),
+        })
+        {
+            var body = $$"""{"http": "http://shop.invalid/", "from": "{{from}}", "labels": {"team": "{{team}}"} }""";
+            Assert.Equal(expected, (await SendAsync(_scopedOperator, HttpMethod.Put, $"config/{path}", body)).Status);
+        }
+
+        await seed.StopAsync();
+    }
+
+    [Fact]
+    public async Task Relabeled_node_enters_and_leaves_the_scope_on_an_open_socket()
+    {
+        await using var seed = await StartAsync();
+        using var socket = await ConnectAsync(_scopedViewer);
+        Assert.Contains("apple-2", await AskAsync(socket, "fleet 0"));
+
+        _agents["zebra-1"].Tell(new FakeAgent.SetTeam("apple"), ActorRefs.NoSender);
+        _agents["apple-2"].Tell(new FakeAgent.SetTeam("zebra"), ActorRefs.NoSender);
+
+        await WaitUntilAsync(async () => JsonNode.Parse(await AskAsync(socket, "fleet 0"))!["name"]!.AsArray()
+            .Select(name => (string)name!).Order(StringComparer.Ordinal).SequenceEqual(["apple-1", "zebra-1"]));
+        await seed.StopAsync();
+    }
+
+    private static async Task WaitUntilAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = new CancellationTokenSource(Timeout);
+        while (!await condition())
+        {
+            await Task.Delay(100, timeout.Token);
+        }
+    }
+
+    private static async Task<string> AskAsync(ClientWebSocket socket, string request)
+    {
+        using var timeout = new CancellationTokenSource(Timeout);
+        await socket.SendAsync(Encoding.UTF8.GetBytes(request), WebSocketMessageType.Text, endOfMessage: true, timeout.Token);
+        using var message = new MemoryStream();
+        var buffer = new byte[4096];
+        WebSocketReceiveResult result;
+        do
+        {
+            result = await socket.ReceiveAsync(new ArraySegment<byte>(buffer), timeout.Token);
+            message.Write(buffer, 0, result.Count);
+        }
+        while (!result.EndOfMessage);
+        message.Position = 0;
+        using var reader = new StreamReader(new GZipStream(message, CompressionMode.Decompress));
+        return await reader.ReadToEndAsync(timeout.Token);
+    }
+
+    private async Task<SeedHost> StartAsync()
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        await File.WriteAllTextAsync(Folder.RulesFile, Rules);
+        await File.WriteAllTextAsync(Path.Combine(Folder.Path, "checks.conf"), Checks);
+        _viewer = TestAccounts.CreateToken(Folder, Role.Viewer, name: "ann");
+        _operator = TestAccounts.CreateToken(Folder, Role.Operator, name: "bob");
+        _scopedViewer = TestAccounts.CreateToken(Folder, Role.Viewer, Apple, name: "cat");
+        _scopedOperator = TestAccounts.CreateToken(Folder, Role.Operator, Apple, name: "dan");
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["MONITOR_NAME"] = "zebra-seed",
+            ["MONITOR_SEED_PORT"] = "0",
+            ["MONITOR_SEED_WEB_PORT"] = "0",
+            ["MONITOR_SEED_AGENT"] = "off",
+        };
+        var settings = SettingsLoader.Load(environment, HoconObject.Empty);
+        var log = TextWriter.Synchronized(_log);
+        var context = TestCli.CreateContext(error: log);
+        var seed = await TestSeed.StartAsync(
+            SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
+        await WaitUntilAsync(() => Task.FromResult(FindAddress().Success));
+        _address = new Uri(FindAddress().Groups[1].Value);
+        MetricDescriptor[] references =
+        [
+            MetricDescriptor.Of("check.good", "1", MetricKind.Gauge, 0, ("check", "zebra-shop")),
+            MetricDescriptor.Of("ping.round_trip", "s", MetricKind.Gauge, 0, ("peer", "zebra-1")),
+            MetricDescriptor.Of("actor.remote.round_trip", "s", MetricKind.Gauge, 0, ("seed", "zebra-seed")),
+        ];
+        foreach (var (name, cpu) in new[] { ("apple-1", 0.1), ("apple-2", 0.2), ("zebra-1", 0.6), ("zebra-2", 0.7) })
+        {
+            var team = name.Split('-')[0];
+            _agents[name] = seed.System.ActorOf(Props.Create(() => new FakeAgent(name, team, cpu, references)));
+        }
+
+        // Each node has two alerts and each check has one.
+        await WaitUntilAsync(async () => await SendAsync(_viewer, HttpMethod.Get, "alerts") is (200, var body)
+            && JsonNode.Parse(body)!["alerts"]!.AsArray().Count(a => (string?)a!["state"] == "firing") >= 10);
+        return seed;
+
+        Match FindAddress()
+        {
+            lock (log)
+            {
+                return Regex.Match(_log.ToString(), "Web UI at ([^;]+);");
+            }
+        }
+    }
+
+    private async Task<string> FindAlertAsync(string node) => (string)(await GetAsync(_viewer, "alerts"))["alerts"]!.AsArray()
+        .Single(a => (string?)a!["node"] == node && (string?)a["rule"] == "busy")!["id"]!;
+
+    private async Task<ClientWebSocket> ConnectAsync(string token)
+    {
+        var socket = new ClientWebSocket();
+        socket.Options.SetRequestHeader("Authorization", $"Bearer {token}");
+        await socket.ConnectAsync(new Uri($"ws://{_address.Authority}/live"), CancellationToken.None);
+        return socket;
+    }
+
+    private async Task<JsonNode> GetAsync(string token, string path)
+    {
+        var (status, body) = await SendAsync(token, HttpMethod.Get, path);
+        Assert.True(status == 200, $"{path}: {status} {body}");
+        return JsonNode.Parse(body)!;
+    }
+
+    private async Task PostAsync(string token, string path, string json, int expectedStatus = 200)
+    {
+        var (status, body) = await SendAsync(token, HttpMethod.Post, path, json);
+        Assert.True(status == expectedStatus, $"{path}: {status} {body}");
+    }
+
+    private async Task<(int Status, string Body)> SendAsync(string token, HttpMethod method, string path, string? json = null)
+    {
+        using var http = new HttpClient { BaseAddress = new Uri(_address, "/api/v1/") };
+        using var request = new HttpRequestMessage(method, new Uri(http.BaseAddress, path.StartsWith('/') ? "../.." + path : path));
+        request.Headers.Add("Authorization", $"Bearer {token}");
+        request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
+        using var response = await http.SendAsync(request);
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}
