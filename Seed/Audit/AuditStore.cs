@@ -18,6 +18,9 @@ internal sealed class AuditStore(ControlDatabase database)
     private const string Columns =
         "id, time_ms, user_name, credential, remark, action, target, detail, node, check_name, outcome, error, admin_only";
 
+    /// <summary>Returns the cursor of the page that precedes an entry.</summary>
+    public static string FormatCursor(AuditEntry entry) => string.Create(CultureInfo.InvariantCulture, $"{entry.TimeMs}-{entry.Id}");
+
     /// <summary>Adds entries in one transaction. Entries whose ID is already stored are skipped.</summary>
     public void Append(IReadOnlyCollection<AuditEntry> entries) => database.Write(connection => Insert(connection, entries));
 
@@ -90,7 +93,7 @@ internal sealed class AuditStore(ControlDatabase database)
             {
                 if (entries.Count == limit || bytes >= MaxPageBytes)
                 {
-                    page.Next = string.Create(CultureInfo.InvariantCulture, $"{entries[^1].TimeMs}-{entries[^1].Id}");
+                    page.Next = FormatCursor(entries[^1]);
                     break;
                 }
 

@@ -78,6 +78,8 @@ public sealed class ScopeTests : DataFolderTestBase
         Assert.Single((await GetAsync(_scopedViewer, "checks"))["services"]!.AsArray());
         Assert.Contains("apple-2", (await GetAsync(_scopedViewer, "top?metric=system.cpu.utilization&count=1")).ToJsonString());
         Assert.Contains("apple-shop", (await GetAsync(_scopedViewer, "config/checks")).ToJsonString());
+        Assert.Contains("apple-2", (await GetAsync(_scopedViewer, "audit?limit=1")).ToJsonString());
+        Assert.Contains("zebra-2", (await GetAsync(_viewer, "audit?limit=1")).ToJsonString());
         Assert.Contains("clustermonitor_seed_agents 2\n", (await SendAsync(_scopedViewer, HttpMethod.Get, "/metrics")).Body);
         Assert.DoesNotContain("zebra-shop", (await SendAsync(_scopedViewer, HttpMethod.Get, "config/checks/zebra-shob")).Body);
         foreach (var route in new[] { "nodes/X", "nodes/X/history?metric=system.cpu.utilization", "events?node=X", "jobs?node=X" })

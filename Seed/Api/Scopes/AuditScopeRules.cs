@@ -1,0 +1,56 @@
+namespace ClusterMonitor.Seed.Api.Scopes;
+
+/// <summary>The scope rule for the audit log.</summary>
+internal static class AuditScopeRules
+{
+    /// <summary>Reads unfiltered pages until the requested page is full, so that its size and cursor reveal no hidden entries.</summary>
+    public static async Task<IMessage> ApplyAsync(AuditQuery query, ScopeContext context)
+    {
+        if (query.Limit is < 0 or > Audit.AuditStore.MaxPageSize)
+        {
+            return new QueryRefused { Text = $"\"limit\" must be between 1 and {Audit.AuditStore.MaxPageSize}" };
+        }
+
+        var response = await context.SendAsync(new AlertsQuery { ToMs = long.MaxValue, Limit = int.MaxValue, Scope = context.Resolved })
+            .ConfigureAwait(false);
+        if (response is not AlertsAnswer alerts)
+        {
+            return response;
+        }
+
+        var alertIds = alerts.Alerts.Select(a => a.Id).ToHashSet(StringComparer.Ordinal);
+        var limit = query.Limit == 0 ? Audit.AuditStore.MaxPageSize : query.Limit;
+        var newestFirst = new List<AuditEntry>();
+        var cursor = query.Cursor;
+        do
+        {
+            response = await context.SendAsync(new AuditQuery(query) { Limit = 0, Cursor = cursor }).ConfigureAwait(false);
+            if (response is not AuditPage page)
+            {
+                return response;
+            }
+
+            newestFirst.AddRange(page.Entries.Reverse().Where(e => IsVisible(e, alertIds, context)));
+            cursor = page.Next;
+        }
+        while (cursor.Length > 0 && newestFirst.Count <= limit);
+
+        return new AuditPage
+        {
+            Entries = { newestFirst.Take(limit).Reverse() },
+            Next = newestFirst.Count > limit ? Audit.AuditStore.FormatCursor(newestFirst[limit - 1]) : "",
+        };
+    }
+
+    /// <summary>Only successful operations are visible. Errors and rejected attempts can name anything.</summary>
+    private static bool IsVisible(AuditEntry entry, HashSet<string> alertIds, ScopeContext context) =>
+        entry.Outcome == AuditOutcome.Succeeded && entry.Action.Split('.')[0] switch
+        {
+            "alert" or "silence" => alertIds.Contains(entry.Target),
+            "config" => entry.Target.Split('/') is ["checks", var name] && context.Matcher.ContainsCheck(name),
+            "check" => context.Matcher.ContainsCheck(entry.Check),
+            "maintenance" => context.FindNodeId(entry.Node) is not null || context.Matcher.ContainsCheck(entry.Node),
+            "action" or "log" => context.FindNodeId(entry.Node) is not null,
+            _ => false,
+        };
+}
