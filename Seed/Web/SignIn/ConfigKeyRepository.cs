@@ -1,0 +1,22 @@
+using System.Xml.Linq;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Configuration.Store;
+using Microsoft.AspNetCore.DataProtection.Repositories;
+
+namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>
+/// Shares the Data Protection keys between seeds. Each key has its own entry, so seeds that create keys concurrently keep both.
+/// </summary>
+internal sealed class ConfigKeyRepository(ConfigStore store) : IXmlRepository
+{
+    private const string Kind = "keys";
+    private const string XmlKey = "xml";
+
+    public IReadOnlyCollection<XElement> GetAllElements() =>
+        [.. store.Current.GetAll(Kind).Values.Select(entry => XElement.Parse(new ConfigBlock(entry.ParseBody(), "").GetString(XmlKey)))];
+
+    public void StoreElement(XElement element, string friendlyName) => store.UpdateEventually(
+        "system",
+        [new ConfigChange(Kind, friendlyName, new EntryBody().Add(XmlKey, element.ToString(SaveOptions.DisableFormatting)).ToString())]);
+}
