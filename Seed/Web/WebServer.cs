@@ -61,6 +61,7 @@ internal sealed class WebServer : IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, NoopHostLifetime>();
         CredentialAuthenticationHandler.Register(builder.Services, authenticator);
+        builder.Services.AddSingleton(settings);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(ConfigureKestrel);
         if (settings.Certificate is not null)
         {
@@ -82,6 +83,11 @@ internal sealed class WebServer : IAsyncDisposable
         var sessions = new SessionManager(accounts, time);
         var cookies = new SessionCookies(settings, accounts, time);
         new SignInEndpoints(settings, authenticator, sessions, cookies, _throttle, audit, logger).Map(_app);
+        if (settings.Oidc is { } oidc)
+        {
+            new OidcEndpoints(settings, oidc, accounts.Store, sessions, cookies, audit, logger).Map(_app);
+        }
+
         new ReadinessEndpoint(router).Map(_app);
         var feed = new LiveFeedRegistry(router, time);
         new WebApi(router, time, statusPage).Map(_app, settings.BasePath);

@@ -1,3 +1,6 @@
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Web.SignIn;
+
 namespace ClusterMonitor.Seed.Web;
 
 /// <summary>The web server settings from <c>monitor.seed.web</c>.</summary>
@@ -11,6 +14,9 @@ internal sealed record WebSettings(
 {
     /// <summary>Gets the public URL of the web UI, or null to use the listen address.</summary>
     public Uri? PublicUrl { get; init; }
+
+    /// <summary>Gets the OpenID Connect settings, or null if no provider is configured.</summary>
+    public OidcSettings? Oidc { get; init; }
 
     /// <summary>
     /// Gets the path prefix under which a reverse proxy serves the web UI, such as <c>/monitor</c>, or an empty string if there is none.
@@ -70,6 +76,7 @@ internal sealed record WebSettings(
             ? new WebSettings(host, settings.GetPort("monitor.seed.web.port"), certificate is null ? null : (certificate, key!), proxies)
             {
                 PublicUrl = ReadPublicUrl(settings),
+                Oidc = ReadOidc(settings),
             }
             : throw new UserError(
                 "monitor.seed.web.host would expose the web UI without TLS; set monitor.seed.web.certificate and "
@@ -80,6 +87,22 @@ internal sealed record WebSettings(
         publicUrl is not null ? publicUrl.TrimEnd('/') + "/"
         : port > 0 ? string.Create(CultureInfo.InvariantCulture, $"{(usesTls ? "https" : "http")}://localhost:{port}/")
         : null;
+
+    private static OidcSettings? ReadOidc(MonitorSettings settings)
+    {
+        const string Path = "monitor.seed.web.sign-in";
+        var block = settings.GetObject(Path);
+        try
+        {
+            return !block.Fields.Any() ? null
+                : ReadPublicUrl(settings) is null ? throw new HoconException(block.Origin, $"{Path} requires monitor.seed.web.address")
+                : OidcSettings.Read(new ReceiverConfigReader("sign-in", block, Path));
+        }
+        catch (HoconException e)
+        {
+            throw new UserError(e.Message, e) { ExitCode = ExitCodes.Usage };
+        }
+    }
 
     private static Uri? ReadPublicUrl(MonitorSettings settings) =>
         settings.GetOptionalString("monitor.seed.web.address") is not { } address ? null

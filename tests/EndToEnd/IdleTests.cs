@@ -34,6 +34,7 @@ public sealed class IdleTests
         var memoryMaps = await File.ReadAllTextAsync($"/proc/{seed.Id}/maps");
         Assert.Contains("Akka.dll", memoryMaps, StringComparison.Ordinal);
         Assert.DoesNotContain("RabbitMQ", memoryMaps, StringComparison.Ordinal);
+        Assert.DoesNotContain("OpenIdConnect", memoryMaps, StringComparison.Ordinal);
         Assert.DoesNotContain("MailKit", memoryMaps, StringComparison.Ordinal);
     }
 

@@ -82,7 +82,7 @@ internal sealed class SignInEndpoints(
     {
         var name = form["name"].ToString().Trim();
         var returnUrl = form["next"].ToString();
-        var client = GetClient(context);
+        var client = GetClient(settings, context);
         NewSession? session = null;
         var result = await throttle.RunAsync(
             name,
@@ -135,7 +135,7 @@ internal sealed class SignInEndpoints(
             }
 
             var passwordHash = password.Length == 0 ? null : Passwords.Hash(password);
-            if (sessions.Redeem(invitation.Hash, name, passwordHash, GetClient(context)) is not { } session)
+            if (sessions.Redeem(invitation.Hash, name, passwordHash, GetClient(settings, context)) is not { } session)
             {
                 await RejectInvitationAsync(context).ConfigureAwait(false);
                 return;
@@ -178,7 +178,7 @@ internal sealed class SignInEndpoints(
     private void Audit(HttpContext context, Auth.Caller caller, string action, string method) => audit.Append(
         caller, new AuditEvent(action, caller.Name, $"{method} from {settings.GetClientAddress(context)}") { IsAdminOnly = true });
 
-    private ClientInfo GetClient(HttpContext context) => new(
+    public static ClientInfo GetClient(WebSettings settings, HttpContext context) => new(
         settings.GetClientAddress(context).ToString(),
         string.Concat(context.Request.Headers.UserAgent.ToString().Where(c => !char.IsControl(c)).Take(MaxUserAgentLength)));
 }

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using ClusterMonitor.Seed.Auth.Accounts;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
 
@@ -8,8 +9,14 @@ namespace ClusterMonitor.Seed.Web.SignIn;
 /// <param name="TitleHtml">The title and heading.</param>
 internal sealed record MessagePage(string TitleHtml, string TextHtml, string FormHtml = "")
 {
+    public bool OffersSingleSignOn { get; init; }
+
     public Task SendAsync(HttpContext context, int statusCode)
     {
+        // The CSP directive form-action would block a form's redirect to the provider, so this is a link.
+        var link = OffersSingleSignOn && context.RequestServices.GetRequiredService<WebSettings>().Oidc is not null
+            ? """<p><a href="signin-sso">Sign in with single sign-on</a></p>"""
+            : "";
         context.Response.StatusCode = statusCode;
         return new CompressedResponse("text/html; charset=utf-8", Encoding.UTF8.GetBytes($"""
             <!doctype html>
@@ -20,7 +27,7 @@ internal sealed record MessagePage(string TitleHtml, string TextHtml, string For
             <link rel="icon" href="icon.svg">
             <link rel="stylesheet" href="look.css">
             <body class="door">
-            <main><p class="brand">ClusterMonitor</p><h1>{TitleHtml}</h1><p>{TextHtml}</p>{FormHtml}</main>
+            <main><p class="brand">ClusterMonitor</p><h1>{TitleHtml}</h1><p>{TextHtml}</p>{FormHtml}{link}</main>
             </body>
             </html>
             """)).SendAsync(context);
@@ -42,7 +49,10 @@ internal static class SignInPages
             CreateHiddenField("next", returnUrl),
             CreateNameField(name, name.Length == 0 ? "required autofocus" : "required"),
             CreatePasswordField("password", "Password", "current-password", name.Length == 0 ? "required" : "required autofocus"))
-            + $"""<p class="quiet">No account, or forgot your password? To get a sign-in link, {NewLinkHint}</p>""");
+            + $"""<p class="quiet">No account, or forgot your password? To get a sign-in link, {NewLinkHint}</p>""")
+    {
+        OffersSingleSignOn = true,
+    };
 
     /// <summary>Renders a form, so that link previews in messaging apps do not consume the single-use link.</summary>
     public static MessagePage CreateInvitationPage(Invitation invitation, string secret, string name = "", string error = "")
