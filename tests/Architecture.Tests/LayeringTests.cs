@@ -47,7 +47,8 @@ public sealed class LayeringTests
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
-        ("Seed.Web", "Common Outbound Notifications Storage Storage.Legacy Auth Audit Auth.Accounts Configuration.Store Reports Configuration"),
+        ("Seed.Web", "Common Outbound Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
+            + "Configuration.Store Reports Configuration"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding"),
         ("Seed.Startup", "Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
