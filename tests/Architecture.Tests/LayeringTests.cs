@@ -43,7 +43,7 @@ public sealed class LayeringTests
         ("Seed.Fleet", "Common Metrics Membership"),
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
         ("Seed.Actions", "Common Nodes Fleet"),
-        ("Seed.Api", "Common Storage Auth Audit Metrics Alerts Membership Nodes Checks Fleet Actions Configuration.Store"),
+        ("Seed.Api", "Common Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
