@@ -48,6 +48,10 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("s40", typeof(ConfigEntriesChanged), ConfigEntriesChanged.Parser),
         ("s41", typeof(ConfigSyncRequest), ConfigSyncRequest.Parser),
         ("s42", typeof(ConfigSyncResponse), ConfigSyncResponse.Parser),
+        ("s43", typeof(SeedStatusRequest), SeedStatusRequest.Parser),
+        ("s44", typeof(SeedStatusResponse), SeedStatusResponse.Parser),
+        ("d175", typeof(SeedListQuery), SeedListQuery.Parser),
+        ("d176", typeof(SeedList), SeedList.Parser),
 
         // Messages between seeds that share a database
         ("s20", typeof(NodeOrder), NodeOrder.Parser),

@@ -65,6 +65,7 @@ internal static class Json
 [JsonSerializable(typeof(StatusPageDto))]
 [JsonSerializable(typeof(CurrentUserDto))]
 [JsonSerializable(typeof(CommandResultDto))]
+[JsonSerializable(typeof(IEnumerable<SeedStatusDto>))]
 [JsonSerializable(typeof(ErrorDto))]
 [JsonSerializable(typeof(IEnumerable<ConfigKindDto>))]
 [JsonSerializable(typeof(IEnumerable<ConfigItemDto>))]

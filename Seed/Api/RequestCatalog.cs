@@ -33,6 +33,7 @@ internal static class RequestCatalog
         Query<MeshPull>(Read, RequestTarget.Checks, NodeScopeRules.ApplyAsync),
         Query<ReportQuery>(Read, RequestTarget.Reports, NodeScopeRules.ApplyAsync),
         Query<ServicesQuery>(Read, RequestTarget.Reports),
+        Query<SeedListQuery>(Read, RequestTarget.Local),
         Query<AuditQuery>(Read, RequestTarget.Local, AuditScopeRules.ApplyAsync),
 
         // A job report is monitoring data, like a sample, so it is not audited.

@@ -20,7 +20,7 @@ internal static class DatabaseCommands
             run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
 
         var backup = root.AddCommand(
-            "backup", "Back up the history, keys and settings to a single file. Can run while the seed is running. "
+            "backup", "Back up the history, keys, users and settings to a single file. Can run while the seed is running. "
                 + "The file contains private keys, so store it securely");
         var backupFile = new Argument<string>("FILE") { Description = "Path of the backup file to create (must not exist)" };
         backup.Command.Add(backupFile);
@@ -35,7 +35,7 @@ internal static class DatabaseCommands
             .SetHandler(run => RunCheckAsync(ApplyJoinSettings(run)));
 
         root.AddCommand(
-            "move", "Migrate the history to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
+            "move", "Migrate the history, users and settings to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
             .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
 
         var forget = root.AddCommand("forget", "Remove a node, revoke its certificate and permanently delete its history");
@@ -50,7 +50,8 @@ internal static class DatabaseCommands
     private static Task<int> RunBackupAsync(CommandInvocation run, string file)
     {
         // Without --config the store setting is unavailable, so use the marker file to detect an external database.
-        var database = File.Exists(run.GetDataFolder().StoreMarkerFile) ? null : GetSqlitePath(run);
+        var isShared = File.Exists(run.GetDataFolder().StoreMarkerFile) || SeedStorageOptions.FromSettings(run.Settings).IsShared;
+        var database = isShared ? null : GetSqlitePath(run);
         var files = BackupFile.Write(run.GetDataFolder(), database, Path.GetFullPath(file), run.Context);
         var skipped = files.Skipped.ToList();
         if (Path.GetFullPath(run.GetRulesFilePath()) is var rules && !BackupFileSet.IsInside(run.GetDataFolder().Path, rules))
@@ -60,7 +61,9 @@ internal static class DatabaseCommands
 
         if (database is null)
         {
-            skipped.Add("history stored in PostgreSQL (back it up with pg_dump)");
+            skipped.Add(isShared
+                ? "history, users, tokens, settings and audit log stored in PostgreSQL (back them up with pg_dump)"
+                : "history stored in PostgreSQL (back it up with pg_dump)");
         }
 
         skipped.ForEach(item => run.Context.Error.WriteLine($"Skipped: {item}"));
@@ -106,6 +109,11 @@ internal static class DatabaseCommands
 
         using var seedLock = SeedLock.TryAcquire(folder, out _)
             ?? throw new UserError($"a seed is running in {folder.Path}; stop it first");
+        if (new ControlDatabaseBackup(folder).Check() is { } problem)
+        {
+            throw new UserError($"cannot migrate {problem}");
+        }
+
         var config = AkkaConfig.ForSeed(run.Settings, folder);
         var source = HistoryDatabase.CreateSqlite($"Data Source={folder.SeedDatabaseFile}");
         var target = HistoryDatabase.FromConfig(config);
@@ -130,6 +138,14 @@ internal static class DatabaseCommands
             run.Context.Out.WriteLine(
                 $"Migrated {Quantity.FormatCount(rows, "row")}. The seed will use PostgreSQL on its next start. "
                     + $"You can delete {folder.SeedDatabaseFile}.moved");
+
+            // If this step fails, the next start of the seed repeats it.
+            StoreUrlFile.Save(folder, run.Settings, run.Context.WriteError);
+            if (ControlDatabaseMigrator.Run(folder, ControlDatabase.FromSettings(run.Settings, folder), run.Context.Time) is { } movedPath)
+            {
+                run.Context.Out.WriteLine($"Migrated the users, settings and audit log. You can delete {movedPath}");
+            }
+
             if (SqliteToPostgresMigrator.GetStandbyInstructions(folder) is { } advice)
             {
                 run.Context.Out.WriteLine(advice);
@@ -145,8 +161,9 @@ internal static class DatabaseCommands
 
     private static Task<int> RunCheckAsync(CommandInvocation run)
     {
+        var settingsProblem = new ControlDatabaseBackup(run.GetDataFolder()).Check();
         var database = GetSqlitePath(run) ?? throw new UserError(
-            "\"Seed check\" supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
+            settingsProblem ?? "\"Seed check\" supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
         if (!File.Exists(database))
         {
             throw new UserError($"database {database} not found; set --data to the seed's data directory");
@@ -165,6 +182,11 @@ internal static class DatabaseCommands
         catch (SqliteException e)
         {
             throw new UserError($"cannot read {database}: {DatabaseErrors.Describe(e)}", e);
+        }
+
+        if (settingsProblem is not null)
+        {
+            report = report with { Problems = [settingsProblem, .. report.Problems] };
         }
 
         // Write the report in a single call. Otherwise, a pipe that closes early could mask a failure exit code.

@@ -20,6 +20,7 @@ internal static class SeedCommand
         ConfigCommand.AddTo(root);
         ReportCommand.AddTo(root);
         DatabaseCommands.AddTo(root, JoinSeedCommand.ApplySavedSettings);
+        ListSeedsCommand.AddTo(root);
         DrainCommand.AddTo(root);
         OutputCommand.AddTo(root);
 

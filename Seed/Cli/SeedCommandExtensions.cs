@@ -3,6 +3,7 @@ using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Storage.Backup;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -12,8 +13,13 @@ internal static class SeedCommandExtensions
     public static DataFolder GetDataFolder(this CommandInvocation run) => new(run.Settings.GetString("monitor.data"));
 
     /// <summary>Opens the seed's control database directly, which also works while the seed is stopped.</summary>
-    public static ControlDatabase OpenControlDatabase(this CommandInvocation run) =>
-        ControlDatabase.FromSettings(JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings), run.GetDataFolder());
+    public static ControlDatabase OpenControlDatabase(this CommandInvocation run)
+    {
+        var folder = run.GetDataFolder();
+        var settings = StoreUrlFile.Apply(folder, JoinSeedCommand.ApplySavedSettings(folder, run.Settings));
+        return ControlDatabase.FromSettings(settings, folder)
+            .WithValidation(new DatabaseOwnershipValidator(settings, folder, run.Context.Time).ValidateForCommand);
+    }
 
     public static ConfigStore OpenConfigStore(this CommandInvocation run) =>
         ConfigStore.Create(run.OpenControlDatabase(), run.GetDataFolder(), run.Context.Time);
@@ -26,7 +32,7 @@ internal static class SeedCommandExtensions
         try
         {
             var store = run.OpenConfigStore();
-            return store.IsShared || File.Exists(run.GetDataFolder().ConfigDatabaseFile)
+            return store.IsShared || store.IsDatabaseDeleted || File.Exists(run.GetDataFolder().ConfigDatabaseFile)
                 ? new StaticConfigSource(store.Refresh())
                 : StaticConfigSource.Empty;
         }
@@ -82,6 +88,17 @@ internal static class SeedCommandExtensions
         var response = await link.AskAsync<OperatorDone>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault)))
             .ConfigureAwait(false);
         return await run.PrintAsync(response.Text).ConfigureAwait(false);
+    }
+
+    public static async Task PrintTableAsync(this CommandInvocation run, string[] header, IEnumerable<string[]> rows)
+    {
+        var tableRows = rows.Prepend(header).ToList();
+        var widths = Enumerable.Range(0, header.Length).Select(i => tableRows.Max(r => r[i].Length)).ToList();
+        foreach (var row in tableRows)
+        {
+            var cells = row.Select((cell, i) => i == row.Length - 1 ? cell : cell.PadRight(widths[i]));
+            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(string.Join("  ", cells))).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Prints a line with control characters escaped.</summary>

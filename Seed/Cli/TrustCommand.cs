@@ -99,7 +99,7 @@ internal static class TrustCommand
             t.Pattern,
             FormatTime(t.Expires),
         });
-        await WriteTableAsync(run, ["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"], rows).ConfigureAwait(false);
+        await run.PrintTableAsync(["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"], rows).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 
@@ -116,7 +116,7 @@ internal static class TrustCommand
                 c.Token.Length > 0 ? c.Token : "local",
                 c.Serial,
             });
-        await WriteTableAsync(run, ["NAME", "ROLE", "STATE", "EXPIRES", "SOURCE", "SERIAL"], rows).ConfigureAwait(false);
+        await run.PrintTableAsync(["NAME", "ROLE", "STATE", "EXPIRES", "SOURCE", "SERIAL"], rows).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 
@@ -160,17 +160,6 @@ internal static class TrustCommand
         }
 
         return ExitCodes.Success;
-    }
-
-    private static async Task WriteTableAsync(CommandInvocation run, string[] header, IEnumerable<string[]> rows)
-    {
-        var tableRows = rows.Prepend(header).ToList();
-        var widths = Enumerable.Range(0, header.Length).Select(i => tableRows.Max(r => r[i].Length)).ToList();
-        foreach (var row in tableRows)
-        {
-            var cells = row.Select((cell, i) => i == row.Length - 1 ? cell : cell.PadRight(widths[i]));
-            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(string.Join("  ", cells))).ConfigureAwait(false);
-        }
     }
 
     private static string FormatTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);

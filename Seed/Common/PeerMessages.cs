@@ -20,6 +20,9 @@ internal sealed record ChecksHashReported(ulong Hash);
 /// <summary>Lists the seeds whose check configuration differs from the local one. Sent whenever the list changes.</summary>
 internal sealed record CheckConfigMismatchChanged(IReadOnlyList<string> Seeds);
 
+/// <summary>Requests the number of nodes that are connected to this seed. The response is an <see cref="int"/>.</summary>
+internal sealed record GetConnectedNodeCount;
+
 /// <summary>Requests the revoked seeds from the trust actor. The response is <see cref="RevokedSeeds"/>.</summary>
 internal sealed record GetRevokedSeeds;
 

@@ -90,6 +90,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         Receive<FleetNodeQuery>(q => Sender.Tell((object?)_table.Find(q.NameOrId) ?? MembershipQueries.CreateUnknownNodeError(q.NameOrId)));
         Receive<NodeRequest>(ForwardNodeRequest);
         Receive<GetConnectedPeers>(_ => Sender.Tell(new ConnectedPeers(_table.ConnectedNames, [])));
+        Receive<GetConnectedNodeCount>(_ => Sender.Tell(_table.ConnectedNames.Count));
         Receive<ViewerCountChanged>(v => _viewerCount = v.Count);
         Receive<WarningRaised>(HandleWarning);
         Receive<HistorySizeReport>(report => _historySize = report);

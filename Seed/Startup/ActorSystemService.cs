@@ -41,12 +41,14 @@ internal sealed class ActorSystemService(
             reserve.Refill();
             reserve.ReleaseIfNeeded();
             await SeedTrustManager.PrepareAsync(options.Folder, options.Name, options.Time, logger).ConfigureAwait(false);
-            services.GetRequiredService<ConfigStore>().Refresh();
+            LoadConfigStore();
             if (options.HasPeers)
             {
                 services.GetRequiredService<FileMirrorService>().Poll();
             }
 
+            // Creating the control database refills the reserve, but the journal needs free space to open.
+            reserve.ReleaseIfNeeded();
             await StartActorsAsync(services.GetRequiredService<ActorSystem>()).ConfigureAwait(false);
         }
         catch (UserError e)
@@ -72,6 +74,19 @@ internal sealed class ActorSystemService(
         }
 
         EmergencyBackupPath = await topology.StopAsync(system).ConfigureAwait(false);
+    }
+
+    private void LoadConfigStore()
+    {
+        try
+        {
+            services.GetRequiredService<ConfigStore>().Refresh();
+        }
+        catch (DatabaseUnavailableError e) when (ControlDatabaseFile.IsDiskFull(e.InnerException))
+        {
+            // Reading needs no space, so this is the first start with a control database and no settings are missing.
+            logger.LogWarning("Starting without a settings database: {Error}", e.Message);
+        }
     }
 
     private async Task StartActorsAsync(ActorSystem system)

@@ -40,7 +40,11 @@ internal static class HostServiceCollectionExtensions
 
     public static IServiceCollection AddConfigRefresh(this IServiceCollection services, SeedOptions options) =>
         services.AddSingleton<IHostedService>(provider => new ConfigRefreshService(
-            provider.GetRequiredService<ConfigStore>(), options.Time, provider.GetLogger<ConfigRefreshService>()));
+            provider.GetRequiredService<ConfigStore>(),
+            options.Folder,
+            warning => provider.GetRequiredService<ActorSystemService>().RequestRouter.Tell(warning, ActorRefs.NoSender),
+            options.Time,
+            provider.GetLogger<ConfigRefreshService>()));
 
     public static IServiceCollection AddCertificates(this IServiceCollection services) => services.AddSingleton(provider =>
     {

@@ -15,9 +15,9 @@ internal static class OutageMonitor
     /// Reports a startup failure as an outage if the seed has used the database before. Errors during initial setup do not trigger
     /// notifications.
     /// </summary>
-    public static Task OnStartupFailedAsync(SeedOptions options, IConfigSource config, UserError error, ILogger logger) =>
+    public static Task OnStartupFailedAsync(SeedOptions options, UserError error, ILogger logger) =>
         error.InnerException is DbException && File.Exists(options.Folder.StoreMarkerFile)
-            ? new OutageNotifier(options, config, logger).ReportAsync()
+            ? new OutageNotifier(options, LoadCachedConfig(options.Folder, logger), logger).ReportAsync()
             : Task.CompletedTask;
 
     /// <summary>Runs until the actor system shuts down.</summary>
@@ -45,6 +45,19 @@ internal static class OutageMonitor
         if (CoordinatedShutdown.Get(system).ShutdownReason is CoordinatedShutdown.ClusterDowningReason && !IsReachable(database))
         {
             await notifier.ReportAsync(isShuttingDown: true).ConfigureAwait(false);
+        }
+    }
+
+    private static StaticConfigSource LoadCachedConfig(DataFolder folder, ILogger logger)
+    {
+        try
+        {
+            return new StaticConfigSource(new AlertingConfigCache(folder).Load());
+        }
+        catch (UserError e)
+        {
+            logger.LogWarning("Only the receivers in the rules file can be notified: {Error}", e.Message);
+            return new StaticConfigSource(ConfigSnapshot.Empty);
         }
     }
 

@@ -12,6 +12,8 @@ namespace ClusterMonitor.Seed.Startup;
 /// <summary>Registers the request pipeline, its per-process handlers and the audit log.</summary>
 internal static class RequestServiceCollectionExtensions
 {
+    private static readonly TimeSpan SeedListTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Registers the handler of a request type whose target in the catalog is <see cref="RequestTarget.Local"/>.</summary>
     public static IServiceCollection AddRequestHandler<TRequest>(
         this IServiceCollection services, Func<IServiceProvider, TRequest, Caller, Task<IMessage>> handler)
@@ -23,6 +25,8 @@ internal static class RequestServiceCollectionExtensions
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router),
             new EnrollmentStore(options.Folder, options.Time),
             options.Time).HandleAsync(request))
+        .AddRequestHandler<SeedListQuery>((provider, query, _) =>
+            provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Peers).Ask<IMessage>(query, SeedListTimeout))
         .AddRequestHandler<MakeToken>(
             (_, request, _) => new MakeTokenHandler(options.Folder, options.Settings, options.Time).CreateAsync(request));
 

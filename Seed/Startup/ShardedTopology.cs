@@ -110,8 +110,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         return pipeline;
     }
 
-    public Task OnStartupFailedAsync(UserError error) =>
-        OutageMonitor.OnStartupFailedAsync(options, services.GetRequiredService<IConfigSource>(), error, logger);
+    public Task OnStartupFailedAsync(UserError error) => OutageMonitor.OnStartupFailedAsync(options, error, logger);
 
     public async Task<string?> StopAsync(ActorSystem system)
     {
@@ -148,6 +147,14 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             if (File.Exists(file))
             {
                 logger.LogWarning("Ignoring the history in {File} because this seed uses the shared database", file);
+            }
+
+            StoreUrlFile.Save(folder, options.Settings, text => logger.LogWarning("{Text}", text));
+            if (ControlDatabaseMigrator.Run(folder, services.GetRequiredService<ControlDatabase>(), clock) is { } movedPath)
+            {
+                logger.LogInformation(
+                    "Migrated the local users, settings and audit log to the shared database; you can delete {File}", movedPath);
+                services.GetRequiredService<ConfigStore>().Refresh();
             }
 
             using var certificate = KeyFileHelper.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");

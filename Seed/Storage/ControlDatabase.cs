@@ -15,6 +15,9 @@ internal sealed class ControlDatabase
     /// <summary>The maximum time to connect, wait for a lock or run a statement. SQLite connections use the same value.</summary>
     public const int TimeoutSeconds = 5;
 
+    /// <summary>The space for a typical transaction and its rollback journal.</summary>
+    private const int ReservedWriteBytes = 256 << 10;
+
     // The timeouts apply on the server, so that a frozen seed cannot hold the lock indefinitely. The lock is per schema, because monitors
     // can share a database.
     private const string AcquirePostgresLockSql =
@@ -41,9 +44,18 @@ internal sealed class ControlDatabase
         """;
 
     private readonly HistoryDatabase _database;
+    private readonly Action? _validate;
     private volatile bool _hasTables;
 
-    private ControlDatabase(HistoryDatabase database) => _database = database;
+    private ControlDatabase(HistoryDatabase database, Action? validate = null)
+    {
+        _database = database;
+        _validate = validate;
+        SqliteFile = database.FilePath is { } path ? new ControlDatabaseFile(path) : null;
+    }
+
+    /// <summary>Gets the file, or null for PostgreSQL.</summary>
+    public ControlDatabaseFile? SqliteFile { get; }
 
     /// <summary>Gets a value indicating whether this is the PostgreSQL database that all seeds share.</summary>
     public bool IsShared => !_database.IsSqlite;
@@ -85,6 +97,10 @@ internal sealed class ControlDatabase
         return command;
     }
 
+    /// <summary>Returns an instance that runs a check before its first access.</summary>
+    /// <param name="validate">Throws a <see cref="UserError"/> if the database must not be used.</param>
+    public ControlDatabase WithValidation(Action validate) => new(_database, validate);
+
     /// <exception cref="DatabaseUnavailableError">The database cannot be read.</exception>
     public T Read<T>(Func<DbConnection, T> read)
     {
@@ -98,8 +114,9 @@ internal sealed class ControlDatabase
         {
             // The database may be restored from a backup that predates the tables.
             _hasTables = false;
+            var reason = SqliteFile?.DescribeError(e) ?? DatabaseErrors.Describe(e);
             throw new DatabaseUnavailableError(
-                $"cannot access the settings in {_database.FilePath ?? "the shared database"}: {DatabaseErrors.Describe(e)}", e);
+                $"cannot access the settings in {SqliteFile?.FilePath ?? "the shared database"}: {reason}", e);
         }
     }
 
@@ -112,8 +129,42 @@ internal sealed class ControlDatabase
         return write(open);
     }));
 
+    /// <summary>Runs an operation that must succeed even if the disk is full, such as a revocation.</summary>
+    public T UseDiskReserve<T>(Func<T> operation)
+    {
+        var reserve = SqliteFile is null ? null : new DiskReserve(SqliteFile.DirectoryPath);
+        if (reserve is null || !reserve.ReleaseIfNeeded(ReservedWriteBytes))
+        {
+            return operation();
+        }
+
+        try
+        {
+            return operation();
+        }
+        finally
+        {
+            reserve.Refill();
+        }
+    }
+
+    /// <summary>Allows the next access to create an empty database in place of a deleted file.</summary>
+    /// <exception cref="UserError">The directory is not writable.</exception>
+    public void ResetDeletedFile()
+    {
+        try
+        {
+            SqliteFile?.ClearMarker();
+            _hasTables = false;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(SqliteFile!.MarkerPath, "remove", e);
+        }
+    }
+
     /// <exception cref="InvalidDataException">The schema is newer than this version supports.</exception>
-    private static long GetSchemaVersion(DbConnection connection)
+    public static long GetSchemaVersion(DbConnection connection)
     {
         var version = HistoryDatabase.QueryInt64(connection, "SELECT value FROM config_meta WHERE name = 'schema_version'");
         return version <= SchemaVersion
@@ -144,36 +195,39 @@ internal sealed class ControlDatabase
             return;
         }
 
-        if (_database.FilePath is not { } path)
+        try
+        {
+            _validate?.Invoke();
+        }
+        catch (UserError e)
+        {
+            throw new DatabaseUnavailableError(e.Message, e.InnerException ?? e) { ExitCode = e.ExitCode };
+        }
+
+        if (SqliteFile is null)
         {
             _database.ValidateAndInitialize(_ => { });
         }
-        else if (!File.Exists(path))
+        else
         {
-            CreateEmptyFile(path);
+            SqliteFile.EnsureExists();
         }
 
         using var connection = _database.Open();
-        var isCurrent = _database.TableExists(connection, "config_meta") && GetSchemaVersion(connection) == SchemaVersion;
-        _hasTables = isCurrent || RunExclusively(connection, open =>
+        if (!_database.TableExists(connection, "config_meta") || GetSchemaVersion(connection) < SchemaVersion)
         {
-            HistoryDatabase.Execute(open, CreateTablesSql);
-            HistoryDatabase.Execute(open, $"INSERT INTO config_meta VALUES ('schema_version', {SchemaVersion}) ON CONFLICT DO NOTHING");
-            return true;
-        });
-    }
-
-    // The file contains secrets, so it is created with restricted permissions before SQLite opens it.
-    private static void CreateEmptyFile(string path)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write, Share = FileShare.ReadWrite };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = FileModes.OwnerFile;
+            UseDiskReserve(() => RunExclusively(connection, CreateTables));
         }
 
-        new FileStream(path, options).Dispose();
-        FileModes.InheritOwner(path);
+        SqliteFile?.MarkInitialized();
+        _hasTables = true;
+    }
+
+    private static bool CreateTables(DbConnection connection)
+    {
+        HistoryDatabase.Execute(connection, CreateTablesSql);
+        HistoryDatabase.Execute(connection, $"INSERT INTO config_meta VALUES ('schema_version', {SchemaVersion}) ON CONFLICT DO NOTHING");
+        return true;
     }
 }
 

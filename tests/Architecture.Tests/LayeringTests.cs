@@ -28,7 +28,7 @@ public sealed class LayeringTests
         ("Seed.Storage.Legacy", ""),
         ("Seed.Auth", "Common"),
         ("Seed.Audit", "Storage Auth"),
-        ("Seed.Configuration.Store", "Storage Auth"),
+        ("Seed.Configuration.Store", "Common Storage Auth"),
         ("Seed.Clustering.Replication", "Common Configuration.Store"),
         ("Seed.Auth.Accounts", "Storage Auth Configuration.Store"),
         ("Seed.Maintenance", "Common"),
@@ -49,7 +49,7 @@ public sealed class LayeringTests
         ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
         ("Seed.Web", "Common Outbound Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
             + "Configuration.Store Reports Configuration"),
-        ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding"),
+        ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
             + "Configuration.Store Audit Auth.Accounts"),

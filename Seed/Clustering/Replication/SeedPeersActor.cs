@@ -49,6 +49,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         ReceiveFromPeers<ConfigEntriesChanged>((_, message) => _replicator.Handle(message));
         ReceiveFromPeers<ConfigSyncRequest>(_replicator.Handle);
         ReceiveFromPeers<ConfigSyncResponse>(_replicator.Handle);
+        Receive<SeedListQuery>(_ => SeedListBuilder.BuildAsync(GetSeedListRows()).PipeTo(Sender, Self));
+        Receive<SeedStatusRequest>(_ => SendStatus());
         Receive<Tick>(_ => OnTick());
         Receive<SeedHello>(HandleHello);
         Receive<DisassociatedEvent>(e => RemovePeers(p => p.Actor.Path.Address.Equals(e.RemoteAddress), "connection lost"));
@@ -187,6 +189,54 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         }
     }
 
+    private void SendStatus()
+    {
+        var store = _dependencies.Config;
+        _dependencies.Fleet.Ask<int>(new GetConnectedNodeCount(), SeedListBuilder.StatusTimeout).PipeTo(
+            Sender,
+            Self,
+            nodeCount => new SeedStatusResponse
+            {
+                Version = _self.Version,
+                NodeCount = nodeCount,
+                IsConfigUpToDate = store.IsUpToDate,
+                ConfigDigest = store.Current.Digest,
+            },
+            _ => new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "the seed is busy" });
+    }
+
+    private List<SeedListRow> GetSeedListRows()
+    {
+        var leader = GetLeaderName();
+        List<SeedListRow> rows = [new(_self.Name, _self.Address, _self.Name == leader, SeedState.Up, Self)];
+        foreach (var seed in OtherSeeds.Where(s => s.Name.Length > 0))
+        {
+            var peer = _activePeers.GetValueOrDefault(seed.Name);
+            var state = peer is not null ? SeedState.Up
+                : _modeMismatchTimestamps.ContainsKey(seed.Name) ? SeedState.Incompatible
+                : SeedState.Unreachable;
+            var statusSource = peer is { HasConfigStore: true } ? peer.Actor : null;
+            rows.Add(new SeedListRow(seed.Name, seed.Addresses[^1].ToString(), seed.Name == leader, state, statusSource));
+        }
+
+        return rows;
+    }
+
+    private string? GetLeaderName()
+    {
+        if (!_dependencies.SharesDatabase)
+        {
+            return OtherSeeds.Any() ? _leaderName : _self.Name;
+        }
+
+        // Akka runs the cluster singleton on the oldest member.
+        var cluster = Cluster.Get(Context.System);
+        var oldest = cluster.State.Members.Where(m => m.Status is MemberStatus.Up or MemberStatus.Leaving).Min(Member.AgeOrdering)?.Address;
+        return oldest is null ? null
+            : oldest.Equals(cluster.SelfAddress) ? _self.Name
+            : OtherSeeds.FirstOrDefault(s => s.Addresses[^1] == new HostPort(oldest.Host!, oldest.Port!.Value))?.Name;
+    }
+
     private SeedHello CreateHello()
     {
         var hello = new SeedHello
@@ -236,6 +286,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         _activePeers[hello.Name] = new Peer(hello.Name, Sender, hello.Incarnation, hello.StartedMs, _clock.GetTimestamp())
         {
             ChecksHash = hello.HasChecks ? hello.Checks : null,
+            HasConfigStore = hello.Config is not null,
         };
         if (isNew)
         {
@@ -323,6 +374,9 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
     {
         /// <summary>The hash of the peer's check configuration, or null if unknown.</summary>
         public ulong? ChecksHash { get; init; }
+
+        /// <summary>False for an older release, which cannot deserialize the messages that were added with the store.</summary>
+        public bool HasConfigStore { get; init; }
     }
 
     private sealed record Tick;

@@ -105,6 +105,7 @@ internal sealed class AgentProxyManager : ReceiveActor, IWithTimers
         Receive<ReadinessQuery>(_ => Sender.Tell(new JournalWritabilityChanged(health.IsReady), Self));
         Receive<WarningRaised>(warning => _warnings[warning.Source] = warning.Text);
         Receive<HistorySizeReport>(historySize => _historySize = historySize);
+        Receive<GetConnectedNodeCount>(_ => Sender.Tell(_agents.Values.Count(a => a.DisconnectedTimestamp is null), Self));
         Receive<GetConnectedPeers>(_ =>
         {
             var linked = _agents.Values.Where(a => a.DisconnectedTimestamp is null && a.Name != localNodeName);

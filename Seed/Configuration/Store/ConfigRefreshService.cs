@@ -8,20 +8,26 @@ namespace ClusterMonitor.Seed.Configuration.Store;
 /// Polls the store for changes made by commands and other seeds, and saves pending entries. The last snapshot stays in use while polling
 /// fails.
 /// </summary>
-internal sealed class ConfigRefreshService(ConfigStore store, TimeProvider time, ILogger<ConfigRefreshService> logger) : BackgroundService
+/// <param name="warn">Shows a warning in dashboards.</param>
+internal sealed class ConfigRefreshService(
+    ConfigStore store, DataFolder folder, Action<WarningRaised> warn, TimeProvider time, ILogger<ConfigRefreshService> logger)
+    : BackgroundService
 {
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private static readonly TimeSpan FinalFlushTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly AlertingConfigCache _cache = new(folder);
+    private bool _wasDeleted;
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await Task.Run(store.Flush, cancellationToken).WaitAsync(FinalFlushTimeout, time, cancellationToken).ConfigureAwait(false);
+            await Task.Run(Save, cancellationToken).WaitAsync(FinalFlushTimeout, time, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is DatabaseUnavailableError or TimeoutException)
+        catch (Exception e) when (e is UserError or TimeoutException)
         {
             logger.LogWarning("Failed to save pending settings before shutdown: {Error}", e.Message);
         }
@@ -40,6 +46,12 @@ internal sealed class ConfigRefreshService(ConfigStore store, TimeProvider time,
                 logger.LogWarning("Using the last known settings: {Error}", error);
             }
 
+            // An outage of the shared database has its own alert.
+            if (error != lastError && !store.IsShared)
+            {
+                warn(new WarningRaised("settings database", error));
+            }
+
             lastError = error;
         }
     }
@@ -49,13 +61,47 @@ internal sealed class ConfigRefreshService(ConfigStore store, TimeProvider time,
     {
         try
         {
-            store.Refresh();
+            // Wait for one more poll before recreating the file, because someone may be replacing it.
+            var wasDeleted = _wasDeleted;
+            _wasDeleted = store.IsDatabaseDeleted;
+            if (_wasDeleted)
+            {
+                if (wasDeleted)
+                {
+                    Save();
+                }
+
+                return "";
+            }
+
+            var snapshot = store.Refresh();
             store.Flush();
+            if (store.IsShared)
+            {
+                _cache.Save(snapshot);
+            }
+
             return "";
         }
-        catch (DatabaseUnavailableError e)
+        catch (UserError e)
         {
             return e.Message;
         }
+    }
+
+    private void Save()
+    {
+        if (!store.IsDatabaseDeleted)
+        {
+            store.Flush();
+            return;
+        }
+
+        folder.CreateSubdirectory(folder.SeedDirectory);
+        store.RecreateDatabase();
+        var text = $"{folder.ConfigDatabaseFile} was deleted while the seed was running; users and settings were written to a new file, "
+            + "but the audit log was lost";
+        logger.LogWarning("{Text}", text);
+        warn(new WarningRaised("deleted settings database", text));
     }
 }

@@ -43,6 +43,12 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     /// </summary>
     public bool IsSynchronized => _isSynchronized;
 
+    /// <summary>Gets a value indicating whether the store is synchronized and can see the changes of other seeds.</summary>
+    public bool IsUpToDate => _isSynchronized && !(IsShared && _lastError is not null);
+
+    /// <summary>Gets a value indicating whether the SQLite file has been deleted since it was created.</summary>
+    public bool IsDatabaseDeleted => database.SqliteFile is { IsDeleted: true };
+
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public static ConfigStore Create(ControlDatabase database, DataFolder folder, TimeProvider time) => new(database, time)
@@ -71,7 +77,7 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     /// <exception cref="DatabaseUnavailableError">The database cannot be written.</exception>
     public ConfigSnapshot Update(string author, Func<ConfigSnapshot, IEnumerable<ConfigChange>> getChanges)
     {
-        AccessDatabase(() => Commit(snapshot => CreateEntries(snapshot, getChanges(snapshot), author)));
+        AccessDatabase(() => Commit(snapshot => CreateEntries(snapshot, getChanges(snapshot), author), usesDiskReserve: true));
         return _current;
     }
 
@@ -116,16 +122,37 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
     /// <exception cref="DatabaseUnavailableError">The database cannot be written. The entries remain pending.</exception>
     public void Flush()
     {
+        bool usesDiskReserve;
         lock (_stateLock)
         {
             if (_pending.Count == 0 && !_isSynchronizedPending && !_hasExpiredRows)
             {
                 return;
             }
+
+            // New sessions must not exhaust the reserve that revocations need.
+            usesDiskReserve = _pending.Values.Any(entry => entry.Body is null || entry.ExpiresMs == 0);
         }
 
-        AccessDatabase(() => Commit(_ => []));
+        AccessDatabase(() => Commit(_ => [], usesDiskReserve));
     }
+
+    /// <summary>Writes <see cref="Current"/> to a new file in place of a deleted one. Blocks the calling thread.</summary>
+    /// <exception cref="UserError">The file cannot be written. The entries remain pending.</exception>
+    public void RecreateDatabase() => AccessDatabase(() =>
+    {
+        lock (_stateLock)
+        {
+            _isSynchronizedPending = _isSynchronized;
+            foreach (var entry in _current.EntriesAndTombstones)
+            {
+                _pending[(entry.Kind, entry.Name)] = entry;
+            }
+        }
+
+        database.ResetDeletedFile();
+        Commit(_ => [], usesDiskReserve: true);
+    });
 
     /// <param name="handler">Runs under the store's lock and must not block.</param>
     public IDisposable Subscribe(Action<ConfigStoreChanged> handler)
@@ -181,13 +208,23 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
         }
     }
 
-    private void Commit(Func<ConfigSnapshot, List<ConfigEntry>> createEntries)
+    private void Commit(Func<ConfigSnapshot, List<ConfigEntry>> createEntries, bool usesDiskReserve)
     {
         List<ConfigEntry> created = [];
         List<ConfigEntry> written = [];
         var marksSynchronized = false;
         var deletesExpired = false;
-        _head = database.Write(connection =>
+        _head = usesDiskReserve ? database.UseDiskReserve(() => database.Write(Write)) : database.Write(Write);
+        lock (_stateLock)
+        {
+            _isSynchronizedPending &= !marksSynchronized;
+            _hasExpiredRows &= !deletesExpired;
+            written.ForEach(RemovePendingUpTo);
+            Publish(written.Aggregate(_current, (snapshot, entry) => snapshot.Merge(entry)));
+            Notify(created, isPersisted: true);
+        }
+
+        ConfigCommit Write(DbConnection connection)
         {
             var head = ReadChanges(connection);
             ConfigSnapshot snapshot;
@@ -213,15 +250,6 @@ internal sealed class ConfigStore(ControlDatabase database, TimeProvider time) :
             }
 
             return head;
-        });
-
-        lock (_stateLock)
-        {
-            _isSynchronizedPending &= !marksSynchronized;
-            _hasExpiredRows &= !deletesExpired;
-            written.ForEach(RemovePendingUpTo);
-            Publish(written.Aggregate(_current, (snapshot, entry) => snapshot.Merge(entry)));
-            Notify(created, isPersisted: true);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Security.Cryptography;
 using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Configuration.Store;
@@ -40,7 +41,7 @@ internal static class ConfigTables
     /// <summary>Writes entries as the commit after <paramref name="head"/>. The caller must hold the write lock.</summary>
     public static ConfigCommit Append(DbConnection connection, ConfigCommit head, IEnumerable<ConfigEntry> entries)
     {
-        var commit = new ConfigCommit(head.Sequence + 1, Guid.NewGuid().ToString("N"));
+        var commit = new ConfigCommit(head.Sequence + 1, RandomNumberGenerator.GetHexString(32));
         Execute(connection, "INSERT INTO config_commit(sequence, id) VALUES (@p0, @p1)", commit.Sequence, commit.Id);
         Execute(connection, "DELETE FROM config_commit WHERE sequence <= @p0", commit.Sequence - RetainedCommits);
         foreach (var entry in entries)

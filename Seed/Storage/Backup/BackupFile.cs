@@ -49,7 +49,7 @@ internal static class BackupFile
             using var progress = new ConsoleProgressBar(context, "Backup");
             using var connection = Open(database ?? ":memory:", SqliteOpenMode.ReadWrite);
             progress.Track(() => database is null ? 0 : GetCopyProgress(tempPath, database));
-            var files = BackupFileSet.Read(folder, database ?? folder.SeedDatabaseFile);
+            var files = new ControlDatabaseBackup(folder).AddTo(BackupFileSet.Read(folder, database ?? folder.SeedDatabaseFile), file);
             Write(connection, files.Files, file);
             return files;
         }
@@ -132,14 +132,17 @@ internal static class BackupFile
         try
         {
             folder.CreateSubdirectory(folder.SeedDirectory);
-            var files = new DataFolderRestorer(folder, ReadFiles(file), timestamp);
+            var entries = ReadFiles(file);
+            var files = new DataFolderRestorer(folder, entries, timestamp);
             var restoresHistory = hasHistory && database is not null;
             if (restoresHistory)
             {
                 CopyDatabase(file, tempPath, context);
             }
 
-            var messages = files.Run(target).ToList();
+            var settings = new ControlDatabaseBackup(folder);
+            var messages = settings.Restore(entries.Find(entry => entry.Path == settings.EntryPath), files, timestamp);
+            messages.AddRange(files.Run(target));
             if ((restoresHistory || files.IsDifferentInstallation) && File.Exists(target))
             {
                 // The old database may be corrupt, so move it without opening it. The write-ahead log must move with the database.
@@ -164,7 +167,7 @@ internal static class BackupFile
                 $"Restored the keys and settings in {folder.Path}",
                 hasHistory
                     ? "The history was not restored because this seed uses PostgreSQL. Use pg_restore to restore the database"
-                    : "This backup does not include the history, which is stored in PostgreSQL. "
+                    : "This backup does not include the history or any other data that is stored in PostgreSQL. "
                         + "Configure the seed to use that database before starting it",
             ];
         }

@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using ClusterMonitor.Seed.Configuration.Store;
 
 namespace ClusterMonitor.Seed.Storage.Backup;
 
@@ -22,6 +23,8 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         "address", // The seed's last listen address.
         WebUrlFile.FileName,
         "journal.db*", // The database, disk reserve and replaced databases.
+        "config.db*", // Copied through SQLite by ControlDatabaseBackup.
+        StoreUrlFile.FileName, AlertingConfigCache.FileName, // Rewritten by the seed.
         "outbox", "outbox.damaged", // Samples pending delivery.
         "outage", // The marker file for a shared database outage that has been reported.
         "seed.log*",

@@ -35,10 +35,14 @@ internal sealed partial class DataFolderRestorer
         ];
         var comparable = _identityFiles.Where(path => _files.ContainsKey(path) && File.Exists(path)).ToList();
         IsDifferentInstallation = comparable.Count > 0 && comparable.TrueForAll(DiffersFromBackup);
+        IsSameInstallation = comparable.Count > 0 && !IsDifferentInstallation;
     }
 
     /// <summary>Gets a value indicating whether the directory has a different CA than the backup.</summary>
     public bool IsDifferentInstallation { get; }
+
+    /// <summary>Gets a value indicating whether the directory has the backup's CA. A directory without a CA is neither.</summary>
+    public bool IsSameInstallation { get; }
 
     /// <summary>
     /// Restores the files and returns the messages to display. An interrupted restore can be completed by running it again.
@@ -92,6 +96,7 @@ internal sealed partial class DataFolderRestorer
             .Where(Directory.Exists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
             .Where(path => !path.StartsWith(database, StringComparison.Ordinal))
+            .Where(path => !path.StartsWith(_folder.ConfigDatabaseFile, StringComparison.Ordinal))
             .Where(path => Path.GetFileName(path) is not ("lock" or DiskReserve.FileName));
         var replaced = _files.Keys.Where(path => File.Exists(path) && DiffersFromBackup(path));
 

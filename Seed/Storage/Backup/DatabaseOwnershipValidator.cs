@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using ClusterMonitor.Hosting.Enrollment;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Clustering.Sharding;
@@ -58,6 +59,28 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
         }
     }
 
+    /// <summary>Validates the data directory before a command accesses the control database.</summary>
+    /// <exception cref="UserError">The directory is not that of a seed, or the database is not that of the directory.</exception>
+    public void ValidateForCommand()
+    {
+        if (!Directory.Exists(folder.SeedDirectory))
+        {
+            throw new UserError(
+                $"{folder.Path} is not a seed data directory; specify --data (the service uses /var/lib/clustermonitor) "
+                    + "or start the seed first");
+        }
+
+        var storage = SeedStorageOptions.FromSettings(settings);
+        if (storage.IsShared)
+        {
+            Validate(GetSeedName());
+        }
+        else if (!storage.IsPostgres)
+        {
+            EnsureNotMigrated(storage);
+        }
+    }
+
     /// <summary>Records the CA fingerprint in the database and the data directory. The journal tables must already exist.</summary>
     /// <param name="warn">Called if the directory is not writable. A full disk must not prevent the seed from starting.</param>
     /// <exception cref="UserError">The database belongs to another cluster.</exception>
@@ -91,6 +114,18 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
         {
             warn($"Failed to record which database is in use: {DataFolder.CreateIOError(folder.StoreMarkerFile, "write", e).Message}");
         }
+    }
+
+    // The certificate is preferred because the seed may have been named with a command-line option.
+    private string GetSeedName()
+    {
+        if (!File.Exists(folder.SeedCertificate.Certificate))
+        {
+            return settings.GetNodeName("monitor.name", Environment.MachineName);
+        }
+
+        using var certificate = KeyFileHelper.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
+        return CertificateNames.GetName(certificate) ?? "";
     }
 
     private void EnsureNotMigrated(SeedStorageOptions storage)

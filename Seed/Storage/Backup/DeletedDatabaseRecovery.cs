@@ -59,7 +59,7 @@ internal sealed partial class DeletedDatabaseRecovery : IDisposable
         try
         {
             _folder.CreateSubdirectory(_folder.SeedDirectory);
-            BackupFile.Write(_connection, _cachedFiles.Files, file);
+            BackupFile.Write(_connection, new ControlDatabaseBackup(_folder).AddTo(_cachedFiles, file).Files, file);
             return BackupPath = file;
         }
         catch (Exception e) when (e is SqliteException or IOException or UnauthorizedAccessException)

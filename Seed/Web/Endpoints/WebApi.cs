@@ -56,6 +56,8 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             ("node", "Filter by node"));
         routes.Get("/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
             new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
+        routes.Get("/seeds", "List the seeds with their version, role, state and node count", async request =>
+            (await request.AskAsync<SeedList>(new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From));
         routes.Get("/checks", "List checks with their state, reason and results per location", async request =>
             new ChecksDto(await request.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false)));
         MapWorkloads("/containers", "List the current containers on all nodes, busiest first", WorkloadKind.WorkloadContainers);

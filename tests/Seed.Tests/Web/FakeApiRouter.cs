@@ -245,6 +245,17 @@ internal sealed class FakeApiRouter : ReceiveActor
             Lines = { "Reloading" },
             End = new ActionEnd { Text = "active (running)" },
         });
+        var leader = new SeedStatus
+        {
+            Name = "a",
+            Address = "10.0.0.1:4053",
+            Version = "0.2.0",
+            IsLeader = true,
+            State = SeedState.Up,
+            NodeCount = 12,
+            SettingsCurrent = true,
+        };
+        ReplyTo<SeedListQuery>(new SeedList { Seeds = { leader, new SeedStatus { Name = "b", Address = "10.0.0.2:4053" } } });
         ReplyTo<ChecksPull>(new ChecksFrame
         {
             TimeMs = NowMs,

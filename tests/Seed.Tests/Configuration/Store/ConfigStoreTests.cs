@@ -158,7 +158,13 @@ public sealed class ConfigStoreTests
         var database = ControlDatabase.CreatePostgres($"Host=127.0.0.1;Port={((IPEndPoint)server.LocalEndpoint).Port};Username=test");
         var store = new ConfigStore(database, TimeProvider.System);
         var log = new List<string>();
-        using var service = new ConfigRefreshService(store, TimeProvider.System, new TestLogger<ConfigRefreshService>(log.Add));
+        using var folder = new TemporaryFolder();
+        using var service = new ConfigRefreshService(
+            store,
+            new DataFolder(folder.Path),
+            warning => log.Add(warning.Text),
+            TimeProvider.System,
+            new TestLogger<ConfigRefreshService>(log.Add));
         await service.StartAsync(CancellationToken.None);
         using var pollConnection = await server.AcceptTcpClientAsync().WaitAsync(Timeout);
 

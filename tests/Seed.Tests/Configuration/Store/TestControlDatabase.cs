@@ -28,10 +28,10 @@ internal sealed class TestControlDatabase(DatabaseKind kind) : IDisposable
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public ControlDatabase Open() =>
-        _schema is null
-            ? ControlDatabase.CreateSqlite(_folder.File("config.db"))
-            : ControlDatabase.CreatePostgres(_schema.ConnectionString);
+    // Seeds of concurrent tests terminate idle transactions that block others and have their own application name.
+    public ControlDatabase Open() => _schema is null
+        ? ControlDatabase.CreateSqlite(_folder.File("config.db"))
+        : ControlDatabase.CreatePostgres(_schema.ConnectionString + ";Application Name=store-tests");
 
     public ConfigStore OpenStore(bool requiresInitialSync = false)
     {

@@ -1,0 +1,53 @@
+namespace ClusterMonitor.Seed.Clustering.Replication;
+
+/// <param name="StatusSource">The actor that answers <see cref="SeedStatusRequest"/>, or null if the seed cannot be asked.</param>
+internal sealed record SeedListRow(string Name, string Address, bool IsLeader, SeedState State, ICanTell? StatusSource);
+
+/// <summary>Completes the list of known seeds with the status that each seed reports.</summary>
+internal static class SeedListBuilder
+{
+    public static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(2);
+
+    /// <param name="rows">The local seed first, followed by the other seeds.</param>
+    public static async Task<SeedList> BuildAsync(IReadOnlyList<SeedListRow> rows)
+    {
+        var seeds = rows.Zip(await Task.WhenAll(rows.Select(GetStatusAsync)).ConfigureAwait(false)).ToList();
+
+        // The leader's settings are the ones in effect. If it has not reported, the first up-to-date seed is the reference.
+        var referenceDigest = seeds
+            .Where(seed => seed.Second is { IsConfigUpToDate: true })
+            .OrderByDescending(seed => seed.First.IsLeader)
+            .Select(seed => (ulong?)seed.Second!.ConfigDigest)
+            .FirstOrDefault();
+        var list = new SeedList();
+        foreach (var (row, response) in seeds.OrderBy(seed => seed.First.Name, StringComparer.Ordinal))
+        {
+            var status = new SeedStatus { Name = row.Name, Address = row.Address, IsLeader = row.IsLeader, State = row.State };
+            if (response is not null)
+            {
+                status.Version = response.Version;
+                status.NodeCount = response.NodeCount;
+                status.SettingsCurrent = response.IsConfigUpToDate && response.ConfigDigest == referenceDigest;
+            }
+
+            list.Seeds.Add(status);
+        }
+
+        return list;
+    }
+
+    private static async Task<SeedStatusResponse?> GetStatusAsync(SeedListRow row)
+    {
+        try
+        {
+            return row.StatusSource is { } source
+                ? await source.Ask<object>(new SeedStatusRequest(), StatusTimeout).ConfigureAwait(false) as SeedStatusResponse
+                : null;
+        }
+        catch (AskTimeoutException)
+        {
+            // The seed is listed with an unknown status.
+            return null;
+        }
+    }
+}

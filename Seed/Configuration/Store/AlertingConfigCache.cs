@@ -1,0 +1,71 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace ClusterMonitor.Seed.Configuration.Store;
+
+/// <summary>
+/// Keeps a local copy of the entries that are needed to send a notification. A seed that starts while the shared database is down uses it
+/// to report the outage. This type is not thread-safe.
+/// </summary>
+internal sealed partial class AlertingConfigCache(DataFolder folder)
+{
+    public const string FileName = "alerting-cache.json";
+
+    private static readonly string[] Kinds = ["rules", "receivers", "routes", "settings"];
+
+    private readonly string _path = Path.Combine(folder.SeedDirectory, FileName);
+    private ConfigSnapshot? _saved;
+
+    /// <summary>Writes the file if the cached kinds have changed.</summary>
+    /// <exception cref="UserError">The file cannot be written.</exception>
+    public void Save(ConfigSnapshot snapshot)
+    {
+        if (_saved is { } saved && Array.TrueForAll(Kinds, kind => ReferenceEquals(saved.GetAll(kind), snapshot.GetAll(kind))))
+        {
+            return;
+        }
+
+        try
+        {
+            ConfigEntry[] entries = [.. Kinds.SelectMany(kind => snapshot.GetAll(kind).Values)];
+            var content = JsonSerializer.SerializeToUtf8Bytes(entries, CacheJsonContext.Default.ConfigEntryArray);
+            if (File.Exists(_path) ? !File.ReadAllBytes(_path).AsSpan().SequenceEqual(content) : entries.Length > 0)
+            {
+                FileModes.WriteAtomically(_path, content, FileModes.OwnerFile);
+            }
+
+            _saved = snapshot;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(_path, "write", e);
+        }
+    }
+
+    /// <exception cref="UserError">The file is corrupt or cannot be read.</exception>
+    public ConfigSnapshot Load()
+    {
+        try
+        {
+            var entries = File.Exists(_path)
+                ? JsonSerializer.Deserialize(File.ReadAllBytes(_path), CacheJsonContext.Default.ConfigEntryArray)
+                : null;
+            return (entries ?? []).Aggregate(ConfigSnapshot.Empty, (snapshot, entry) => snapshot.With(entry));
+        }
+        catch (JsonException e)
+        {
+            throw new UserError($"{_path} is corrupt; it is replaced when the database is available again", e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(_path, "read", e);
+        }
+    }
+
+    [JsonSourceGenerationOptions(
+        PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true)]
+    [JsonSerializable(typeof(ConfigEntry[]))]
+    private sealed partial class CacheJsonContext : JsonSerializerContext;
+}

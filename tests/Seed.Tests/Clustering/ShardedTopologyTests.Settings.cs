@@ -1,0 +1,95 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Cli;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Tests.Clustering;
+
+// Covers the configuration store and the seed list in both multi-seed modes.
+public sealed partial class ShardedTopologyTests
+{
+    [Fact]
+    public async Task Standby_seed_receives_the_settings_and_catches_up_after_downtime()
+    {
+        var a = await StartAsync("a");
+        Assert.Equal("a leader up 0 true", await ListSeedsAsync("a", a.Address));
+        OpenLocalStore("a").Update("ann", _ => [new("meta", "old", "")]);
+        await JoinAsync("b", a);
+        var b = await StartAsync("b");
+        await WaitForSeedListAsync("b", b.Address, "a leader up 0 true, b follower up 0 true");
+        await b.StopAsync();
+        Assert.NotNull(OpenLocalStore("b").Refresh().Find("meta", "old"));
+        await WaitForSeedListAsync("a", a.Address, "a leader up 0 true, b follower unreachable");
+
+        OpenLocalStore("a").Update("ann", _ => [new("meta", "old", null)]);
+        OpenLocalStore("b").Update("bob", _ => [new("meta", "new", "")]);
+        b = await StartAsync("b");
+
+        await WaitUntilAsync("both seeds have both changes", () => Task.FromResult(new[] { "a", "b" }
+            .Select(name => OpenLocalStore(name).Refresh())
+            .All(snapshot => snapshot.Find("meta", "old") is null && snapshot.Find("meta", "new") is not null)));
+        await b.StopAsync();
+        await a.StopAsync();
+    }
+
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
+    public async Task Move_carries_the_settings_and_audit_log_to_all_seeds()
+    {
+        using var server = new PostgresSchema();
+        await (await StartAsync("a")).StopAsync();
+        await RunAsync(SeedCommand.Build, "a", "web", "token", "grafana");
+        var config = Path.Combine(Folder.Path, "a.conf");
+        await File.WriteAllTextAsync(config, $"monitor.seed.store = \"{server.Address}\"");
+
+        await RunAsync(SeedCommand.Build, "a", "move", "--config", config);
+
+        Assert.Contains("grafana", await RunAsync(SeedCommand.Build, "a", "web", "list"), StringComparison.Ordinal);
+        Assert.False(File.Exists(GetDataFolder("a").ConfigDatabaseFile));
+        var audit = new AuditStore(ControlDatabase.CreatePostgres(server.ConnectionString)).ReadAfter(new AuditPosition());
+        Assert.Single(audit.Entries, entry => entry.Target == "grafana");
+        var a = await StartAsync("a", (StoreVariable, server.Address));
+        await JoinAsync("b", a);
+        var b = await StartAsync("b");
+        await WaitForSeedListAsync("b", b.Address, "a leader up 0 true, b follower up 0 true");
+        Assert.Contains("grafana", await RunAsync(SeedCommand.Build, "b", "web", "list"), StringComparison.Ordinal);
+        await a.StopAsync();
+        await b.StopAsync();
+
+        GetDataFolder("c").CreateSubdirectory(GetDataFolder("c").SeedDirectory);
+        var foreign = await TestCli.RunSeedAsync(["web", "list", "--data", GetDataFolder("c").Path, "--config", config]);
+        Assert.Contains("belongs to another cluster", foreign.Error, StringComparison.Ordinal);
+    }
+
+    [FactRequires(PostgresSchema.EnvironmentVariableName)]
+    public async Task Seed_that_starts_during_an_outage_notifies_stored_receivers()
+    {
+        using var server = new PostgresSchema();
+        await using var webhook = FakeHttpServer.WithResponse("200 OK");
+        var a = await StartAsync("a", (StoreVariable, server.Address));
+        new ConfigStore(ControlDatabase.CreatePostgres(server.ConnectionString), TimeProvider.System).Update(
+            "ann", _ => [new("receivers", "ops", $"type = webhook, url = \"{webhook.Url}\""), new("rules", "seed-database", "for = 0s")]);
+        var cache = new AlertingConfigCache(GetDataFolder("a"));
+        await WaitUntilAsync("the receiver is cached", () => Task.FromResult(cache.Load().Find("receivers", "ops") is not null));
+        await a.StopAsync();
+
+        var missingServer = $"postgres:///monitor?host={Uri.EscapeDataString(Folder.Path)}&user=monitor";
+        await Assert.ThrowsAsync<UserError>(() => StartAsync("a", (StoreVariable, missingServer)));
+
+        Assert.Contains(webhook.Requests, request => request.Body.Contains("cannot access the database", StringComparison.Ordinal));
+    }
+
+    private ConfigStore OpenLocalStore(string name) =>
+        new(ControlDatabase.CreateSqlite(GetDataFolder(name).ConfigDatabaseFile), TimeProvider.System);
+
+    private Task WaitForSeedListAsync(string name, HostPort address, string expected) =>
+        WaitUntilAsync($"the seed list is {expected}", async () => await ListSeedsAsync(name, address) == expected);
+
+    private async Task<string> ListSeedsAsync(string name, HostPort address)
+    {
+        using var seedLock = SeedLock.TryAcquire(GetDataFolder(name), out _)!;
+        seedLock.WriteAddress(address);
+        var seeds = JsonNode.Parse(await RunAsync(SeedCommand.Build, name, "list", "--json"))!.AsArray();
+        return string.Join(", ", seeds.Select(s => $"{s!["name"]} {s["role"]} {s["state"]} {s["nodes"]} {s["settings_current"]}".Trim()));
+    }
+}
