@@ -12,6 +12,11 @@ internal static class ActorSystemInternals
     public static ActorSystem Start(string name, Config config, ActorSystemSetup setup)
     {
         var system = new ActorSystemImpl(name, config, setup);
+
+        // The Cluster constructor sends a message that starts the split brain resolver, which calls Cluster.Get. If that ran inline, it
+        // would re-enter the constructor's Lazy<T> and throw, and Akka would shut down the actor system (Akka.NET 1.5.75).
+        var previousContext = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(new NonInliningSynchronizationContext());
         try
         {
             system.Start();
@@ -21,6 +26,10 @@ internal static class ActorSystemInternals
         catch (AggregateException e) when (e.Flatten().InnerException is UserError userError)
         {
             throw new UserError(userError.Message, e) { ExitCode = userError.ExitCode };
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(previousContext);
         }
     }
 

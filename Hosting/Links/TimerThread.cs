@@ -49,8 +49,10 @@ internal sealed class TimerThread(TimeProvider time)
     /// halves the number of wake-ups but delays timers until the actors are idle.
     /// </summary>
     public void DisableInlining() =>
-        Schedule(new TimerEntry(
-            () => SynchronizationContext.SetSynchronizationContext(new NonInliningContext()), null, () => false), TimeSpan.Zero);
+        Schedule(
+            new TimerEntry(
+                () => SynchronizationContext.SetSynchronizationContext(new NonInliningSynchronizationContext()), null, () => false),
+            TimeSpan.Zero);
 
     /// <param name="interval">The repeat interval, or null for a one-shot timer, which is not aligned.</param>
     internal static TimeSpan GetDueTime(TimeSpan from, TimeSpan delay, TimeSpan? interval)
@@ -123,6 +125,4 @@ internal sealed class TimerThread(TimeProvider time)
             }
         }
     }
-
-    private sealed class NonInliningContext : SynchronizationContext;
 }

@@ -11,7 +11,7 @@ internal static class ShardingConfig
 {
     private const string ClusterHocon = """
         akka {
-          # During startup, the cluster extension and one of its actors wait for each other, so they must run on different threads.
+          # Cluster heartbeats use this dispatcher and must not wait for the few workers of the channel executor.
           actor.internal-dispatcher.executor = thread-pool-executor
 
           # Prevents busy actors from delaying heartbeats, which would cause the other seeds to remove this seed.
