@@ -24,9 +24,31 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
     /// <summary>Gets the requested point in time in Unix milliseconds, or null for the current time.</summary>
     public long? PointInTimeMs => context.Request.Query["at"].Count == 0 ? null : ParseTimeMs("at", GetQueryValue("at"));
 
-    public static long ParseDurationMs(string? text) => HoconUnits.TryDuration(text ?? "", out var duration) && duration >= TimeSpan.Zero
-        ? (long)duration.TotalMilliseconds
-        : throw new UserError("\"for\" must be a duration such as 30m or 2h");
+    /// <param name="field">The name of the JSON field, for the error message.</param>
+    public static long ParseDurationMs(string field, string? text) =>
+        HoconUnits.TryDuration(text ?? "", out var duration) && duration >= TimeSpan.Zero
+            ? (long)duration.TotalMilliseconds
+            : throw new UserError($"\"{field}\" must be a duration such as 30m or 2h");
+
+    /// <summary>Parses the <c>for</c> field of a silence or maintenance window.</summary>
+    public static long ParseWindowMs(string? text)
+    {
+        ThrowIfUnitIsMissing(text ?? "");
+        return ParseDurationMs("for", text);
+    }
+
+    /// <summary>
+    /// Rejects a <c>for</c> value that has no unit and is too short to have an effect. Larger values remain valid because existing clients
+    /// may send milliseconds.
+    /// </summary>
+    public static void ThrowIfUnitIsMissing(string text)
+    {
+        if (HoconUnits.TryDuration(text, out var duration) && duration < TimeSpan.FromSeconds(1)
+            && OptionValidators.ValidateDurationUnit(text) is { } error)
+        {
+            throw new UserError($"\"for\" {error}");
+        }
+    }
 
     /// <summary>Returns the value of a query parameter, or an empty string if the parameter is absent.</summary>
     public string GetQueryValue(string name) => context.Request.Query[name].ToString();

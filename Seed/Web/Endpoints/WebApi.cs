@@ -70,7 +70,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
                 Started = body.Started ?? false,
                 ExitCode = body.ExitCode
                     ?? (body.Started is true ? 0 : throw new UserError("either \"exit_code\" or \"started\": true is required")),
-                DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs(body.Duration),
+                DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs("duration", body.Duration),
                 Output = body.Output ?? "",
             });
         routes.Get("/me", "Get the name, role and expiration time of the current token or session", request => Task.FromResult(
@@ -79,7 +79,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             "/nodes/{name}/maintenance",
             "Start maintenance on a node. A duration of 0s ends maintenance",
             (name, body, userName) =>
-                new SetMaintenance { Node = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
+                new SetMaintenance { Node = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName });
         routes.Get("/maintenance", "List recurring maintenance schedules and their next windows", async request =>
             (await request.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false)).Plans
                 .Select(p => new MaintenanceDto(p)));
@@ -108,7 +108,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             "/alerts/{name}/silence",
             "Silence an alert for a duration",
             (name, body, userName) =>
-                new SetSilence { AlertId = name, ForMs = ApiRequest.ParseDurationMs(body.For), Why = body.Why ?? "", Who = userName });
+                new SetSilence { AlertId = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName });
         MapCommand<EmptyRequest>(
             "/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
         ActionEndpoints.Map(routes);

@@ -35,6 +35,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
         DateTimeOffset? until = null;
         if (body.For is { Length: > 0 } durationText)
         {
+            ApiRequest.ThrowIfUnitIsMissing(durationText);
             until = Incident.TryParseDuration(durationText, out var duration)
                 ? start + duration
                 : throw new UserError($"\"for\" must be {Incident.ExpectedDuration}");
