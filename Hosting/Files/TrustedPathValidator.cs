@@ -12,14 +12,14 @@ public static class TrustedPathValidator
 
     /// <summary>
     /// Resolves the path as the kernel does and checks the owner and mode of every component. A shared directory with the sticky bit, such
-    /// as /tmp, is accepted because other users cannot replace its entries.
+    /// as /tmp, is accepted because other users cannot replace its entries. On Windows, checks the access control lists instead.
     /// </summary>
-    /// <returns>An error message with a suggested fix, or null if the file is trusted. Always null on platforms other than Linux.</returns>
+    /// <returns>An error message with a suggested fix, or null if the file is trusted.</returns>
     public static string? Validate(string path)
     {
         if (!OperatingSystem.IsLinux())
         {
-            return null;
+            return OperatingSystem.IsWindows() ? WindowsPermissions.ValidateProgram(path) : null;
         }
 
         // Avoid Path.GetFullPath, which removes "link/.." without following the link.

@@ -46,6 +46,45 @@ public static class WindowsPermissions
         }
     }
 
+    /// <summary>Checks that unprivileged users cannot modify or replace a program or, if it is a link, its target.</summary>
+    /// <returns>An error message with a suggested fix, or null if the program is trusted.</returns>
+    internal static string? ValidateProgram(string path)
+    {
+        var file = new FileInfo(path);
+        return ValidatePath(file) ?? (file.ResolveLinkTarget(returnFinalTarget: true) is FileInfo target ? ValidatePath(target) : null);
+    }
+
+    private static string? ValidatePath(FileInfo file)
+    {
+        var directory = file.Directory!;
+        var error = ValidateAccess(directory.FullName, directory.GetAccessControl(), ProgramPathPart.ProgramOrDirectory)
+            ?? ValidateAccess(file.FullName, file.GetAccessControl(), ProgramPathPart.ProgramOrDirectory);
+        for (var ancestor = directory.Parent; error is null && ancestor is not null; ancestor = ancestor.Parent)
+        {
+            try
+            {
+                var part = ancestor.Parent is null ? ProgramPathPart.VolumeRoot : ProgramPathPart.Ancestor;
+                error = ValidateAccess(ancestor.FullName, ancestor.GetAccessControl(), part);
+            }
+            catch (UnauthorizedAccessException)
+            {
+                // The agent is itself an unprivileged user, so this directory is private, such as a user profile.
+            }
+        }
+
+        return error;
+    }
+
+    private static string? ValidateAccess(string path, FileSystemSecurity security, ProgramPathPart part) => security
+        .GetAccessRules(includeExplicit: true, includeInherited: true, typeof(SecurityIdentifier))
+        .Cast<FileSystemAccessRule>()
+        .Where(rule => rule.AccessControlType == AccessControlType.Allow)
+        .Select(rule => new WindowsAccessEntry(
+            rule.IdentityReference.Value, (int)rule.FileSystemRights, rule.PropagationFlags.HasFlag(PropagationFlags.InheritOnly)))
+        .Where(entry => entry.AllowsTampering(part))
+        .Select(entry => $"{path} is writable by {entry.UnprivilegedGroupName}; remove that group's write access")
+        .FirstOrDefault();
+
     private static SecurityIdentifier[] GetTrustedSids()
     {
         using var user = WindowsIdentity.GetCurrent();

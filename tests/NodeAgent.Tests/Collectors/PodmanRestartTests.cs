@@ -37,6 +37,18 @@ public sealed class PodmanRestartTests : IDisposable
         Assert.Equal(expectedRestarts, actualRestarts);
     }
 
+    [Theory]
+    [InlineData("die destroy start", 1)]
+    [InlineData("kill die destroy start", 0)]
+    public void Docker_distinguishes_an_external_kill_from_a_forced_removal(string actions, int expectedRestarts)
+    {
+        var lines = actions.Split(' ').Select((action, time) => $$$"""
+            {"Type":"container","Action":"{{{action}}}","time":{{{time}}},"Actor":{"Attributes":{"name":"shop","exitCode":"137"},"ID":"a"}}
+            """);
+        var events = EngineEventParser.Parse(string.Join('\n', lines), new EventWindow(0, 10), isPodman: false);
+        Assert.Equal(expectedRestarts, new RestartTracker().Update(EngineReport.Empty with { Events = events }, 10).Count);
+    }
+
     [FactRequires("root own-mounts podman runc busybox")]
     public async Task Distinguishes_crashes_from_planned_restarts_with_real_Podman()
     {

@@ -25,6 +25,7 @@ internal sealed class AlertScenario
 
     private readonly List<IMessage> _journal = [];
     private readonly HashSet<string> _unmounted = [];
+    private readonly Dictionary<string, MetricSchema> _customSchemas = [];
     private readonly Dictionary<string, long[]> _values = [];
     private readonly Dictionary<string, (AvailabilityState State, long SinceMs, long MaintenanceMs)> _statuses = [];
     private readonly Dictionary<string, Dictionary<string, string>> _labels = [];
@@ -120,6 +121,14 @@ internal sealed class AlertScenario
     }
 
     /// <summary>Marks the given collectors as failed on every node in subsequent samples.</summary>
+    /// <summary>Replaces the node's simulated metrics with a single series.</summary>
+    public AlertScenario SetOnlyMetric(string name, MetricDescriptor metric, long value)
+    {
+        _customSchemas[name] = new MetricSchema([metric]);
+        _values[name] = [value];
+        return this;
+    }
+
     public AlertScenario SetFailingCollectors(params string[] collectors)
     {
         _failingCollectors = collectors;
@@ -257,7 +266,7 @@ internal sealed class AlertScenario
             {
                 var (schema, sampleValues) = _unmounted.Contains(name)
                     ? (SchemaWithoutVarMount, new[] { values[0], values[2] })
-                    : (Schema, [.. values]);
+                    : (_customSchemas.GetValueOrDefault(name, Schema), [.. values]);
                 _engine.Apply(
                     NodeSampledFactory.Create(name, schema, new Sample(WallMs, sampleValues, []), _failingCollectors, WallMs), Now);
             }

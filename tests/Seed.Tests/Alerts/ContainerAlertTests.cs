@@ -22,6 +22,21 @@ public sealed class ContainerAlertTests
         Assert.Contains("unknown key \"rules.x.inhibits[1].rule\"", error.Message);
     }
 
+    [Fact]
+    public void Only_the_documented_absent_rule_fires_for_a_container_that_stays_exited()
+    {
+        var defaultRules = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"));
+        var example = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/MEASUREMENTS.md"))
+            .Split("```")
+            .Single(block => block.StartsWith("\nrules.shop-down", StringComparison.Ordinal));
+        var memory = MetricDescriptor.Of("container.memory.working_set", "By", MetricKind.Gauge, 0, ("container", "shop"));
+        var scenario = new AlertScenario(defaultRules + example).AddNodes("web-1").SetOnlyMetric("web-1", memory, 1 << 20).Advance(300);
+        Assert.Empty(scenario.EngineState.OpenAlerts);
+
+        scenario.SetOnlyMetric("web-1", memory, MetricValue.Missing).Advance(300);
+        Assert.Equal("shop-down", Assert.Single(scenario.EngineState.OpenAlerts.Values).Rule);
+    }
+
     private static AlertInfo CreateAlert(string rule, string container) =>
         new() { Rule = rule, NodeId = "a", Attributes = { ["container"] = container } };
 }
