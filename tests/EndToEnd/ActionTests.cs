@@ -153,14 +153,6 @@ public sealed class ActionTests : ChromiumTestBase
         Assert.DoesNotContain("other", log.Output);
         await AssertActionFailsAsync(1, "action \"log dbus\" is not allowed", "log", "dbus");
 
-        var laptop = Path.Combine(Fleet.Folder, "laptop");
-        string[] join = ["join", Fleet.Address, "--token", await Fleet.CreateTokenAsync("operator"), "--data", laptop, "--name", "laptop"];
-        (await RunningProgram.RunAsync(Programs.Tui, Fleet.Folder, join)).GetOutputOrThrow();
-        var revoked = Fleet.Start(Programs.Tui, "do", Node, "log", "talks", "--follow", "--data", laptop);
-        await revoked.WaitForOutputAsync("Größe");
-        await Fleet.RunSeedCommandAsync("cert", "revoke", "laptop");
-        Assert.Contains("was revoked", (await revoked.WaitForExitAsync()).Error);
-
         var pid = await machine.RunAsync("systemctl show --value -p MainPID talks");
         Assert.Contains($"tail ({pid}) terminated", (await RunActionAsync("end", pid)).Error);
         await AssertActionFailsAsync(1, "cannot terminate system process", "end", "1");

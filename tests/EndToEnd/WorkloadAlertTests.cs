@@ -32,6 +32,43 @@ public sealed class WorkloadAlertTests : IAsyncLifetime
     }
 
     [FactRequires(SystemdContainer.Requirements)]
+    public async Task A_failed_Podman_health_check_is_not_a_failed_job()
+    {
+        await StartSeedAsync("", "--no-agent");
+
+        // Podman names the transient timer after the container ID (libpod/healthcheck_linux.go).
+        await using var machine = await StartMachineAsync($$"""
+            for unit in {{new string('a', 64)}}-1f2e backup; do
+                systemd-run --quiet --unit $unit --on-active=1ms --on-unit-inactive=1h --timer-property=AccuracySec=1ms /bin/false
+                until systemctl --quiet is-failed $unit.service; do sleep 0.1; done
+            done
+            """);
+
+        var alerts = await WaitForAlertsAsync("job-failed");
+
+        Assert.Equal(["backup"], alerts.Select(a => a.GetProperty("attributes").GetProperty("job").GetString()));
+    }
+
+    [FactRequires(SystemdContainer.Requirements)]
+    public async Task A_password_in_the_output_of_a_failed_job_is_redacted()
+    {
+        await StartSeedAsync("", "--no-agent");
+        await using var machine = await SystemdContainer.JoinAsync(_fleet, "web-1", "", _fleet.Port);
+
+        await machine.RunAsync("""
+            timeout 180 sh -c 'until [ -S /run/clustermonitor/jobs ]; do sleep 0.1; done'
+            /usr/lib/clustermonitor/NodeAgent/NodeAgent job dump -- \
+                sh -c 'echo cannot reach postgres://app:Swordfish@db/shop >&2; exit 1' || true
+            """);
+        var jobs = await Wait.ForAsync(
+            "the job's output is listed",
+            () => Wait.ForSuccessAsync(() => _fleet.RunTuiAsync("jobs", "--json")),
+            json => json.Contains("cannot reach", StringComparison.Ordinal));
+
+        Assert.DoesNotContain("Swordfish", jobs, StringComparison.Ordinal);
+    }
+
+    [FactRequires(SystemdContainer.Requirements)]
     public async Task An_enabled_timer_that_is_not_active_is_listed_as_stopped()
     {
         await StartSeedAsync("", "--no-agent");

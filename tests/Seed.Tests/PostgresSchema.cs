@@ -28,7 +28,7 @@ internal sealed class PostgresSchema : IDisposable
             var parameters = new Dictionary<string, string?>
             {
                 ["host"] = server.Host,
-                ["port"] = server.Port.ToString(CultureInfo.InvariantCulture),
+                ["port"] = $"{server.Port}",
                 ["user"] = server.Username,
                 ["password"] = server.Password,
                 ["search_path"] = _schemaName,
