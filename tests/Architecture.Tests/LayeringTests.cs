@@ -30,7 +30,7 @@ public sealed class LayeringTests
         ("Seed.Audit", "Storage Auth"),
         ("Seed.Configuration.Store", "Common Storage Auth"),
         ("Seed.Clustering.Replication", "Common Configuration.Store"),
-        ("Seed.Auth.Accounts", "Storage Auth Configuration.Store"),
+        ("Seed.Auth.Accounts", "Auth Configuration.Store"),
         ("Seed.Maintenance", "Common"),
         ("Seed.Metrics", "Common Storage"),
         ("Seed.Notifications", "Common Outbound"),

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace ClusterMonitor.Seed.Auth.Accounts;
 
-internal enum AttemptResult
+internal enum SignInAttemptResult
 {
     Succeeded,
     Failed,
@@ -48,7 +48,7 @@ internal sealed class SignInThrottle(TimeProvider time) : IDisposable
     }
 
     /// <param name="verify">Verifies the password and returns true if it is correct.</param>
-    public async Task<AttemptResult> RunAsync(string name, IPAddress address, Func<bool> verify)
+    public async Task<SignInAttemptResult> RunAsync(string name, IPAddress address, Func<bool> verify)
     {
         var addressKey = GetKey(address);
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -58,7 +58,7 @@ internal sealed class SignInThrottle(TimeProvider time) : IDisposable
             (var count, previous) = _pendingByAddress.GetValueOrDefault(addressKey, (0, Task.CompletedTask));
             if (count >= MaxPendingPerAddress)
             {
-                return AttemptResult.Throttled;
+                return SignInAttemptResult.Throttled;
             }
 
             _pendingByAddress[addressKey] = (count + 1, completion.Task);
@@ -95,14 +95,14 @@ internal sealed class SignInThrottle(TimeProvider time) : IDisposable
         ? $"prefix:{Convert.ToHexString(address.GetAddressBytes(), 0, 8)}"
         : $"address:{address.MapToIPv4()}";
 
-    private async Task<AttemptResult> VerifyAsync(string nameKey, string addressKey, Func<bool> verify)
+    private async Task<SignInAttemptResult> VerifyAsync(string nameKey, string addressKey, Func<bool> verify)
     {
         try
         {
             var limit = GetFailures(addressKey) < FailureThreshold ? MaxQueueLength : MaxQueueLengthAfterFailures;
             if (Interlocked.Increment(ref _queueLength) > limit)
             {
-                return AttemptResult.Throttled;
+                return SignInAttemptResult.Throttled;
             }
 
             await _verifier.WaitAsync().ConfigureAwait(false);
@@ -110,7 +110,7 @@ internal sealed class SignInThrottle(TimeProvider time) : IDisposable
             {
                 var succeeded = verify();
                 Record(nameKey, addressKey, succeeded);
-                return succeeded ? AttemptResult.Succeeded : AttemptResult.Failed;
+                return succeeded ? SignInAttemptResult.Succeeded : SignInAttemptResult.Failed;
             }
             finally
             {

@@ -95,7 +95,7 @@ internal sealed class SignInEndpoints(
             Audit(context, session.Caller, "session.create", "password");
             Redirect(context, returnUrl);
         }
-        else if (result == AttemptResult.Throttled)
+        else if (result == SignInAttemptResult.Throttled)
         {
             context.Response.Headers.RetryAfter = SignInThrottle.MaxDelay.TotalSeconds.ToString(CultureInfo.InvariantCulture);
             await SignInPages.CreatePasswordPage(returnUrl, name, "Too many sign-in attempts. Try again in a few seconds.")

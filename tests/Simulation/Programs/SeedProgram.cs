@@ -4,7 +4,6 @@ using ClusterMonitor.Hosting.Settings;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
-using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Common;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
@@ -100,7 +99,7 @@ internal sealed class SeedProgram : ILinkEndpoint
         return new ServiceCollection()
             .AddSingleton(options)
             .AddMonitoring()
-            .AddSingleton<IConfigSource>(new EmptyConfigSource())
+            .AddSingleton<IConfigSource>(StaticConfigSource.Empty)
             .AddSingleton(new NodeRegistrySettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
             .AddSingleton(new MembershipSettings(Host, incarnation, timing) { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } })

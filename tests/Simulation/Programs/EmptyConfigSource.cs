@@ -1,8 +1,0 @@
-using ClusterMonitor.Seed.Configuration.Store;
-
-namespace ClusterMonitor.Simulation.Programs;
-
-internal sealed class EmptyConfigSource : IConfigSource
-{
-    public ConfigSnapshot Current => ConfigSnapshot.Empty;
-}
