@@ -7,8 +7,11 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
     /// <summary>Whether other seeds are known. If true, this seed sends no notifications until a leader is elected.</summary>
     public bool RequiresLeaderElection { get; init; }
 
-    /// <summary>The base URL of the web UI for links in notifications, with a trailing slash. Empty if not configured.</summary>
-    public string ExternalUrl { get; init; } = "";
+    /// <summary>
+    /// Returns the base URL for links in notifications, with a trailing slash, or an empty string if none is configured. There is no
+    /// default because a localhost link would point to the recipient's own host.
+    /// </summary>
+    public Func<string> GetExternalUrl { get; init; } = () => "";
 
     /// <summary>The interval at which deadlines are checked, which bounds how late a timed transition can occur.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(250);
@@ -21,13 +24,4 @@ internal sealed record AlertSettings(ulong SeedIncarnation)
 
     /// <summary>The persistence limits, sized for bursts of 10,000 alerts.</summary>
     public PersistenceOptions Persistence { get; init; } = new() { EventsPerSnapshot = 2_000 };
-
-    /// <summary>
-    /// Returns the value for <see cref="ExternalUrl"/>. There is no default because a localhost link would point to the recipient's own
-    /// host.
-    /// </summary>
-    public static string GetExternalUrl(MonitorSettings settings) =>
-        settings.GetBoolean("monitor.seed.web.enabled") && settings.GetOptionalString("monitor.seed.web.address") is { } address
-            ? address.TrimEnd('/') + "/"
-            : "";
 }

@@ -47,7 +47,7 @@ internal sealed partial class AlertsActor
     {
         foreach (var notification in notifications)
         {
-            var rendered = NotificationBuilder.Build(notification, State, _settings.ExternalUrl);
+            var rendered = NotificationBuilder.Build(notification, State, _settings.GetExternalUrl());
             if (notification.Report is { } report)
             {
                 _dependencies.Reports.Tell(new GenerateReport(rendered, report), Self);

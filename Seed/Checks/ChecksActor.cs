@@ -16,7 +16,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private readonly OnDemandCheckTracker _onDemandChecks = new();
     private readonly LongPollSubscribers<ChecksFrame> _subscribers;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly AgentMesh? _mesh;
+    private AgentMesh? _mesh;
     private ChecksEngine _engine;
     private long _publishedVersion;
     private string _configError = "";
@@ -29,7 +29,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     {
         _settings = settings;
         _dependencies = dependencies;
-        _mesh = settings.IsMeshEnabled ? new AgentMesh(settings.SeedName) : null;
+        _mesh = settings.IsMeshEnabled() ? new AgentMesh(settings.SeedName) : null;
         _engine = CreateEngine();
         _subscribers = new LongPollSubscribers<ChecksFrame>(settings.SeedIncarnation, CreateFrame, this);
         AwaitRecovery(HandleDuringRecovery);
@@ -186,6 +186,12 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
     private void OnTick()
     {
+        if (_settings.IsMeshEnabled() != (_mesh is not null))
+        {
+            _mesh = _mesh is null ? new AgentMesh(_settings.SeedName) : null;
+            _engine.SetMesh(_mesh);
+        }
+
         if (_onDemandChecks.CompleteDueRuns(Now) | _engine.Tick(Now))
         {
             PublishAssignments();

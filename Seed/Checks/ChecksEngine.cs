@@ -201,6 +201,14 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         return TryUpdateMesh(now) || shouldReassign;
     }
 
+    /// <param name="replacement">The new latency mesh, or null to disable the mesh.</param>
+    public void SetMesh(AgentMesh? replacement)
+    {
+        mesh = replacement;
+        _needsMeshUpdate = true;
+        _needsReassignment = true;
+    }
+
     /// <summary>Returns the check assignments of each agent, keyed by node ID.</summary>
     /// <param name="trials">The on-demand runs and the locations that run them.</param>
     public IReadOnlyDictionary<string, ChecksAssigned> GetAssignments(

@@ -8,8 +8,8 @@ namespace ClusterMonitor.Seed.Checks;
 /// <param name="LocalNodeName">The name of the node on the seed's host, or empty if the host is not monitored.</param>
 internal sealed record ChecksSettings(string SeedName, ulong SeedIncarnation, string LocalNodeName)
 {
-    /// <summary>Gets a value indicating whether agents measure the latency to each other.</summary>
-    public bool IsMeshEnabled { get; init; } = true;
+    /// <summary>Returns whether agents measure the latency to each other, which can change at run time.</summary>
+    public Func<bool> IsMeshEnabled { get; init; } = () => true;
 
     /// <summary>The interval at which checks are assigned and time-based transitions are evaluated.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(500);

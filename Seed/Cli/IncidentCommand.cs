@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Cli;
@@ -43,7 +42,7 @@ internal static class IncidentCommand
         {
             var arguments = run.Arguments;
             var time = run.Context.Time;
-            var pageTime = new StatusPageTimeProvider(time, OpenStore(run).Read().Page?.Zone);
+            var pageTime = new StatusPageTimeProvider(time, GetTimeZone(run));
             if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
             {
                 throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.ExpectedFormat}");
@@ -66,7 +65,8 @@ internal static class IncidentCommand
             var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), GetUserName(run));
             var incident = new Incident(
                 0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
-            return await run.PrintAsync($"{OpenStore(run).Update(incidents => incidents.Open(incident, now)).Id}").ConfigureAwait(false);
+            return await run.PrintAsync($"{OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, now)).Id}")
+                .ConfigureAwait(false);
         });
     }
 
@@ -84,7 +84,7 @@ internal static class IncidentCommand
             var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", GetUserName(run));
             var number = run.Arguments.GetValue(id);
             var incident = OpenStore(run)
-                .Update(incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
+                .Update(update.Who, incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
             return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
         });
     }
@@ -92,7 +92,7 @@ internal static class IncidentCommand
     private static async Task<int> ListAsync(CommandInvocation run)
     {
         var now = run.Context.Time.GetUtcNow();
-        foreach (var incident in OpenStore(run).Read().Incidents)
+        foreach (var incident in OpenStore(run).Current.Incidents)
         {
             var state = PublicStateNames.GetName(incident.GetPhase(now));
             await run.PrintAsync($"{incident.Id}  {state}  {incident.From.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z  {incident.Title}")
@@ -107,15 +107,42 @@ internal static class IncidentCommand
     /// </summary>
     private static ImmutableArray<string> GetComponentNames(CommandInvocation run) =>
         StatusPageSettings.From(run.Settings)?.ComponentNames
-        ?? OpenStore(run).Read().Page?.Services
+        ?? GetSharedComponentNames(run)
         ?? throw new UserError(
             "the status page is disabled; set monitor.seed.web.status-page.enabled = on. If the seed was started with --config FILE, pass "
                 + "the same option to this command");
 
     private static string GetUserName(CommandInvocation run) => CurrentUser.GetLoginName(run.Context.Environment.GetValueOrDefault);
 
-    private static JsonFileStore<IncidentsDocument> OpenStore(CommandInvocation run) =>
-        IncidentsDocument.OpenStore(WebCommand.GetSeedDataFolder(run));
+    /// <summary>The legacy file applies until a seed has been started and has shared its settings.</summary>
+    private static ImmutableArray<string>? GetSharedComponentNames(CommandInvocation run)
+    {
+        var settings = run.ReadSharedSettings();
+        return StatusPageSettings.ParseAll(settings).Pages is { IsEmpty: false } pages
+            ? pages.SelectMany(page => page.ComponentNames).Distinct().ToImmutableArray()
+            : settings.Seeds.Length == 1 ? OpenLegacyFile(run).Read().Page?.Services : null;
+    }
+
+    private static string? GetTimeZone(CommandInvocation run) =>
+        run.ReadSharedSettings().Seeds.Skip(1).Select(seed => seed.TimeZone).FirstOrDefault(zone => zone.Length > 0)
+        ?? OpenLegacyFile(run).Read().Page?.Zone;
+
+    private static LegacyIncidentsFile OpenLegacyFile(CommandInvocation run) => new(WebCommand.GetSeedDataFolder(run));
+
+    private static IncidentStore OpenStore(CommandInvocation run)
+    {
+        var legacyFile = OpenLegacyFile(run);
+        var config = run.OpenConfigStore();
+        config.Refresh();
+        var settings = JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings);
+        var store = new IncidentStore(config, IncidentStore.GetNumberOffset(run.LoadLocalSettings(), settings));
+        if (legacyFile.ImportInto(store) is { } message)
+        {
+            run.Context.Error.WriteLine(message);
+        }
+
+        return store;
+    }
 
     /// <summary>Provides the time zone of the status page for parsing times.</summary>
     /// <param name="zone">The time zone ID of the seed. The local time zone is used if the ID is null or unknown.</param>

@@ -39,7 +39,7 @@ internal static class NotifyCommand
         run,
         receiver,
         dependencies,
-        TestNotificationFactory.Create(receiver.Name, run.Context.Time, run.Context.Random, AlertSettings.GetExternalUrl(run.Settings)));
+        TestNotificationFactory.Create(receiver.Name, run.Context.Time, run.Context.Random, run.ReadSharedSettings().ExternalUrl));
 
     /// <summary>Sends a notification without retries and prints its destination.</summary>
     /// <exception cref="UserError">Delivery failed.</exception>

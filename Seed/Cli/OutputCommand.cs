@@ -1,7 +1,10 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Configuration.Shared;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Outbound;
 using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -15,34 +18,49 @@ internal static class OutputCommand
         var output = root.AddCommand("output", "Manage outputs that export samples, state changes and alerts");
         output.AddCommand("list", "List outputs and their status").SetHandler(ListAsync);
         var test = output.AddCommand("test", "Test the connection to an output from this host");
-        var name = new Argument<string>("OUTPUT") { Description = "Output name, as configured in monitor.seed.outputs" };
+        var name = new Argument<string>("OUTPUT") { Description = "Output name, as shown by `Seed output list`" };
         test.Command.Add(name);
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
     }
 
     private static async Task<int> ListAsync(CommandInvocation run)
     {
-        var checkpoints = OutputCheckpoints.CreateStore(run.GetDataFolder()).Read();
-        foreach (var output in LoadOutputs(run))
+        var snapshot = run.ReadConfig();
+        var outputs = GetOutputs(run, snapshot);
+        var storage = SeedStorageOptions.FromSettings(JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings));
+        var checkpoints = storage is { IsShared: true, ConnectionString: { } connectionString }
+            ? OutputCheckpoints.CreateStore(HistoryDatabase.CreatePostgres(connectionString).Open).Read()
+            : OutputCheckpoints.CreateStore(run.GetDataFolder()).Read();
+        foreach (var entry in outputs)
         {
-            var status = checkpoints.Outputs.GetValueOrDefault(output.Name) is not { } progress ? "never started"
-                : (progress.Error.Length > 0
-                    ? $"failing since {TimestampFormat.Format(progress.ErrorChangedMs)} UTC: {progress.Error}"
-                    : "OK")
-                    + (progress.Dropped > 0
-                        ? $"; {progress.Dropped} {(progress.Dropped == 1 ? "sample" : "samples")} dropped since the seed started"
-                        : "");
-            await run.PrintAsync($"{output.Name}  {output.Destination.Description}  {status}").ConfigureAwait(false);
+            var status = !storage.IsShared && !entry.IsLocal && OutputStatus.Find(snapshot, entry.Name) is var (reported, seed)
+                ? $"{FormatStatus(reported)} (on seed {seed})"
+                : checkpoints.Outputs.GetValueOrDefault(entry.Name) is { } progress
+                    ? FormatStatus(new OutputStatus(progress.Error, progress.ErrorChangedMs, progress.Dropped))
+                    : "never started";
+            try
+            {
+                await run.PrintAsync($"{entry.Name}  {Load(run, entry).Destination.Description}  {status}").ConfigureAwait(false);
+            }
+            catch (UserError e) when (!entry.IsLocal)
+            {
+                await run.PrintAsync($"{entry.Name}  invalid: {e.Message}").ConfigureAwait(false);
+            }
         }
 
         return ExitCodes.Success;
     }
 
+    private static string FormatStatus(OutputStatus status) =>
+        (status.Error.Length > 0 ? $"failing since {TimestampFormat.Format(status.ErrorChangedMs)} UTC: {status.Error}" : "OK")
+        + (status.Dropped > 0 ? $"; {status.Dropped} {(status.Dropped == 1 ? "sample" : "samples")} dropped since the seed started" : "");
+
     private static async Task<int> TestAsync(CommandInvocation run, string name)
     {
-        var outputs = LoadOutputs(run);
-        var output = outputs.FirstOrDefault(o => o.Name == name)
+        var outputs = GetOutputs(run, run.ReadConfig());
+        var entry = outputs.FirstOrDefault(o => o.Name == name)
             ?? throw new UserError($"unknown output \"{name}\"; configured outputs: {string.Join(", ", outputs.Select(o => o.Name))}");
+        var output = Load(run, entry);
         var time = run.Context.Time;
         var redactor = new SecretRedactor(run.Context.Environment.GetValueOrDefault);
         var startTimestamp = time.GetTimestamp();
@@ -65,13 +83,28 @@ internal static class OutputCommand
         return await run.PrintAsync($"OK: {output.Destination.Description} ({elapsedSeconds:0.0}s)").ConfigureAwait(false);
     }
 
-    private static ImmutableArray<Output> LoadOutputs(CommandInvocation run)
+    private static ImmutableArray<SharedEntry> GetOutputs(CommandInvocation run, ConfigSnapshot snapshot)
     {
-        var outputs = Output.LoadAll(run.Settings, new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault));
-        return outputs.IsEmpty
-            ? throw new UserError(
+        _ = Output.LoadAll(run.Settings, CreateDependencies(run));
+        return new SharedSettings(run.LoadLocalSettings(), snapshot).Outputs is { IsEmpty: false } outputs
+            ? outputs
+            : throw new UserError(
                 "no outputs configured in monitor.seed.outputs; see docs/OUTPUTS.md. If the seed was started with --config FILE, "
-                    + "pass the same option to this command")
-            : outputs;
+                    + "pass the same option to this command");
     }
+
+    private static Output Load(CommandInvocation run, SharedEntry entry)
+    {
+        try
+        {
+            return Output.Load(entry, CreateDependencies(run));
+        }
+        catch (HoconException e)
+        {
+            throw new UserError(e.Message, e);
+        }
+    }
+
+    private static ChannelDependencies CreateDependencies(CommandInvocation run) =>
+        new(run.Context.Time, run.Context.Environment.GetValueOrDefault);
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Certificates;
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Storage.Backup;
@@ -57,6 +58,28 @@ internal static class SeedCommandExtensions
             run.Context.Error.WriteLine($"warning: the change was not recorded in the audit log: {e.Message}");
         }
     }
+
+    /// <summary>Reads the store without creating it. If it is unavailable, prints a warning and returns no entries.</summary>
+    public static ConfigSnapshot ReadConfig(this CommandInvocation run)
+    {
+        try
+        {
+            return run.OpenControlDatabase().IsShared || File.Exists(run.GetDataFolder().ConfigDatabaseFile)
+                ? run.OpenConfigStore().Refresh()
+                : ConfigSnapshot.Empty;
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            run.Context.Error.WriteLine($"warning: using only the local settings: {e.Message}");
+            return ConfigSnapshot.Empty;
+        }
+    }
+
+    /// <summary>The seed name is left empty, so that the values that the seed on this host has shared also apply.</summary>
+    public static LocalSettings LoadLocalSettings(this CommandInvocation run) =>
+        LocalSettings.Load(run.Settings, run.GetDataFolder(), "", run.Context.Time);
+
+    public static SharedSettings ReadSharedSettings(this CommandInvocation run) => new(run.LoadLocalSettings(), run.ReadConfig());
 
     public static string GetRulesFilePath(this CommandInvocation run) =>
         run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;

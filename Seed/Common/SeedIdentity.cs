@@ -4,7 +4,7 @@ namespace ClusterMonitor.Seed.Common;
 internal sealed record SeedIdentity(string Name, string Address, string Version, long StartedAtMs, ulong Incarnation)
 {
     /// <summary>The URL of the web UI, or empty if the web UI is disabled.</summary>
-    public string WebUrl { get; init; } = "";
+    public Func<string> GetWebUrl { get; init; } = () => "";
 
     public SeedInfo ToInfo(int dashboardCount) => new()
     {

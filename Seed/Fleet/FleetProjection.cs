@@ -195,7 +195,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         frame.Seed.Containers = _table.ContainerCount;
         frame.Seed.FramesShed = _droppedSamples.GetLastMinuteCount(NowMs);
         frame.Seed.Warning = string.Join("; ", _warnings.Values);
-        frame.Seed.Pages = _seed.WebUrl;
+        frame.Seed.Pages = _seed.GetWebUrl();
         frame.Seed.HistoryBytes = _historySize.Bytes;
         frame.Seed.HistoryExpectedBytes = _historySize.ExpectedBytes;
         return frame;

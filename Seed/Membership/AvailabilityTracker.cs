@@ -30,6 +30,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     public MembershipState State => state;
 
+    public void SetTiming(FailureDetectionTimeouts timing) => stateMachine.Timing = timing;
+
     /// <summary>
     /// Called after recovery. Records the state as unknown for the period since a seed was last active, unless this seed is taking over
     /// from a peer.

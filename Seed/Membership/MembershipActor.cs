@@ -5,8 +5,8 @@ namespace ClusterMonitor.Seed.Membership;
 /// <summary>Configures availability tracking on a seed.</summary>
 /// <param name="SeedName">The observer name recorded in evidence.</param>
 /// <param name="SeedIncarnation">The ID of the current seed process.</param>
-/// <param name="Timing">The timeouts for state transitions.</param>
-internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation, FailureDetectionTimeouts Timing)
+/// <param name="GetTiming">Returns the timeouts for state transitions, which can change at run time.</param>
+internal sealed record MembershipSettings(string SeedName, ulong SeedIncarnation, Func<FailureDetectionTimeouts> GetTiming)
 {
     /// <summary>The interval between checks for overdue nodes. The interval is five times longer while all nodes are healthy.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(100);
@@ -79,7 +79,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     private (AvailabilityTracker Tracker, MembershipQueries Queries) CreateTracker(MembershipState state)
     {
-        var tracker = new AvailabilityTracker(state, new NodeStateMachine(_settings.SeedName, _settings.Timing));
+        var tracker = new AvailabilityTracker(state, new NodeStateMachine(_settings.SeedName, _settings.GetTiming()));
         return (tracker, new MembershipQueries(tracker));
     }
 
@@ -120,6 +120,7 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
 
     private void OnTick()
     {
+        _tracker.SetTiming(_settings.GetTiming());
         ApplyEffects(_tracker.Tick(_dependencies.Evidence, Now));
         PublishToPeers();
 

@@ -18,7 +18,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
     /// </summary>
     private const long StaleSampleWindowMs = 500;
 
-    public FailureDetectionTimeouts Timing => timing;
+    public FailureDetectionTimeouts Timing { get; set; } = timing;
 
     public NodeTransition Apply(NodeObservations observations, NodeInput input, ClockReading now)
     {
@@ -38,7 +38,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             return new NodeTransition(updated, null);
         }
 
-        var (evaluatedState, reason) = AvailabilityEvaluator.Evaluate(updated, now, timing);
+        var (evaluatedState, reason) = AvailabilityEvaluator.Evaluate(updated, now, Timing);
         if (evaluatedState != updated.EvaluatedState)
         {
             updated = updated with
@@ -73,7 +73,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
 
     public Evidence GetEvidence(NodeObservations observations, long monotonicMs) => new()
     {
-        Observer = observations.ObservingSeed is { } peerSeed && !observations.IsAlive(monotonicMs, timing) ? peerSeed : seedName,
+        Observer = observations.ObservingSeed is { } peerSeed && !observations.IsAlive(monotonicMs, Timing) ? peerSeed : seedName,
         LastHeartbeatMs = observations.LastContactMs,
         LastSampleMs = observations.LastSampleMs,
         Link = GetLinkState(observations, monotonicMs),
@@ -92,7 +92,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             return LinkState.LinkUnknown;
         }
 
-        return monotonicMs - observations.InactiveSinceMonotonicMs > timing.SuspectAfterMs ? LinkState.LinkSilent : LinkState.LinkAlive;
+        return monotonicMs - observations.InactiveSinceMonotonicMs > Timing.SuspectAfterMs ? LinkState.LinkSilent : LinkState.LinkAlive;
     }
 
     private static NodeObservations ClearObsoleteFlags(NodeObservations current) => current.EvaluatedState switch
@@ -180,7 +180,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         NodeInput.SampleReceived s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
         NodeInput.FrameReceived s when s.AtMonotonicMs > current.LastContactMonotonicMs && current.IsSameAgentProcess =>
             RecordContact(current, s.AtMonotonicMs, now),
-        NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, timing),
+        NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, Timing),
         NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
         NodeInput.LinkClosed c =>
             current with { DisconnectedMonotonicMs = now.MonotonicMs, LinkCloseReason = c.Detail, Link = LinkState.LinkBroken },
@@ -217,7 +217,7 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         Incarnation = current.Incarnation == 0 ? e.Incarnation : current.Incarnation,
         IsAwaitingContact = current.IsAwaitingContact && e.SeedName is null && !e.HasLeft,
         HasLeft = e.SeedName is null && current.HasLeft,
-        HasLeftPeerSeed = e.SeedName is null && (current.HasLeftPeerSeed || (e.HasLeft && !current.IsAlive(now.MonotonicMs, timing))),
+        HasLeftPeerSeed = e.SeedName is null && (current.HasLeftPeerSeed || (e.HasLeft && !current.IsAlive(now.MonotonicMs, Timing))),
     };
 
     private static NodeObservations RecordContact(NodeObservations current, long monotonicMs, ClockReading now) => current with

@@ -10,11 +10,8 @@ internal sealed record NodeRegistrySettings(string SeedName, ulong SeedIncarnati
     /// <summary>The maximum number of unacknowledged blocks that an agent may send.</summary>
     public int MaxUnacknowledgedBlocks { get; init; } = 32;
 
-    /// <summary>The retention period for full-resolution samples.</summary>
-    public TimeSpan RawRetention { get; init; } = TimeSpan.FromHours(24);
-
-    /// <summary>Overrides <see cref="RawRetention"/> when the database is shared. The value can change at run time.</summary>
-    public Func<TimeSpan>? SharedRawRetentionProvider { get; init; }
+    /// <summary>Returns the retention period for full-resolution samples, which can change at run time.</summary>
+    public Func<TimeSpan> GetRawRetention { get; init; } = () => TimeSpan.FromHours(24);
 
     /// <summary>
     /// The grace period after which expired blocks are deleted even if they have not been archived. This prevents an archive failure from

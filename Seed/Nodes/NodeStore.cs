@@ -388,10 +388,7 @@ internal sealed class NodeStore(
         if (dependencies.Clock.GetElapsedTime(_recoveredTimestamp!.Value) >= settings.MaxArchiveLag)
         {
             // Expiration is delayed after startup so that blocks buffered during a seed outage are archived first.
-            _nodeState.Expire(
-                NowMs
-                    - (long)((settings.SharedRawRetentionProvider?.Invoke() ?? settings.RawRetention)
-                        + settings.MaxArchiveLag).TotalMilliseconds);
+            _nodeState.Expire(NowMs - (long)(settings.GetRawRetention() + settings.MaxArchiveLag).TotalMilliseconds);
         }
 
         _journal!.Tell(new SaveNodeSnapshot(_nodeState.ToSnapshot()), context.Self);

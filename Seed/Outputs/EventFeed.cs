@@ -122,8 +122,8 @@ internal sealed class EventFeed(OutputStateCache source, OutputEventSources even
         }
 
         var alertEvents = response.Alerts
-            .Where(a => a.FiredMs >= Progress.SinceMs)
-            .SelectMany(a => AlertCheckpoint.GetUnconfirmed(Progress.Alerts.GetValueOrDefault(a.Id), a))
+            .Where(a => a.FiredMs >= Progress.SinceMs || Progress.IsTakeover)
+            .SelectMany(a => AlertCheckpoint.GetUnconfirmed(Progress.FindCheckpoint(a), a))
             .Select(n => OutputEvent.Create(n.Alert, n.Checkpoint))
             .ToList();
         events.AddRange(alertEvents);

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Outputs;
@@ -16,7 +17,7 @@ internal sealed record Output(string Name, IOutput Destination)
         {
             return [.. settings.GetObject("monitor.seed.outputs").Fields
                 .Where(f => f.Value is not HoconScalar { IsNull: true })
-                .Select(f => Load(f.Key, f.Value, dependencies))];
+                .Select(f => Load(f.Key, f.Value, isStored: false, dependencies))];
         }
         catch (HoconException e)
         {
@@ -24,7 +25,11 @@ internal sealed record Output(string Name, IOutput Destination)
         }
     }
 
-    private static Output Load(string name, HoconValue value, ChannelDependencies dependencies)
+    /// <exception cref="HoconException">The definition is invalid.</exception>
+    public static Output Load(SharedEntry entry, ChannelDependencies dependencies) =>
+        Load(entry.Name, entry.Body, entry.IsStored, dependencies);
+
+    private static Output Load(string name, HoconValue value, bool isStored, ChannelDependencies dependencies)
     {
         var block = value as HoconObject
             ?? throw new HoconException(
@@ -34,7 +39,8 @@ internal sealed record Output(string Name, IOutput Destination)
             throw new HoconException(block.Origin, $"invalid output name \"{name}\": must be {NodeName.ExpectedFormat}");
         }
 
-        var fields = new ReceiverConfigReader(name, block, $"{ConfigPath}.{name}");
+        var fields = new ReceiverConfigReader(
+            name, block, $"{(isStored ? SharedKinds.Outputs : ConfigPath)}.{name}") { IsStored = isStored };
         var type = fields.GetString(TypeKey);
         if (!OutputCatalog.Factories.TryGetValue(type, out var factory))
         {

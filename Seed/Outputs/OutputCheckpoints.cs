@@ -23,8 +23,16 @@ internal sealed record OutputProgress(
     /// <summary>The number of samples dropped since the seed started.</summary>
     public long Dropped { get; init; }
 
+    /// <summary>Whether another seed delivered the events before <see cref="SinceMs"/>, including alerts that are still firing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTakeover { get; init; }
+
     public static OutputProgress StartingAt(long nowMs) =>
         new(nowMs, nowMs, ImmutableDictionary<string, ChangeCheckpoint>.Empty, ImmutableDictionary<string, AlertCheckpoint>.Empty);
+
+    /// <summary>Returns the last delivered state of an alert, or null if none has been delivered.</summary>
+    public AlertCheckpoint? FindCheckpoint(AlertInfo alert) => Alerts.GetValueOrDefault(alert.Id)
+        ?? (alert.FiredMs < SinceMs ? new AlertCheckpoint(alert.FiredMs, AlertState.Firing.Word(), 1) : null);
 
     public ChangeCheckpoint GetCheckpoint(string subject) => Changes.GetValueOrDefault(subject) ?? new ChangeCheckpoint(SinceMs, 0);
 }

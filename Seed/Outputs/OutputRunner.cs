@@ -63,11 +63,16 @@ internal sealed class OutputRunner
     private int _failureCount;
     private long _savedDroppedCount;
 
-    public OutputRunner(Output output, OutputDependencies dependencies)
+    /// <param name="takeoverMs">
+    /// The time until which another seed delivered the events, or null to resume from the saved checkpoints.
+    /// </param>
+    public OutputRunner(Output output, OutputDependencies dependencies, long? takeoverMs = null)
     {
         _output = output;
         _dependencies = dependencies;
-        var savedProgress = dependencies.CheckpointStore.Read().Outputs.GetValueOrDefault(output.Name) ?? OutputProgress.StartingAt(NowMs);
+        var savedProgress = takeoverMs is { } sinceMs
+            ? OutputProgress.StartingAt(sinceMs) with { IsTakeover = true }
+            : dependencies.CheckpointStore.Read().Outputs.GetValueOrDefault(output.Name) ?? OutputProgress.StartingAt(NowMs);
         Events = new EventFeed(dependencies.Source, dependencies.EventSources, savedProgress, Clock);
         Samples = new SampleFeed(dependencies.Source, output.Destination.SampleInterval ?? TimeSpan.FromMinutes(1), Clock);
         SaveProgress();
@@ -76,6 +81,10 @@ internal sealed class OutputRunner
     public SampleFeed Samples { get; }
     public EventFeed Events { get; }
     public TimeProvider Clock => _dependencies.Channels.Clock;
+
+    public OutputStatus Status => new(_error, _errorChangedMs, Samples.DroppedCount);
+
+    private string WarningSource => $"output {_output.Name}";
 
     private long NowMs => Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -124,10 +133,11 @@ internal sealed class OutputRunner
                 "Output {Output} ({Destination}) recovered{DroppedSamples}", _output.Name, _output.Destination.Description, droppedSuffix);
         }
 
-        var source = $"output {_output.Name}";
-        _dependencies.Fleet.Tell(new WarningRaised(source, isFailing ? $"{source}: {text}" : ""), ActorRefs.NoSender);
+        _dependencies.Fleet.Tell(new WarningRaised(WarningSource, isFailing ? $"{WarningSource}: {text}" : ""), ActorRefs.NoSender);
         SaveProgress();
     }
+
+    public void ClearWarning() => _dependencies.Fleet.Tell(new WarningRaised(WarningSource, ""), ActorRefs.NoSender);
 
     /// <summary>
     /// Persists the delivery progress. Delivery continues even if saving fails. In that case, the events sent since the last successful

@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration;
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Metrics.Query;
@@ -98,20 +99,19 @@ internal static class HostServiceCollectionExtensions
             : services;
 
     public static IServiceCollection AddStatusPage(this IServiceCollection services, SeedOptions options) =>
-        options is { Web: not null, StatusPage: { } settings }
-            ? services.AddDeferredHostedService(provider => new StatusPageService(
-                settings,
-                provider.GetRequiredService<ActorSystemService>().RequestRouter,
-                options.Folder,
-                options.Time,
-                provider.GetLogger<StatusPageService>()))
-            : services;
+        options.Web is null ? services : services.AddDeferredHostedService(provider => new StatusPageService(
+            provider.GetRequiredService<SharedSettingsSource>(),
+            provider.GetRequiredService<IncidentStore>(),
+            provider.GetRequiredService<ActorSystemService>().RequestRouter,
+            options.Folder,
+            options.Time,
+            provider.GetLogger<StatusPageService>()));
 
     public static IServiceCollection AddWebServer(this IServiceCollection services, SeedOptions options) =>
         options.Web is not { } settings ? services : services.AddDeferredHostedService(provider =>
         {
             var router = provider.GetRequiredService<ActorSystemService>().RequestRouter;
-            var statusPage = options.StatusPage is null ? null : provider.GetRequiredService<StatusPageService>();
+            var statusPage = provider.GetRequiredService<StatusPageService>();
             var audit = provider.GetRequiredService<Audit.AuditLog>();
             var logger = provider.GetLogger<WebServer>();
             return new WebServerStarter(

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Outputs;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterMonitor.Seed.Startup;
@@ -57,6 +58,7 @@ internal sealed class MonitoringScope : IDisposable
         StartCoreActors();
         GetActor(SeedPaths.Reports);
         GetActor(SeedPaths.Router);
+        _scope.ServiceProvider.GetRequiredService<WarningRegistry>().Attach(Fleet);
         Outputs.Start();
     }
 

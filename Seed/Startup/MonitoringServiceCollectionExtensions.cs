@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Checks;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
@@ -89,16 +90,16 @@ internal static class MonitoringServiceCollectionExtensions
             var settings = new AlertSettings(context.Identity.Incarnation)
             {
                 RequiresLeaderElection = context.RequiresLeaderElection,
-                ExternalUrl = AlertSettings.GetExternalUrl(options.Settings),
+                GetExternalUrl = provider.WatchSetting(s => s.ExternalUrl),
             };
             var pendingEvents = new PendingEventBuffer(settings.Persistence.MaxPendingEvents);
             return Props.Create(() => new AlertsActor(settings, dependencies, pendingEvents));
         });
 
     private static IServiceCollection AddNodes(this IServiceCollection services) => services
-        .AddScoped((_, options, context) => new NodeRegistrySettings(options.Name, context.Identity.Incarnation)
+        .AddScoped((provider, options, context) => new NodeRegistrySettings(options.Name, context.Identity.Incarnation)
         {
-            RawRetention = options.RawRetention,
+            GetRawRetention = provider.WatchSetting(s => s.GetDuration(SettingDefinition.KeepRaw)),
             MaxArchiveLag = TimeSpan.FromHours(6),
         })
         .AddActor(SeedPaths.Nodes, (provider, options, context) =>
@@ -121,7 +122,11 @@ internal static class MonitoringServiceCollectionExtensions
         });
 
     private static IServiceCollection AddMembership(this IServiceCollection services) => services
-        .AddScoped((_, options, context) => new MembershipSettings(options.Name, context.Identity.Incarnation, options.AvailabilityTiming)
+        .AddScoped((provider, options, context) => new MembershipSettings(
+            options.Name,
+            context.Identity.Incarnation,
+            provider.WatchSetting(
+                s => FailureDetectionTimeouts.CreateDefault((long)s.GetDuration(SettingDefinition.DownAfter).TotalMilliseconds)))
         {
             SharedDatabaseSinceMs = context.SharedDatabaseSinceMs,
         })
@@ -146,9 +151,9 @@ internal static class MonitoringServiceCollectionExtensions
         });
 
     private static IServiceCollection AddChecks(this IServiceCollection services) => services
-        .AddScoped((_, options, context) => new ChecksSettings(options.Name, context.Identity.Incarnation, options.LocalNodeName)
+        .AddScoped((provider, options, context) => new ChecksSettings(options.Name, context.Identity.Incarnation, options.LocalNodeName)
         {
-            IsMeshEnabled = options.IsMeshEnabled,
+            IsMeshEnabled = provider.WatchSetting(s => s.IsMeshEnabled),
         })
         .AddScoped((provider, options, _) =>
             new ChecksFile(options.Folder.ChecksFile, options.GetEnvironmentVariable, provider.GetRequiredService<IConfigSource>()))
@@ -202,7 +207,9 @@ internal static class MonitoringServiceCollectionExtensions
     private static IServiceCollection AddOutputs(this IServiceCollection services) => services
         .AddScoped(_ => new OutputStateCache())
         .AddScoped((provider, options, context) => new OutputsService(
-            options.Outputs,
+            provider.GetRequiredService<SharedSettingsSource>(),
+            provider.GetRequiredService<ConfigStore>(),
+            new OutputPlacement(context.RequiresLeaderElection, options.Time),
             new OutputDependencies(
                 provider.GetRequiredService<OutputStateCache>(),
                 new OutputEventSources(
@@ -216,11 +223,9 @@ internal static class MonitoringServiceCollectionExtensions
             },
             options.Time));
 
-    /// <summary>Wraps <paramref name="target"/> so that each message is also sent to the outputs, if any are configured.</summary>
-    private static ICanTell WithOutputForwarding(this IServiceProvider provider, ICanTell target) =>
-        provider.GetRequiredService<SeedOptions>().Outputs.IsEmpty
-            ? target
-            : new BroadcastTarget(target, provider.GetRequiredService<OutputStateCache>());
+    /// <summary>Wraps <paramref name="target"/> so that each message also reaches the outputs, which can be added at any time.</summary>
+    private static BroadcastTarget WithOutputForwarding(this IServiceProvider provider, ICanTell target) =>
+        new(target, provider.GetRequiredService<OutputStateCache>());
 
     private static IServiceCollection AddScoped<T>(
         this IServiceCollection services, Func<IServiceProvider, SeedOptions, MonitoringContext, T> factory)

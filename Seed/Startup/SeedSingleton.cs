@@ -1,5 +1,6 @@
 using ClusterMonitor.Hosting.Seeds;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
@@ -49,8 +50,8 @@ internal sealed class SeedSingleton : ReceiveActor, IWithTimers
         // Subscribe before starting the actors that publish this event.
         Context.System.EventStream.Subscribe(Self, typeof(JournalLoaded));
         var dependencies = new SingletonDependencies(Context, Self.Path.ToStringWithoutAddress(), region, _linkEvidence);
-        _monitoringScope = new MonitoringScope(
-            services, CreateContext(services, options.CreateIdentity(name, address), joinedAtMs, dependencies));
+        var identity = options.CreateIdentity(name, address, services.GetRequiredService<SharedSettingsSource>());
+        _monitoringScope = new MonitoringScope(services, CreateContext(services, identity, joinedAtMs, dependencies));
         _monitoringScope.Start();
         _startupGate = new StartupGate(_monitoringScope.RequestRouter, [SeedPaths.Membership, SeedPaths.Alerts]);
         log.Info("This seed is now the leader for alert evaluation, dashboards and notifications");

@@ -5,6 +5,7 @@ using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Checks.Mesh;
 using ClusterMonitor.Seed.Clustering.Replication;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Membership;
@@ -55,10 +56,9 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         var trust = services.GetRequiredService<SeedTrustManager>();
         var clock = options.Time;
         var health = new SeedHealthTracker(clock);
-        var retention = new SharedRetentionResolver(database.Database, options.Archive.Retention);
         var discoveryDependencies = new SeedDiscoveryDependencies(
             options.Seeds,
-            retention,
+            new DatabaseMetadataStore(database.Database),
             health,
             () => trust.GetRevokedSeedCertificates().Select(c => (c.Name, c.Serial)),
             system.SelectTopLevelActor(SeedPaths.Nodes));
@@ -79,7 +79,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         var identity = new SeedIdentity(name, address.ToString(), ProgramContext.Version, now, incarnation);
         var singleton = system.ActorOf(
             ClusterSingletonProxy.Props(SingletonPath, ClusterSingletonProxySettings.Create(system)), "singleton-proxy");
-        var region = await StartNodeShardingAsync(system, database, retention, singleton, incarnation).ConfigureAwait(false);
+        var region = await StartNodeShardingAsync(system, database, singleton, incarnation).ConfigureAwait(false);
 
         system.ActorOf(
             ClusterSingletonManager.Props(
@@ -159,11 +159,9 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
 
             using var certificate = KeyFileHelper.ReadPfx(folder.SeedCertificate.Certificate, "restore it from a backup");
             table.Register(self, certificate.SerialNumber);
-            dependencies.Retention.Publish(self.Name, options.Retention);
+            LegacyRetentionImporter.Import(database, services.GetRequiredService<ConfigStore>());
             if (folder.HasCaKey)
             {
-                // Store the retention settings before the issuer. Once the issuer is recorded, other seeds use the defaults for any unset
-                // values.
                 metadata.Set(DatabaseMetadataStore.IssuerKey, self.Name);
             }
 
@@ -190,10 +188,11 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
     }
 
     private async Task<IActorRef> StartNodeShardingAsync(
-        ActorSystem system, SqlHistoryStore database, SharedRetentionResolver retention, IActorRef singleton, ulong incarnation)
+        ActorSystem system, SqlHistoryStore database, IActorRef singleton, ulong incarnation)
     {
         var clock = options.Time;
-        var archiveSettings = options.Archive with { SharedRetentionProvider = () => retention.Current };
+        var shared = services.GetRequiredService<SharedSettingsSource>();
+        var archiveSettings = options.CreateArchiveSettings(shared);
         var nodeHistory = new NodeHistory(
             system.ActorSelection(LocalNodeRegistry.Path), database, text => logger.LogWarning("{Text}", text));
         var archiveActor = system.SelectTopLevelActor(SeedPaths.Archive);
@@ -205,7 +204,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
         system.ActorOf(Props.Create(() => new Compactor(archiveSettings, localRegistry, statusTarget, database, clock)), SeedPaths.Archive);
         var settings = new NodeRegistrySettings(options.Name, incarnation)
         {
-            SharedRawRetentionProvider = () => retention.Current.Raw,
+            GetRawRetention = () => shared.Current.GetDuration(SettingDefinition.KeepRaw),
             MaxArchiveLag = TimeSpan.FromHours(6),
         };
         var nodeDependencies = new ShardedNodeDependencies(settings, localRegistry, samples, clock)

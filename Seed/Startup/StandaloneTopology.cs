@@ -2,6 +2,7 @@ using System.Data.Common;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Clustering.Replication;
 using ClusterMonitor.Seed.Clustering.Sharding;
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Metrics.Archive;
@@ -38,7 +39,8 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
         cluster.Join(cluster.SelfAddress);
         var history = services.GetRequiredService<SqlHistoryStore>();
         using var schemaLock = ClaimDatabase(history.Database);
-        var monitoring = StartActors(system, options.CreateIdentity(options.Name, address), history);
+        var identity = options.CreateIdentity(options.Name, address, services.GetRequiredService<SharedSettingsSource>());
+        var monitoring = StartActors(system, identity, history);
         var pipeline = services.StartRequestPipeline(monitoring.RequestRouter);
         var startupError = await WaitForStartupAsync(monitoring.JournalHealth.FirstReport, options.Time, logger).ConfigureAwait(false);
 
@@ -122,14 +124,15 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
             return Done.Instance;
         });
 
-        var archiveSettings = options.Archive;
+        var archiveSettings = options.CreateArchiveSettings(services.GetRequiredService<SharedSettingsSource>());
         var clock = options.Time;
         var nodes = monitoring.Nodes;
         var fleet = monitoring.Fleet;
         system.ActorOf(Props.Create(() => new Compactor(archiveSettings, nodes, fleet, history, clock)), SeedPaths.Archive);
 
         var seeds = options.Seeds;
-        var replicated = new ReplicatedActors(monitoring.Membership, nodes, monitoring.RequestRouter, monitoring.Alerts, monitoring.Checks);
+        var leaderSubscribers = new BroadcastTarget(monitoring.Alerts, outputs.Placement);
+        var replicated = new ReplicatedActors(monitoring.Membership, nodes, monitoring.RequestRouter, leaderSubscribers, monitoring.Checks);
         var peers = new SeedPeersDependencies(
             services.GetRequiredService<SeedTrustManager>(),
             fleet,

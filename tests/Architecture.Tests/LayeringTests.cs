@@ -29,6 +29,7 @@ public sealed class LayeringTests
         ("Seed.Auth", "Common"),
         ("Seed.Audit", "Storage Auth"),
         ("Seed.Configuration.Store", "Common Storage Auth"),
+        ("Seed.Configuration.Shared", "Common Storage Auth Configuration.Store"),
         ("Seed.Clustering.Replication", "Common Configuration.Store"),
         ("Seed.Auth.Accounts", "Auth Configuration.Store"),
         ("Seed.Maintenance", "Common"),
@@ -38,7 +39,7 @@ public sealed class LayeringTests
         ("Seed.Alerts", "Common Storage.Legacy Maintenance Metrics Notifications Storage.Journal Configuration.Store"),
         ("Seed.Membership", "Common Storage.Journal"),
         ("Seed.Nodes", "Common Storage Metrics"),
-        ("Seed.Outputs", "Common Outbound Storage Notifications"),
+        ("Seed.Outputs", "Common Outbound Storage Notifications Auth Configuration.Store Configuration.Shared"),
         ("Seed.Checks", "Common Storage.Journal Alerts Membership Configuration.Store"),
         ("Seed.Fleet", "Common Metrics Membership"),
         ("Seed.Reports", "Common Metrics Notifications Alerts"),
@@ -48,13 +49,13 @@ public sealed class LayeringTests
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
         ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
         ("Seed.Web", "Common Outbound Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
-            + "Configuration.Store Reports Configuration"),
+            + "Configuration.Store Reports Configuration Configuration.Shared"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),
         ("Seed.Startup", "Common Storage Auth Clustering.Replication Metrics Notifications Storage.Journal Alerts Membership Nodes "
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
-            + "Configuration.Store Audit Auth.Accounts"),
+            + "Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
-            + "Configuration Web Storage.Backup Startup Configuration.Store Audit Auth.Accounts"),
+            + "Configuration Web Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Tui.Rendering", ""),
         ("Tui.Widgets", "Rendering"),
         ("Tui.Fleet", "Rendering Widgets"),

@@ -42,7 +42,7 @@ internal sealed class InProcessSeed
         var settings = new NodeRegistrySettings("bench", 1) { MaxArchiveLag = TimeSpan.FromHours(6) };
         var nodes = system.ActorOf(Props.Create(() => new NodeRegistry(settings, dependencies)), SeedPaths.Nodes);
         var archiveSettings = new ArchiveSettings(
-            new ArchiveRetention(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
+            () => new ArchiveRetention(TimeSpan.FromHours(24), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
         {
             PollInterval = TimeSpan.FromSeconds(1),
             MaxCpuFraction = 1,

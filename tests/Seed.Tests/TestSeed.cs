@@ -14,9 +14,7 @@ internal static class TestSeed
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,
             Seeds = new SeedRosterStore(SeedRoster.Empty),
-            Outputs = [],
             Web = null,
-            StatusPage = null,
         };
 
     public static Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log) => SeedHost.StartAsync(options, log, IgnoreEvents);

@@ -1,6 +1,5 @@
 using System.Data.Common;
 using ClusterMonitor.Hosting.Seeds;
-using ClusterMonitor.Seed.Metrics.Archive;
 using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Clustering.Sharding;
@@ -18,7 +17,7 @@ internal sealed class SeedDrainedShutdownReason : CoordinatedShutdown.Reason
 /// <param name="Warnings">The recipient of <see cref="WarningRaised"/> messages.</param>
 internal sealed record SeedDiscoveryDependencies(
     SeedRosterStore Seeds,
-    SharedRetentionResolver Retention,
+    DatabaseMetadataStore Metadata,
     SeedHealthTracker Health,
     Func<IEnumerable<(string Name, string Serial)>> GetRevokedCertificates,
     ICanTell Warnings);
@@ -41,7 +40,6 @@ internal sealed class SeedDiscovery(
     private readonly Cluster _cluster = Cluster.Get(system);
     private readonly DatabaseConnectivityMonitor _connectivityMonitor = new();
     private readonly HashSet<string> _revokedSerials = [];
-    private ArchiveRetention? _retention;
     private int _duplicateNamePollCount;
     private string _lastJoinTargets = "";
 
@@ -96,25 +94,12 @@ internal sealed class SeedDiscovery(
         }
 
         var liveSeeds = table.RecordHeartbeat(self);
-        var firstSeed = dependencies.Retention.Refresh();
-        if (firstSeed is not null)
+        if (dependencies.Metadata.Get(DatabaseMetadataStore.IssuerKey) is { } firstSeed)
         {
             dependencies.Seeds.Update(known => known.WithSeedFirst(firstSeed));
         }
 
-        if (dependencies.Retention.Current is var retention && retention != _retention)
-        {
-            _retention = retention;
-            system.Log.Info("{Text}", firstSeed is null
-                ? "The first seed has not stored its retention settings; by default, "
-                    + "no history is deleted until that seed is upgraded and started"
-                : $"Retention for all seeds: keep-raw {Format(retention.Raw)}, keep-minutes {Format(retention.Minutes)}, "
-                    + $"keep-hours {Format(retention.Hours)}");
-        }
-
         return liveSeeds;
-
-        static string Format(TimeSpan period) => Durations.Say((long)period.TotalMilliseconds);
     }
 
     private void CheckForDuplicateName(IReadOnlyList<StoredSeed> liveSeeds)

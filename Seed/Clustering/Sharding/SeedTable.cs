@@ -58,8 +58,6 @@ internal sealed class SeedTable(HistoryDatabase database)
               heard TIMESTAMPTZ NOT NULL, removed BOOLEAN NOT NULL DEFAULT FALSE);
             CREATE TABLE IF NOT EXISTS seed_lease(name VARCHAR(255) NOT NULL PRIMARY KEY, owner VARCHAR(255) NOT NULL);
             CREATE TABLE IF NOT EXISTS seed_revoked(serial VARCHAR(255) NOT NULL PRIMARY KEY, name VARCHAR(255) NOT NULL);
-            CREATE TABLE IF NOT EXISTS seed_retention(
-              name VARCHAR(255) NOT NULL PRIMARY KEY, raw_ms BIGINT, minutes_ms BIGINT, hours_ms BIGINT);
             """);
 
         // Check whether the column exists first. Even with IF NOT EXISTS, ALTER TABLE waits for a running pg_dump and blocks all other

@@ -4,14 +4,9 @@ using ClusterMonitor.Seed.Storage;
 namespace ClusterMonitor.Seed.Metrics.Archive;
 
 /// <summary>Configures archive compaction and retention.</summary>
-/// <param name="Retention">The retention periods for raw samples, minute rollups and hourly rollups.</param>
-internal sealed record ArchiveSettings(ArchiveRetention Retention)
+/// <param name="GetRetention">Returns the retention periods, which can change at run time.</param>
+internal sealed record ArchiveSettings(Func<ArchiveRetention> GetRetention)
 {
-    /// <summary>Overrides <see cref="Retention"/> when the database is shared. The value can change at run time.</summary>
-    public Func<ArchiveRetention>? SharedRetentionProvider { get; init; }
-
-    public ArchiveRetention CurrentRetention => SharedRetentionProvider?.Invoke() ?? Retention;
-
     /// <summary>The length of the clock-aligned time windows in which blocks are compacted.</summary>
     public TimeSpan CompactionInterval { get; init; } = TimeSpan.FromHours(1);
 
@@ -155,7 +150,7 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         _lastSizeReportMs = NowMs;
         var writer = _writer;
         var database = _history.Database;
-        var retention = _settings.CurrentRetention;
+        var retention = _settings.GetRetention();
         Task.Run(() => new HistorySizeReport(writer.GetDatabaseSize(), ArchiveSizeEstimator.EstimateBytes(database, ids, retention)))
             .PipeTo(Self, Self, null, e => new SizeQueryFailed(e.Message));
     }
@@ -199,11 +194,11 @@ internal sealed class Compactor : ReceiveActor, IWithTimers
         var (change, hasMore, previousSequenceNr) = await LowPriorityThread.Run(() =>
         {
             using var session = _history.Open();
-            var compaction = new NodeCompactor(session, job, _settings.CurrentRetention, text => log.Warning("{Text}", text));
+            var compaction = new NodeCompactor(session, job, _settings.GetRetention(), text => log.Warning("{Text}", text));
             return (compaction.CreateChange(boundaryMs, nowMs), compaction.HasMore, session.GetCompactedSequenceNr(job.NodeId));
         }).ConfigureAwait(false);
 
-        _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.CurrentRetention, nowMs));
+        _writer.Write(change ?? NodeCompactor.CreateExpirationChange(job.NodeId, _settings.GetRetention(), nowMs));
         _writer.ReclaimSpace(maxPages: 256);
         return new CompactionResult(
             job.NodeId,

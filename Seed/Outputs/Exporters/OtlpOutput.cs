@@ -40,6 +40,12 @@ internal sealed record OtlpOutput(
             throw fields.CreateError("headers", $"contains an invalid HTTP header name: \"{invalidName}\"");
         }
 
+        if (fields.IsStored && headers.FirstOrDefault(header => Secret.HasReferencePrefix(header.Value)).Key is { } referenceName)
+        {
+            throw fields.GetSection("headers")!.CreateError(
+                referenceName, "must be the value itself; env: and file: references are only allowed in configuration files");
+        }
+
         return new OtlpOutput(
             fields.GetUrl("url"),
             headers,

@@ -78,7 +78,10 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             });
         routes.Get("/me", "Get the name, role and expiration time of the current token or session", request => Task.FromResult(
             new CurrentUserDto(
-                request.Caller.Name, request.Caller.Role.Name, request.Credential.ExpiresAt, PublicPage: statusPage is not null)));
+                request.Caller.Name,
+                request.Caller.Role.Name,
+                request.Credential.ExpiresAt,
+                PublicPage: statusPage?.Pages.IsEmpty == false)));
         MapCommand<DurationRequest>(
             "/nodes/{name}/maintenance",
             "Start maintenance on a node. A duration of 0s ends maintenance",

@@ -17,10 +17,10 @@ internal static class EmbeddedStatusRenderer
               <meta name="viewport" content="width=device-width, initial-scale=1">
               <meta http-equiv="refresh" content="60">
               <title>{StatusPageRenderer.Encode(title)} - {StatusPageRenderer.Encode(state.Settings.Title)}</title>
-              <link rel="stylesheet" href="look.css">
+              <link rel="stylesheet" href="{state.Settings.RootUrl}look.css">
             </head>
             <body class="embedded">
-              <a href="status" target="_blank" rel="noopener">{StatusPageRenderer.RenderIcon(worstState)}{state.GetHeadline(StatusPageRenderer.RenderName).Text}</a>
+              <a href="{state.Settings.PageUrl}" target="_blank" rel="noopener">{StatusPageRenderer.RenderIcon(worstState)}{state.GetHeadline(StatusPageRenderer.RenderName).Text}</a>
             </body>
             </html>
 

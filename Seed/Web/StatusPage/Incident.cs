@@ -32,6 +32,10 @@ internal sealed record Incident(
 
     private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(36_500);
 
+    /// <summary>Gets the Atom entry ID of an imported incident, which stays the same if the import changes its number.</summary>
+    [JsonIgnore]
+    public string? FeedEntryId { get; init; }
+
     /// <summary>Gets the actual or planned end time, or null if the end is unknown.</summary>
     [JsonIgnore]
     public DateTimeOffset? EndTime => Ended ?? Until;
@@ -58,15 +62,18 @@ internal enum IncidentPhase
 /// <param name="After">
 /// The last incident whose entry ID omits the feed ID. Changing existing entry IDs would make feed readers show them as new.
 /// </param>
-internal sealed record FeedIdentity(string Id, int After);
+internal sealed record FeedIdentity(string Id, int After)
+{
+    public static FeedIdentity Unassigned { get; } = new("", int.MaxValue);
 
-/// <summary>
-/// The status page settings of the running seed. They are saved because CLI commands may run with different settings or in a different time
-/// zone.
-/// </summary>
+    public string GetEntryId(Incident incident) => incident.FeedEntryId
+        ?? $"urn:clustermonitor:{(incident.Id > After ? Id + ":" : "")}incident:{incident.Id}:{incident.From.ToUnixTimeSeconds()}";
+}
+
+/// <summary>The component names and time zone of the status page, as saved in <c>incidents.json</c>.</summary>
 internal sealed record StatusPageInfo(ImmutableArray<string> Services, string Zone);
 
-/// <summary>An immutable list of all status page incidents, stored in <c>DATA/seed/incidents.json</c>.</summary>
+/// <summary>An immutable list of all status page incidents. Also the format of the legacy file <c>incidents.json</c>.</summary>
 /// <param name="Incidents">The incidents, oldest first.</param>
 internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Incidents) : IVersionedDocument
 {
@@ -84,27 +91,20 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
 
     public static IncidentsDocument Empty { get; } = new(0, []);
 
-    public static JsonFileStore<IncidentsDocument> OpenStore(DataFolder folder) =>
-        new(
-            Path.Combine(folder.SeedDirectory, "incidents.json"),
-            IncidentsJsonContext.Default.IncidentsDocument,
-            Empty,
-            "remove the file and post the incidents again");
+    /// <summary>Normalizes and validates the texts and times of an incident.</summary>
+    /// <exception cref="UserError">The incident is invalid.</exception>
+    public static Incident Normalize(Incident incident) => incident.Until <= incident.From
+        ? throw new UserError("maintenance duration must be positive, for example --for 2h")
+        : incident with
+        {
+            Title = Normalize(incident.Title.ReplaceLineEndings(" ").Trim(), "title", MaxTitleLength),
+            Updates = [.. incident.Updates.Select(Normalize)],
+        };
 
     /// <summary>Adds an incident and assigns its ID.</summary>
     public (IncidentsDocument Document, Incident Opened) Open(Incident incident, DateTimeOffset now)
     {
-        if (incident.Until <= incident.From)
-        {
-            throw new UserError("maintenance duration must be positive, for example --for 2h");
-        }
-
-        var opened = incident with
-        {
-            Id = Last + 1,
-            Title = Normalize(incident.Title.ReplaceLineEndings(" ").Trim(), "title", MaxTitleLength),
-            Updates = [.. incident.Updates.Select(Normalize)],
-        };
+        var opened = Normalize(incident) with { Id = Last + 1 };
         var retained = Incidents.Where(i => i.EndTime is not { } end || end > now - Retention);
         return (this with { Last = opened.Id, Incidents = [.. retained, opened] }, opened);
     }
@@ -113,8 +113,21 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
     /// <param name="id">A globally unique ID.</param>
     public IncidentsDocument EnsureFeedId(string id) => Feed is null ? this with { Feed = new FeedIdentity(id, Last) } : this;
 
-    public IncidentsDocument WithPageInfo(StatusPageInfo page) =>
-        Page?.Zone == page.Zone && Page.Services.SequenceEqual(page.Services) ? this : this with { Page = page };
+    /// <summary>
+    /// Returns the incidents that a page shows: those that affect one of its components or name no component. The components of other pages
+    /// are omitted. The default page also shows incidents whose components no longer exist.
+    /// </summary>
+    public IncidentsDocument ForPage(StatusPageSettings page, IEnumerable<StatusPageSettings> allPages)
+    {
+        var own = page.ComponentNames;
+        var foreign = allPages.SelectMany(p => p.ComponentNames).Except(own).ToHashSet(StringComparer.Ordinal);
+        var visible =
+            from incident in Incidents
+            let services = incident.Services.RemoveAll(name => page.IsDefault ? foreign.Contains(name) : !own.Contains(name))
+            where incident.Services.IsEmpty || !services.IsEmpty
+            select incident with { Services = services };
+        return this with { Incidents = [.. visible] };
+    }
 
     /// <summary>
     /// Returns a copy for display that includes the current or next window of each public recurring maintenance schedule. The result is not

@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Web.StatusPage;
 /// <param name="statusPage">The status page, or null if it is disabled.</param>
 internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvider time)
 {
-    private StatusPageService RequiredStatusPage => statusPage ?? throw new BadHttpRequestException(
+    private StatusPageService RequiredStatusPage => statusPage is { Pages.IsEmpty: false } ? statusPage : throw new BadHttpRequestException(
         "the status page is disabled; set monitor.seed.web.status-page.enabled = on to enable it", StatusCodes.Status404NotFound);
 
     /// <summary>Returns all incidents, newest first.</summary>
@@ -15,7 +15,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
     {
         RejectScopedCaller(request);
         return Task.FromResult(
-            RequiredStatusPage.Incidents.Read().Incidents.Reverse().Select(i => StatusPageMapper.ToDto(i, time.GetUtcNow())));
+            RequiredStatusPage.Incidents.Current.Incidents.Reverse().Select(i => StatusPageMapper.ToDto(i, time.GetUtcNow())));
     }
 
     /// <summary>
@@ -50,7 +50,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
             0,
             body.Title ?? "",
             StatusPageSettings.ValidateComponentNames(
-                (body.Services ?? []).Select(s => s ?? ""), RequiredStatusPage.Settings.ComponentNames),
+                (body.Services ?? []).Select(s => s ?? ""), [.. RequiredStatusPage.Pages.SelectMany(p => p.ComponentNames).Distinct()]),
             body.Alert ?? "",
             start,
             until,
@@ -76,7 +76,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
         ApiRequest request, Func<IncidentsDocument, (IncidentsDocument Document, Incident Incident)> update)
     {
         RejectScopedCaller(request);
-        return Task.FromResult(StatusPageMapper.ToDto(RequiredStatusPage.Incidents.Update(update), time.GetUtcNow()));
+        return Task.FromResult(StatusPageMapper.ToDto(RequiredStatusPage.Incidents.Update(request.Caller.Name, update), time.GetUtcNow()));
     }
 
     private static void RejectScopedCaller(ApiRequest request)

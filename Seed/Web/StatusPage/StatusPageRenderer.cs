@@ -19,9 +19,9 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
               <meta charset="utf-8">
               <meta name="viewport" content="width=device-width, initial-scale=1">
               <title>{Encode(title)} - {Encode(state.Settings.Title)}</title>
-              <link rel="icon" href="icon.svg">
-              <link rel="stylesheet" href="look.css">
-              <link rel="alternate" type="application/atom+xml" title="Incidents" href="status.atom">
+              <link rel="icon" href="{state.Settings.RootUrl}icon.svg">
+              <link rel="stylesheet" href="{state.Settings.RootUrl}look.css">
+              <link rel="alternate" type="application/atom+xml" title="Incidents" href="{state.Settings.PageUrl}.atom">
             </head>
             <body class="public">
               <main>
@@ -36,7 +36,7 @@ internal sealed class StatusPageRenderer(StatusPageSnapshot state)
             {RenderIncidentList("Past incidents", [.. state.GetIncidents(IncidentPhase.Resolved)])}
               </main>
               <footer class="bar">
-                <p class="keys"><a href="status.atom">Atom feed</a> <a href="status.json">JSON</a></p>
+                <p class="keys"><a href="{state.Settings.PageUrl}.atom">Atom feed</a> <a href="{state.Settings.PageUrl}.json">JSON</a></p>
                 <fieldset class="choice end">
                   <legend class="unseen">Theme</legend>
                   <label><input type="radio" name="theme" id="auto" checked>auto</label>

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Storage.Legacy;
 using ClusterMonitor.Seed.Web.Endpoints;
 using Microsoft.AspNetCore.Builder;
@@ -11,7 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace ClusterMonitor.Seed.Web.StatusPage;
 
 /// <summary>
-/// Serves the public status page from memory. The page is rendered when its content changes and at least once per minute.
+/// Serves the public status pages from memory. A page is rendered when its content changes and at least once per minute. The service is
+/// idle while no page is configured.
 /// </summary>
 internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 {
@@ -24,9 +23,8 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan StartupGracePeriod = TimeSpan.FromSeconds(5);
 
-    /// <summary>The supported availability ranges for badges, in days.</summary>
-    private static readonly Dictionary<string, int> BadgeRangeDays = new() { ["7d"] = 7, ["30d"] = 30, ["90d"] = 90 };
-
+    private readonly SharedSettingsSource _settings;
+    private readonly IncidentStore _incidents;
     private readonly IActorRef _router;
     private readonly TimeProvider _time;
     private readonly ILogger<StatusPageService> _logger;
@@ -34,55 +32,66 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private readonly CancellationTokenSource _shutdown = new();
     private readonly long _startedAt;
     private Task _refreshTask = Task.CompletedTask;
-    private IReadOnlyDictionary<string, ServicePast> _componentHistories = ImmutableDictionary<string, ServicePast>.Empty;
+    private SharedSettings? _appliedSettings;
+    private ImmutableArray<StatusPageSettings> _pages = [];
+    private ImmutableArray<string> _configErrors = [];
+    private Dictionary<string, IReadOnlyDictionary<string, ServicePast>> _historiesByPage = [];
     private List<string> _warnings = [];
     private List<string> _reportedWarnings = [];
     private long _lastRefreshMs;
-    private (object? Past, IncidentsDocument Incidents, string Maintenance) _renderedInputs = (null, IncidentsDocument.Empty, "");
-    private CachedResponses _responses;
+    private (object? Histories, object? Incidents, string Maintenance) _renderedInputs = (null, null, "");
+    private volatile Dictionary<string, StatusPageCache> _responses = [];
 
     public StatusPageService(
-        StatusPageSettings settings, IActorRef router, DataFolder folder, TimeProvider time, ILogger<StatusPageService> logger)
+        SharedSettingsSource settings,
+        IncidentStore incidents,
+        IActorRef router,
+        DataFolder folder,
+        TimeProvider time,
+        ILogger<StatusPageService> logger)
     {
-        Settings = settings;
+        _settings = settings;
+        _incidents = incidents;
         _router = router;
         _time = time;
         _logger = logger;
         _startedAt = time.GetTimestamp();
         _legacyHistory = new Lazy<LegacyComponentHistory>(
             () => LegacyComponentHistory.Read(folder.SeedDirectory), LazyThreadSafetyMode.PublicationOnly);
-        Incidents = IncidentsDocument.OpenStore(folder);
-        _responses = Render(IncidentsDocument.Empty);
+        ApplySettings(settings.Current);
     }
 
-    public StatusPageSettings Settings { get; }
+    public IncidentStore Incidents => _incidents;
 
-    public JsonFileStore<IncidentsDocument> Incidents { get; }
+    public ImmutableArray<StatusPageSettings> Pages => _pages;
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public void Map(WebApplication app)
     {
-        Map("/status", CreateHandler(_ => _responses.Html));
-        Map("/status.json", CreateCorsHandler(_ => _responses.Json));
-        Map("/status.atom", CreateCorsHandler(_ => _responses.Feed));
-        Map("/status.svg", CreateCorsHandler(GetBadge));
-        Map("/status-embed", context =>
+        foreach (var suffix in (string[])["", "/{page}"])
         {
-            var headers = context.Response.Headers;
-            headers.ContentSecurityPolicy =
-                headers.ContentSecurityPolicy.ToString().Replace("frame-ancestors 'none'", "frame-ancestors *", StringComparison.Ordinal);
-            return CreateHandler(GetEmbeddedStatus)(context);
-        });
+            Map($"/status{suffix}", CreateHandler((page, _) => page.Html));
+            Map($"/status{suffix}.json", CreateCorsHandler((page, _) => page.Json));
+            Map($"/status{suffix}.atom", CreateCorsHandler((page, _) => page.Feed));
+            Map($"/status{suffix}.svg", CreateCorsHandler((page, request) => page.GetBadge(request)));
+            Map($"/status-embed{suffix}", context =>
+            {
+                var headers = context.Response.Headers;
+                headers.ContentSecurityPolicy = headers.ContentSecurityPolicy.ToString()
+                    .Replace("frame-ancestors 'none'", "frame-ancestors *", StringComparison.Ordinal);
+                return CreateHandler((page, request) => page.GetEmbeddedStatus(request))(context);
+            });
+        }
 
         void Map(string path, RequestDelegate handler) => app.MapGet(path, handler).WithMetadata(new AllowAnonymousMetadata());
 
         // Allow shared caches to store the response for a few seconds.
-        static RequestDelegate CreateHandler(Func<HttpRequest, CompressedResponse> getResponse) =>
-            context => getResponse(context.Request).SendIfModifiedAsync(context, "public, max-age=10");
+        RequestDelegate CreateHandler(Func<StatusPageCache, HttpRequest, CompressedResponse> getResponse) =>
+            context => getResponse(GetPage(context.Request), context.Request).SendIfModifiedAsync(context, "public, max-age=10");
 
         // Allow cross-origin reads (Fetch Standard, section 3.3).
-        static RequestDelegate CreateCorsHandler(Func<HttpRequest, CompressedResponse> getResponse) => context =>
+        RequestDelegate CreateCorsHandler(Func<StatusPageCache, HttpRequest, CompressedResponse> getResponse) => context =>
         {
             context.Response.Headers.AccessControlAllowOrigin = "*";
             return CreateHandler(getResponse)(context);
@@ -105,50 +114,32 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         _shutdown.Dispose();
     }
 
-    /// <summary>
-    /// Returns the badge for a query such as <c>?service=Orders&amp;availability=30d</c>. Without <c>service</c>, the badge shows the
-    /// overall status.
-    /// </summary>
-    private CompressedResponse GetBadge(HttpRequest request)
-    {
-        var name = request.Query["service"].ToString();
-        var days = 0;
-        var component = name.Length == 0 ? null : Settings.Components.FirstOrDefault(s => s.Name == name)
-            ?? throw new BadHttpRequestException($"status page component \"{name}\" not found", StatusCodes.Status404NotFound);
-        if (request.Query["availability"].ToString() is { Length: > 0 } range && !BadgeRangeDays.TryGetValue(range, out days))
-        {
-            throw new BadHttpRequestException($"availability must be one of {string.Join(", ", BadgeRangeDays.Keys)}");
-        }
-
-        return _responses.GetOrAdd($"badge {days} {name}", state => new CompressedResponse(
-            "image/svg+xml",
-            days == 0 ? BadgeRenderer.RenderState(state, component) : BadgeRenderer.RenderAvailability(state, component, days)));
-    }
-
-    private CompressedResponse GetEmbeddedStatus(HttpRequest request)
-    {
-        var theme = request.Query["theme"].ToString();
-        return theme is "" or "light" or "dark"
-            ? _responses.GetOrAdd(
-                $"embedded {theme}",
-                state => new CompressedResponse("text/html; charset=utf-8", EmbeddedStatusRenderer.Render(state, theme)))
-            : throw new BadHttpRequestException("theme must be light or dark");
-    }
+    /// <summary>The default page is not served below its name, because its relative links would not resolve there.</summary>
+    private StatusPageCache GetPage(HttpRequest request) =>
+        request.RouteValues["page"] as string is var name and not SharedKinds.DefaultStatusPage
+        && _responses.TryGetValue(name ?? SharedKinds.DefaultStatusPage, out var page)
+            ? page
+            : throw new BadHttpRequestException("status page not found", StatusCodes.Status404NotFound);
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(RefreshInterval, _time);
         var lastError = "";
-        do
+        while (!_shutdown.IsCancellationRequested)
         {
+            var settings = _settings.Current;
             try
             {
-                await RefreshAsync().ConfigureAwait(false);
+                ApplySettings(settings);
+                if (!_pages.IsEmpty)
+                {
+                    await RefreshAsync(settings).ConfigureAwait(false);
+                }
+
                 lastError = "";
             }
             catch (Exception e) when (!_shutdown.IsCancellationRequested)
             {
-                // Keep serving the last rendered page, with its original timestamp, until a refresh succeeds.
+                // Keep serving the last rendered pages, with their original timestamp, until a refresh succeeds.
                 if (e.Message != lastError)
                 {
                     _logger.LogWarning("Failed to refresh the status page: {Error}", e.Message);
@@ -156,11 +147,36 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
                 lastError = e.Message;
             }
+
+            await _settings.WhenChanged(settings)
+                .WaitAsync(_pages.IsEmpty ? Timeout.InfiniteTimeSpan : RefreshInterval, _time, _shutdown.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        while (await timer.WaitForNextTickAsync(_shutdown.Token).ConfigureAwait(false));
     }
 
-    private async Task RefreshAsync()
+    /// <summary>Removes deleted pages and adds new ones at once. A changed page is replaced by the next refresh.</summary>
+    private void ApplySettings(SharedSettings settings)
+    {
+        if (ReferenceEquals(settings, _appliedSettings))
+        {
+            return;
+        }
+
+        _appliedSettings = settings;
+        (_pages, _configErrors) = StatusPageSettings.ParseAll(settings);
+        _responses = _pages.ToDictionary(
+            page => page.Name,
+            page => _responses.GetValueOrDefault(page.Name)
+                ?? Render(page, ImmutableDictionary<string, ServicePast>.Empty, IncidentsDocument.Empty));
+        _lastRefreshMs = 0;
+        if (_pages.IsEmpty)
+        {
+            _warnings = [.. _configErrors];
+            PublishWarnings();
+        }
+    }
+
+    private async Task RefreshAsync(SharedSettings settings)
     {
         var now = NowMs;
         if (now / 60_000 != _lastRefreshMs / 60_000
@@ -168,34 +184,58 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
             || await AskAsync<EventsAnswer>(new EventsQuery { FromMs = _lastRefreshMs, ToMs = now, Limit = 1 }).ConfigureAwait(false)
                 is { Transitions.Count: > 0 } or { Services.Count: > 0 })
         {
-            var query = new ServicesQuery { Services = { Settings.Components.Select(s => s.Selector) } };
-            var histories = await AskAsync<ServicesPast>(query).ConfigureAwait(false);
-            _componentHistories = Settings.ComponentNames.Zip(
-                histories.Services, (name, history) => (name, _legacyHistory.Value.MergeWith(name, history)))
-                .ToDictionary(StringComparer.Ordinal);
-            Incidents.Update(document => (
-                document.EnsureFeedId(RandomNumberGenerator.GetHexString(32, lowercase: true))
-                    .WithPageInfo(new(Settings.ComponentNames, _time.LocalTimeZone.Id)),
-                true));
+            await RefreshHistoriesAsync().ConfigureAwait(false);
             _lastRefreshMs = now;
-            _warnings = [.. histories.Unmatched.OrderBy(u => u.Key)
-                .Select(u => $"status page component {Settings.ComponentNames[u.Key]}: {u.Value}")];
-            PublishWarnings();
+        }
+
+        // A joined seed would replace the feed ID of the first seed if it created one before it has received the settings.
+        if (settings.IsComplete)
+        {
+            _incidents.EnsureFeedId();
         }
 
         await ResolveLinkedIncidentsAsync().ConfigureAwait(false);
         var maintenance = await AskAsync<object>(new MaintenanceQuery()).ConfigureAwait(false) as PlannedMaintenances
             ?? new PlannedMaintenances();
-        if (_renderedInputs != (_componentHistories, Incidents.Read(), maintenance.ToString()))
+        var incidents = _incidents.Current;
+        if (_renderedInputs != (_historiesByPage, incidents, maintenance.ToString()))
         {
-            _renderedInputs = (_componentHistories, Incidents.Read(), maintenance.ToString());
-            _responses = Render(_renderedInputs.Incidents.WithRecurringMaintenance(maintenance.Plans));
+            _responses = _pages.ToDictionary(
+                page => page.Name,
+                page =>
+                    Render(page, _historiesByPage[page.Name], incidents.ForPage(page, _pages).WithRecurringMaintenance(maintenance.Plans)));
+            _renderedInputs = (_historiesByPage, incidents, maintenance.ToString());
+        }
+    }
+
+    private async Task RefreshHistoriesAsync()
+    {
+        var historiesByPage = new Dictionary<string, IReadOnlyDictionary<string, ServicePast>>(StringComparer.Ordinal);
+        List<string> warnings = [.. _configErrors, .. _incidents.Errors];
+        foreach (var page in _pages)
+        {
+            var names = page.ComponentNames;
+            var query = new ServicesQuery { Services = { page.Components.Select(s => s.Selector) } };
+            var histories = await AskAsync<ServicesPast>(query).ConfigureAwait(false);
+            historiesByPage[page.Name] = names
+                .Zip(
+                    histories.Services, (name, history) => (name, page.IsDefault ? _legacyHistory.Value.MergeWith(name, history) : history))
+                .ToDictionary(StringComparer.Ordinal);
+            warnings.AddRange(histories.Unmatched.OrderBy(u => u.Key)
+                .Select(u => $"status page {(page.IsDefault ? "" : page.Name + ", ")}component {names[u.Key]}: {u.Value}"));
+        }
+
+        _historiesByPage = historiesByPage;
+        _warnings = warnings;
+        if (_time.GetElapsedTime(_startedAt) >= StartupGracePeriod)
+        {
+            PublishWarnings();
         }
     }
 
     private void PublishWarnings()
     {
-        if (_warnings.SequenceEqual(_reportedWarnings) || _time.GetElapsedTime(_startedAt) < StartupGracePeriod)
+        if (_warnings.SequenceEqual(_reportedWarnings))
         {
             return;
         }
@@ -215,34 +255,19 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private async Task ResolveLinkedIncidentsAsync()
     {
         var now = _time.GetUtcNow();
-        foreach (var incident in Incidents.Read().Incidents.Where(i => i.Alert.Length > 0 && i.GetPhase(now) == IncidentPhase.Open))
+        foreach (var incident in _incidents.Current.Incidents.Where(i => i.Alert.Length > 0 && i.GetPhase(now) == IncidentPhase.Open))
         {
             var response = await AskAsync<object>(new AlertsQuery { Id = incident.Alert, ToMs = NowMs }).ConfigureAwait(false);
             if (response is AlertsAnswer { Alerts: [{ State: AlertState.Resolved }] })
             {
-                Incidents.Update(
+                _incidents.Update(
+                    _settings.Local.Explicit.Seed,
                     document => document.Resolve(incident.Id, new IncidentUpdate(now, "This incident has been resolved.", "")));
             }
         }
     }
 
-    private CachedResponses Render(IncidentsDocument incidents)
-    {
-        var state = new StatusPageSnapshot(Settings, _componentHistories, incidents, _time.GetLocalNow(), _time.LocalTimeZone);
-        return new CachedResponses(
-            state,
-            new CompressedResponse("text/html; charset=utf-8", StatusPageRenderer.Render(state)),
-            CompressedResponse.FromJson(StatusPageMapper.ToDto(state)),
-            new CompressedResponse("application/atom+xml; charset=utf-8", StatusPageFeedWriter.Write(state)));
-    }
-
-    private sealed record CachedResponses(
-        StatusPageSnapshot State, CompressedResponse Html, CompressedResponse Json, CompressedResponse Feed)
-    {
-        private readonly ConcurrentDictionary<string, CompressedResponse> _cache = new(StringComparer.Ordinal);
-
-        /// <summary>Returns a rarely requested response, rendering it on first use.</summary>
-        public CompressedResponse GetOrAdd(string key, Func<StatusPageSnapshot, CompressedResponse> factory) =>
-            _cache.GetOrAdd(key, _ => factory(State));
-    }
+    private StatusPageCache Render(
+        StatusPageSettings page, IReadOnlyDictionary<string, ServicePast> histories, IncidentsDocument incidents) =>
+            new(new StatusPageSnapshot(page, histories, incidents, _time.GetLocalNow(), _time.LocalTimeZone));
 }

@@ -1,9 +1,21 @@
+using ClusterMonitor.Seed.Configuration.Shared;
+
 namespace ClusterMonitor.Seed.Web.StatusPage;
 
-/// <summary>The status page settings from <c>monitor.seed.web.status-page</c>.</summary>
+/// <summary>The definition of a status page, from <c>monitor.seed.web.status-page</c> or the store.</summary>
 internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentGroup> Groups)
 {
-    private const string GroupsKey = "monitor.seed.web.status-page.groups";
+    private const string ConfigPath = "monitor.seed.web.status-page";
+
+    public string Name { get; init; } = SharedKinds.DefaultStatusPage;
+
+    public bool IsDefault => Name == SharedKinds.DefaultStatusPage;
+
+    /// <summary>Gets the relative URL of the web root from the page, which is served at <c>status</c> or <c>status/NAME</c>.</summary>
+    public string RootUrl => IsDefault ? "" : "../";
+
+    /// <summary>Gets the relative URL of the page itself, without a file extension.</summary>
+    public string PageUrl => IsDefault ? "status" : $"../status/{Name}";
 
     public IEnumerable<StatusComponent> Components => Groups.SelectMany(g => g.Components);
 
@@ -15,29 +27,88 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
             ? name
             : throw new UserError($"unknown status page component \"{name}\"; available: {string.Join(", ", configuredNames)}"))];
 
-    /// <summary>Reads the settings, or returns null if the status page is disabled.</summary>
+    /// <summary>Reads the page in <c>seed.conf</c>, or returns null if it is disabled.</summary>
+    /// <exception cref="UserError">The definition is invalid.</exception>
     public static StatusPageSettings? From(MonitorSettings settings)
     {
-        if (!settings.GetBoolean("monitor.seed.web.status-page.enabled"))
+        try
+        {
+            return Parse(new SharedEntry(SharedKinds.DefaultStatusPage, settings.GetObject(ConfigPath), [""], IsLocal: true));
+        }
+        catch (HoconException e)
+        {
+            throw new UserError(e.Message, e) { ExitCode = ExitCodes.Usage };
+        }
+    }
+
+    /// <summary>Reads the enabled pages, and skips those that are invalid.</summary>
+    public static (ImmutableArray<StatusPageSettings> Pages, ImmutableArray<string> Errors) ParseAll(SharedSettings settings)
+    {
+        var pages = new List<StatusPageSettings?>();
+        var errors = new List<string>();
+        foreach (var entry in settings.StatusPages)
+        {
+            try
+            {
+                pages.Add(Parse(entry));
+            }
+            catch (HoconException e)
+            {
+                errors.Add($"ignoring the invalid status page {entry.Name}: {e.Message}");
+            }
+        }
+
+        return ([.. pages.OfType<StatusPageSettings>()], [.. errors]);
+    }
+
+    /// <summary>Reads a page, or returns null if it is disabled.</summary>
+    /// <exception cref="HoconException">The definition is invalid.</exception>
+    public static StatusPageSettings? Parse(SharedEntry entry)
+    {
+        var path = entry.IsStored ? $"{SharedKinds.StatusPages}.{entry.Name}" : ConfigPath;
+        var block = new ConfigBlock(entry.Body, path);
+        var isEnabled = block.GetBoolean("enabled", defaultValue: true);
+        if (!isEnabled && !entry.IsStored)
         {
             return null;
         }
 
-        var block = settings.GetObject(GroupsKey);
-        var groups = block.Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(g.Key, g.Value))).ToList();
-        var page = new StatusPageSettings(settings.GetString("monitor.seed.web.status-page.title"), groups);
+        var groupsPath = $"{path}.groups";
+        var groups = block.GetSection("groups") is null ? HoconObject.Empty : (HoconObject)entry.Body.Find("groups")!;
+        var page = new StatusPageSettings(
+            block.GetOptionalString("title") ?? "Status",
+            [.. groups.Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(groupsPath, g.Key, g.Value, entry.IsStored)))])
+        {
+            Name = entry.Name,
+        };
+        if (entry.IsStored)
+        {
+            block.RejectUnknownKeys();
+        }
+
         return page.Components.GroupBy(s => s.Name, StringComparer.Ordinal).FirstOrDefault(s => s.Count() > 1) is { } duplicate
-            ? throw new UserError(
-                $"duplicate component \"{duplicate.Key}\" in {block.Origin.OriginalPath ?? GroupsKey}; component names must be unique")
-            { ExitCode = ExitCodes.Usage }
-            : page;
+            ? throw new HoconException(
+                groups.Origin,
+                $"duplicate component \"{duplicate.Key}\" in {groups.Origin.OriginalPath ?? groupsPath}; component names must be unique")
+            : isEnabled ? page : null;
     }
 
-    private static List<StatusComponent> ParseComponents(string group, HoconValue value) => value is HoconObject components
-        ? [.. components.Fields.Select(s => ParseComponent(s.Key, s.Value))]
-        : throw CreateConfigError(value, group, "a group such as { \"Web shop\" = \"role=web\" }");
+    /// <param name="isStrict">Whether to reject unknown keys. They are ignored in files, which earlier releases accepted.</param>
+    private static List<StatusComponent> ParseComponents(string path, string group, HoconValue value, bool isStrict)
+    {
+        var components = value as HoconObject
+            ?? throw CreateConfigError(path, value, group, "a group such as { \"Web shop\" = \"role=web\" }");
+        foreach (var (name, fields) in components.Fields.Where(f => isStrict && f.Value is HoconObject))
+        {
+            var block = new ConfigBlock((HoconObject)fields, $"{path}.{group}.{name}");
+            Array.ForEach(["nodes", "node", "check", "min-up"], key => block.Contains(key));
+            block.RejectUnknownKeys();
+        }
 
-    private static StatusComponent ParseComponent(string name, HoconValue value)
+        return [.. components.Fields.Select(s => ParseComponent(path, s.Key, s.Value))];
+    }
+
+    private static StatusComponent ParseComponent(string path, string name, HoconValue value)
     {
         var fields = value as HoconObject;
         var (nodes, node, check, minUpValue) = fields is null
@@ -47,6 +118,7 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
         if (selectors.OfType<HoconValue>().ToList() is not [HoconScalar { Text: { Length: > 0 } text }])
         {
             throw CreateConfigError(
+                path,
                 value,
                 name,
                 "a node filter such as \"role=web\", or an object such as { nodes = \"role=web\", min-up = 2 }, "
@@ -64,16 +136,13 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
                 Check = check is null ? "" : text,
                 Needs = minUp,
             })
-            : throw CreateConfigError(minUpValue, name + ".min-up", "a positive integer (the number of nodes that must be up)");
+            : throw CreateConfigError(path, minUpValue, name + ".min-up", "a positive integer (the number of nodes that must be up)");
     }
 
-    private static UserError CreateConfigError(HoconValue value, string name, string expected) =>
-        new(
-            $"{value.Origin}: invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for "
-                + $"{value.Origin.OriginalPath ?? $"\"{name}\" in {GroupsKey}"}; expected {expected}")
-        {
-            ExitCode = ExitCodes.Usage,
-        };
+    private static HoconException CreateConfigError(string path, HoconValue value, string name, string expected) => new(
+        value.Origin,
+        $"invalid value {(value is HoconScalar s ? $"\"{s.Text}\"" : value.Kind)} for "
+            + $"{value.Origin.OriginalPath ?? $"\"{name}\" in {path}"}; expected {expected}");
 }
 
 /// <summary>A named group of status page components.</summary>

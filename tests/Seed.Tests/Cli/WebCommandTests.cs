@@ -1,4 +1,6 @@
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Web.StatusPage;
@@ -28,7 +30,7 @@ public sealed class WebCommandTests : DataFolderTestBase
         Assert.NotEqual(ExitCodes.Success, exitCode);
         Assert.Contains("--config", error, StringComparison.Ordinal);
 
-        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo(["Orders"], "Etc/UTC")), true));
+        WriteLegacyFile(new StatusPageInfo(["Orders"], "Etc/UTC"));
         Assert.Equal((ExitCodes.Success, "1\n", ""), await RunAsync(open));
         Assert.Contains(
             "unknown status page component \"Mail\"", (await RunAsync([.. open[..^1], "Mail"])).Error, StringComparison.Ordinal);
@@ -39,16 +41,16 @@ public sealed class WebCommandTests : DataFolderTestBase
     [InlineData("America/Los_Angeles", 14)]
     public async Task Maintenance_start_time_uses_the_time_zone_of_the_status_page(string zone, int hour)
     {
-        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], zone)), true));
+        WriteLegacyFile(new StatusPageInfo([], zone));
         var (code, _, _) = await RunAsync("incident", "open", "Disks", "--text", "New ones.", "--from", "2030-12-20T06:00", "--for", "1h");
         Assert.Equal(ExitCodes.Success, code);
-        Assert.Equal(hour, Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents).From.UtcDateTime.Hour);
+        Assert.Equal(hour, Assert.Single(ReadIncidents().Incidents).From.UtcDateTime.Hour);
     }
 
     [FactRequires("root")]
     public async Task Incident_updates_record_the_sudo_user()
     {
-        IncidentsDocument.OpenStore(Folder).Update(incidents => (incidents.WithPageInfo(new StatusPageInfo([], "Etc/UTC")), true));
+        WriteLegacyFile(new StatusPageInfo([], "Etc/UTC"));
         var environment = new Dictionary<string, string> { ["USER"] = "root", ["SUDO_USER"] = "alice" };
         string[][] commands = [["open", "Slow", "--text", "Investigating."], ["update", "1", "A disk is full."], ["end", "1", "Fixed."]];
         foreach (var command in commands)
@@ -56,7 +58,7 @@ public sealed class WebCommandTests : DataFolderTestBase
             await TestCli.RunSeedAsync(["web", "incident", .. command, "--data", Folder.Path], environment: environment);
         }
 
-        var incident = Assert.Single(IncidentsDocument.OpenStore(Folder).Read().Incidents);
+        var incident = Assert.Single(ReadIncidents().Incidents);
         Assert.Equal(["alice", "alice", "alice"], incident.Updates.Select(u => u.Who));
     }
 
@@ -84,6 +86,17 @@ public sealed class WebCommandTests : DataFolderTestBase
         var (code, _, error) = await TestCli.RunSeedAsync([.. command.Split(' '), "--data", Folder.Path]);
         Assert.Equal(ExitCodes.Usage, code);
         Assert.Contains(expected, error, StringComparison.Ordinal);
+    }
+
+    private void WriteLegacyFile(StatusPageInfo page) => File.WriteAllText(
+        Path.Combine(Folder.SeedDirectory, "incidents.json"),
+        JsonSerializer.Serialize(IncidentsDocument.Empty with { Page = page }, IncidentsJsonContext.Default.IncidentsDocument));
+
+    private IncidentsDocument ReadIncidents()
+    {
+        var store = new ConfigStore(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile), TimeProvider.System);
+        store.Refresh();
+        return new IncidentStore(store, 0).Current;
     }
 
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>

@@ -26,7 +26,7 @@ public sealed partial class ShardedTopologyTests
         await AssertStartFailsAsync("monitor.seed.store is not set", "a");
 
         // Simulate the database and data directory of an older release.
-        server.Execute("DELETE FROM history_meta WHERE name IN ('seed_authority', 'seed_issuer'); DROP TABLE seed_revoked, seed_retention");
+        server.Execute("DELETE FROM history_meta WHERE name IN ('seed_authority', 'seed_issuer'); DROP TABLE seed_revoked");
         File.Delete(GetDataFolder("a").StoreMarkerFile);
         await AssertStartFailsAsync("another cluster", "b", (StoreVariable, server.Address));
         await AssertStartFailsAsync("another cluster", "c", (StoreVariable, server.Address));

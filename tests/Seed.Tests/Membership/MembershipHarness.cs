@@ -21,7 +21,7 @@ internal sealed class MembershipHarness : AkkaTestKit
         {
             Peers = null,
         };
-        var settings = new MembershipSettings("seed-1", 9, FailureDetectionTimeouts.Create(overdueMs, 1_000))
+        var settings = new MembershipSettings("seed-1", 9, () => FailureDetectionTimeouts.Create(overdueMs, 1_000))
         {
             TickInterval = TimeSpan.FromMilliseconds(50),
             HeartbeatInterval = TimeSpan.FromMilliseconds(100),

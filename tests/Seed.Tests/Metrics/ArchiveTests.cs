@@ -135,7 +135,7 @@ public sealed class ArchiveTests : ArchiveTestBase
     public void Compactor_and_readers_do_not_wait_for_a_node_that_moved_to_another_seed()
     {
         var shortTimeout = TimeSpan.FromSeconds(25);
-        var (settings, nodes) = (new ArchiveSettings(Retention), Harness.Kit.CreateTestProbe());
+        var (settings, nodes) = (new ArchiveSettings(() => Retention), Harness.Kit.CreateTestProbe());
         var (fleet, history, clock) = (Harness.Fleet.Ref, History, Harness.Clock);
         var compactor = Harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes.Ref, fleet, history, clock)));
         var nodeHistory = new NodeHistory(nodes.Ref, history, Assert.Fail);
@@ -153,7 +153,7 @@ public sealed class ArchiveTests : ArchiveTestBase
         Harness.Ingest(Harness.ConnectAgent(), last: 500);
         var before = await Harness.QueryAllTiersAsync();
         Harness.Clock.Advance(TimeSpan.FromDays(1));
-        var settings = new ArchiveSettings(Retention) { PollInterval = TimeSpan.FromMilliseconds(50) };
+        var settings = new ArchiveSettings(() => Retention) { PollInterval = TimeSpan.FromMilliseconds(50) };
         var (nodes, fleet, history, clock) = (Harness.Registry, Harness.Fleet.Ref, History, Harness.Clock);
         Harness.Kit.Sys.ActorOf(Props.Create(() => new Compactor(settings, nodes, fleet, history, clock)));
 

@@ -21,7 +21,7 @@ public sealed class PostgresHistoryTests
 
         harness.Clock.Advance(TimeSpan.FromDays(1));
         var warnings = new List<string>();
-        var settings = new ArchiveSettings(new ArchiveRetention(TimeSpan.FromDays(2), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
+        var settings = new ArchiveSettings(() => new ArchiveRetention(TimeSpan.FromDays(2), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
         {
             PollInterval = TimeSpan.FromMilliseconds(50),
         };
@@ -63,7 +63,7 @@ public sealed class PostgresHistoryTests
         Assert.Equal(expected, await ReadInstantsAsync());
 
         clock.Advance(TimeSpan.FromDays(1));
-        var settings = new ArchiveSettings(new ArchiveRetention(TimeSpan.FromDays(2), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
+        var settings = new ArchiveSettings(() => new ArchiveRetention(TimeSpan.FromDays(2), TimeSpan.FromDays(30), TimeSpan.FromDays(730)))
         {
             PollInterval = TimeSpan.FromMilliseconds(50),
         };

@@ -230,7 +230,7 @@ public sealed class NodeAggregateTests : IDisposable
     [Fact]
     public async Task Deletes_expired_history_after_a_snapshot()
     {
-        _harness.Settings = _harness.Settings with { BlocksPerSnapshot = 50, RawRetention = TimeSpan.FromMinutes(5) };
+        _harness.Settings = _harness.Settings with { BlocksPerSnapshot = 50, GetRawRetention = () => TimeSpan.FromMinutes(5) };
         await _harness.RestartAsync();
         var aggregate = _harness.ConnectAgent();
         for (var n = 1; n <= 120; n++)

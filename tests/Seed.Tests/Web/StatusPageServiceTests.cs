@@ -43,16 +43,15 @@ public sealed class StatusPageServiceTests : WebTestKit
     [Fact]
     public async Task Shows_an_incident_opened_and_resolved_through_the_store()
     {
-        // Write to the store directly, as the CLI does from a separate process.
-        var store = IncidentsDocument.OpenStore(Folder);
+        var store = Incidents!;
         var now = DateTimeOffset.UtcNow;
-        var opened = store.Update(incidents => incidents.Open(
+        var opened = store.Update("ann", incidents => incidents.Open(
             new(0, "Orders are slow", ["Orders & bills"], "", now, null, null, [new(now, "We are <i>investigating</i>.", "ann")]), now));
         var html = await WaitForContentAsync(
             "status", text => text.Contains("We are &lt;i&gt;investigating&lt;/i&gt;.", StringComparison.Ordinal));
         Assert.DoesNotContain("ann", html, StringComparison.Ordinal);
 
-        store.Update(incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
+        store.Update("ann", incidents => incidents.Resolve(opened.Id, new IncidentUpdate(now, "A disk was full.", "ann")));
         await WaitForContentAsync("status.json", text => text.Contains("\"over\"", StringComparison.Ordinal));
         var entry = XDocument.Parse(await Http.GetStringAsync(GetUrl("status.atom"))).Root!.Element(AtomFeedWriter.AtomNamespace + "entry");
         Assert.Contains("A disk was full.", entry!.Element(AtomFeedWriter.AtomNamespace + "content")!.Value, StringComparison.Ordinal);

@@ -3,6 +3,8 @@ using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Configuration.Shared;
+using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Reports;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Tests.Auth;
@@ -37,6 +39,7 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     private protected AuditStore AuditStore { get; }
     private protected AuditLog AuditLog { get; }
     private protected IActorRef? Pipeline { get; private set; }
+    private protected IncidentStore? Incidents { get; private set; }
     private protected WebServer? Server { get; private set; }
     private protected ConcurrentQueue<string> Warnings { get; } = [];
     private protected ConcurrentQueue<string> StatusPageWarnings { get; } = [];
@@ -56,10 +59,13 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     private protected async Task StartAsync(IActorRef router, StatusPageSettings? statusPageSettings = null, Uri? address = null)
     {
         router = Pipeline = StartPipeline(router);
-        _statusPage = statusPageSettings is null
-            ? null
-            : new StatusPageService(
-                statusPageSettings, router, Folder, _time, new TestLogger<StatusPageService>(StatusPageWarnings.Enqueue));
+        var store = OpenConfigStore();
+        store.Update("test", _ => statusPageSettings is null ? [] : [ToChange(statusPageSettings)]);
+        var defaults = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
+        var shared = new SharedSettingsSource(LocalSettings.Load(defaults, Folder, "seed", _time), store);
+        Incidents = new IncidentStore(store, 0);
+        _statusPage = new StatusPageService(
+            shared, Incidents, router, Folder, _time, new TestLogger<StatusPageService>(StatusPageWarnings.Enqueue));
         await (_statusPage?.StartAsync(CancellationToken.None) ?? Task.CompletedTask);
         var settings = new WebSettings(IPAddress.Loopback, 0, null, []) { PublicUrl = address };
         Server = await WebServer.StartAsync(
@@ -76,6 +82,19 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
                 : await router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)),
             _ => null, _ => null, AuditLog, _time);
         return Sys.ActorOf(Props.Create(() => new RequestPipeline(dependencies)));
+    }
+
+    private ConfigStore OpenConfigStore() => new(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile), _time);
+
+    private static ConfigChange ToChange(StatusPageSettings page)
+    {
+        var groups = page.Groups.ToDictionary(g => g.Name, g => g.Components.ToDictionary(c => c.Name, c => new Dictionary<string, object>
+        {
+            [c.Selector.Check.Length > 0 ? "check" : c.Selector.Node.Length > 0 ? "node" : "nodes"] =
+                c.Selector.Check + c.Selector.Node + c.Selector.Nodes,
+            ["min-up"] = Math.Max(1, c.Selector.Needs),
+        }));
+        return new ConfigChange(SharedKinds.StatusPages, page.Name, JsonSerializer.Serialize(new { title = page.Title, groups }));
     }
 
     protected Uri GetUrl(string path) => new(Server!.Address, path);

@@ -89,19 +89,19 @@ internal sealed class SeedProgram : ILinkEndpoint
             GetEnvironmentVariable = _ => null,
             GetDiskUsage = () => double.NaN,
             Seeds = new SeedRosterStore(SeedRoster.Empty),
-            Outputs = [],
             Web = null,
-            StatusPage = null,
         };
         var timing = FailureDetectionTimeouts.Create(_fleet.Options.Sabotage == Sabotage.Hasty ? 200 : OverdueMs, DownAfterMs, PauseMs);
 
         // The snapshot intervals are short so that every run exercises snapshots.
         return new ServiceCollection()
             .AddSingleton(options)
+            .AddSharedSettings(options)
             .AddMonitoring()
             .AddSingleton<IConfigSource>(StaticConfigSource.Empty)
-            .AddSingleton(new NodeRegistrySettings(Host, incarnation) { RawRetention = TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
-            .AddSingleton(new MembershipSettings(Host, incarnation, timing) { Persistence = new() { EventsPerSnapshot = 20 } })
+            .AddSingleton(
+                new NodeRegistrySettings(Host, incarnation) { GetRawRetention = () => TimeSpan.FromDays(3650), BlocksPerSnapshot = 7 })
+            .AddSingleton(new MembershipSettings(Host, incarnation, () => timing) { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksSettings(Host, incarnation, "") { Persistence = new() { EventsPerSnapshot = 20 } })
             .AddSingleton(new ChecksFile(
                 Path.Combine(AppContext.BaseDirectory, "checks.conf"), options.GetEnvironmentVariable, StaticConfigSource.Empty))

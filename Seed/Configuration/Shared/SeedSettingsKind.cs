@@ -1,0 +1,48 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Configuration.Shared;
+
+/// <summary>The values that each seed shares from its <c>seed.conf</c>. Entries can be deleted, but only their seed writes them.</summary>
+internal sealed class SeedSettingsKind(SharedSettingsSource source) : IConfigKind
+{
+    public string Name => SharedKinds.SeedSettings;
+
+    public Permission ReadPermission => Permission.Administer;
+
+    public Permission WritePermission => Permission.Administer;
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) =>
+        ImmutableDictionary<string, HoconObject>.Empty;
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) =>
+        path is [SharedKinds.Outputs, _, "value", "url" or "password" or "headers", ..];
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (body is not null || name == source.Local.Explicit.Seed)
+        {
+            throw new HoconException(
+                new HoconOrigin($"{Name}/{name}", 0, 0),
+                $"these values come from seed.conf on seed {name}; edit that file and restart the seed");
+        }
+
+        // Removing a seed must not delete history, so its retention periods are stored unless a longer one remains in effect.
+        var deletion = new ConfigChange(Name, name, null);
+        var before = source.Resolve(snapshot);
+        var after = source.Resolve(snapshot.With(snapshot.CreateEntry(deletion, caller.Name, 0)));
+        var retained = SettingDefinition.All.Where(d => d.IsRetention && after.GetDuration(d) < before.GetDuration(d)).ToList();
+        var stored = retained.Where(d => after.FindFileValue(d) is null).ToList();
+        var changes = stored.GroupBy(d => d.Block).Select(block => new ConfigChange(
+            SharedKinds.Settings,
+            block.Key,
+            HoconBuilder.CreateObject(block.Select(d => (d.Key, before.FindFileValue(d)?.Value)))
+                .Over(snapshot.Find(SharedKinds.Settings, block.Key)?.ParseBody() ?? HoconObject.Empty).ToHocon()));
+        return new PreparedChange([.. changes, deletion])
+        {
+            Warnings = [.. retained.Select(d => after.FindFileValue(d) is { } remaining
+                ? $"{d.Name} is now the shorter period from {remaining.Location}; older data will be deleted"
+                : $"{d.Name} keeps its value and is now stored in {SharedKinds.Settings}/{d.Block}")],
+        };
+    }
+}

@@ -1,0 +1,122 @@
+using ClusterMonitor.Hosting.Seeds;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Configuration.Shared;
+
+/// <summary>Shares this seed's explicit settings with the other seeds, and reports changes and conflicts.</summary>
+internal sealed class SharedSettingsService(
+    SharedSettingsSource source,
+    ConfigStore store,
+    SeedRosterStore seeds,
+    WarningRegistry warnings,
+    TimeProvider time,
+    ILogger<SharedSettingsService> logger) : BackgroundService
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a joined seed waits for the settings of the first seed before it warns.</summary>
+    private static readonly TimeSpan SyncGracePeriod = TimeSpan.FromSeconds(30);
+
+    private readonly long _startTimestamp = time.GetTimestamp();
+    private bool _isPublished;
+    private string? _previousRetention;
+    private bool _hadPeers;
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        // Publish before the seed reports readiness, so that commands and joining seeds find its settings.
+        Poll();
+        return base.StartAsync(cancellationToken);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(PollInterval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        {
+            Poll();
+        }
+    }
+
+    private void Poll()
+    {
+        // An entry that is deleted while its seed is running is restored, because the values are still in effect on that seed.
+        if (!_isPublished || store.Current.Find(SharedKinds.SeedSettings, source.Local.Explicit.Seed) is null)
+        {
+            Publish();
+        }
+
+        var settings = source.Current;
+        warnings.Set("settings", string.Join("; ", GetWarnings(settings)));
+        if (settings.IsComplete)
+        {
+            LogRetention(FormatRetention(settings), hasPeers: settings.Seeds.Length > 1);
+        }
+    }
+
+    /// <summary>Logs the retention when it changes or starts to be shared. The initial value of a single seed is not logged.</summary>
+    private void LogRetention(string retention, bool hasPeers)
+    {
+        if (_previousRetention is null ? hasPeers : retention != _previousRetention || (hasPeers && !_hadPeers))
+        {
+            logger.LogInformation("Retention for all seeds: {Retention}", retention);
+        }
+
+        _previousRetention = retention;
+        _hadPeers = hasPeers;
+    }
+
+    private void Publish()
+    {
+        try
+        {
+            store.Update(source.Local.Explicit.Seed, s => GetChanges(s).Where(c => s.Find(c.Kind, c.Name)?.Body != c.Body));
+            _isPublished = true;
+            warnings.Set("seed settings", "");
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            warnings.Set("seed settings", $"failed to share the settings of this seed: {e.Message}");
+        }
+    }
+
+    private IEnumerable<ConfigChange> GetChanges(ConfigSnapshot snapshot)
+    {
+        var own = source.Local.Explicit;
+        yield return own.ToChange();
+        if (source.Local.IsJoined)
+        {
+            yield break;
+        }
+
+        // If a monitor with a single seed was last started under another name, that seed has been renamed.
+        var (kind, name) = SharedSettings.PublishedMarker;
+        if (snapshot.Find(kind, name)?.Author is { } previous && previous != own.Seed
+            && seeds.Current.Removed.IsEmpty && seeds.Current.Seeds.All(s => s.Name == own.Seed))
+        {
+            yield return new ConfigChange(SharedKinds.SeedSettings, previous, null);
+        }
+
+        yield return new ConfigChange(kind, name, HoconBuilder.CreateObject(("seed", HoconBuilder.CreateString(own.Seed))).ToHocon());
+    }
+
+    private IEnumerable<string> GetWarnings(SharedSettings settings)
+    {
+        var revoked = settings.Seeds.Where(s => !s.Values.IsEmpty && seeds.Current.Removed.Any(removed => removed.Name == s.Seed));
+        var messages = settings.Warnings.Concat(revoked.Select(s =>
+            $"the settings of the revoked seed {s.Seed} still apply; remove them with "
+                + $"`Seed config delete {SharedKinds.SeedSettings} {s.Seed}`"));
+        return settings.IsComplete || time.GetElapsedTime(_startTimestamp) < SyncGracePeriod
+            ? messages
+            : messages.Append(
+                "the first seed has not shared its settings, so history is deleted only by retention periods that are set explicitly; "
+                    + "upgrade and start the first seed");
+    }
+
+    private static string FormatRetention(SharedSettings settings) => string.Join(", ", SettingDefinition.All
+        .Where(d => d.Block == SettingDefinition.KeepRaw.Block)
+        .Select(d => $"{d.Key} {Durations.Say((long)settings.GetDuration(d).TotalMilliseconds)}"));
+}

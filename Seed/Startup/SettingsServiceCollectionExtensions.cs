@@ -1,0 +1,48 @@
+using ClusterMonitor.Seed.Configuration.Shared;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Notifications;
+using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Web.StatusPage;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace ClusterMonitor.Seed.Startup;
+
+/// <summary>Registers the monitor-wide settings and the kinds for outputs, status pages and incidents.</summary>
+internal static class SettingsServiceCollectionExtensions
+{
+    /// <exception cref="UserError">A setting is invalid.</exception>
+    public static IServiceCollection AddSharedSettings(this IServiceCollection services, SeedOptions options)
+    {
+        var local = LocalSettings.Load(options.Settings, options.Folder, options.Name, options.Time);
+        return services
+            .AddSingleton(provider => new WarningRegistry(provider.GetLogger<WarningRegistry>()))
+            .AddSingleton(provider => new SharedSettingsSource(local, provider.GetRequiredService<IConfigSource>()))
+            .AddSingleton(provider => new IncidentStore(
+                provider.GetRequiredService<ConfigStore>(), IncidentStore.GetNumberOffset(local, options.Settings)))
+            .AddKind(source => new SettingsKind(source))
+            .AddKind(source => new SeedSettingsKind(source))
+            .AddKind(source => new OutputsKind(source, new ChannelDependencies(options.Time, options.GetEnvironmentVariable)))
+            .AddKind(source => new StatusPagesKind(source))
+            .AddKind(source => new IncidentsKind(source, options.Time));
+    }
+
+    /// <summary>Adds the hosted services that copy this seed's explicit settings and legacy incidents to the store.</summary>
+    public static IServiceCollection AddSettingsPublisher(this IServiceCollection services, SeedOptions options) => services
+        .AddSingleton<IHostedService>(provider => new SharedSettingsService(
+            provider.GetRequiredService<SharedSettingsSource>(),
+            provider.GetRequiredService<ConfigStore>(),
+            options.Seeds,
+            provider.GetRequiredService<WarningRegistry>(),
+            options.Time,
+            provider.GetLogger<SharedSettingsService>()))
+        .AddSingleton<IHostedService>(provider => new IncidentImportService(
+            new LegacyIncidentsFile(options.Folder),
+            provider.GetRequiredService<IncidentStore>(),
+            provider.GetRequiredService<WarningRegistry>(),
+            options.Time,
+            provider.GetLogger<IncidentImportService>()));
+
+    private static IServiceCollection AddKind(this IServiceCollection services, Func<SharedSettingsSource, IConfigKind> create) =>
+        services.AddSingleton(provider => create(provider.GetRequiredService<SharedSettingsSource>()));
+}

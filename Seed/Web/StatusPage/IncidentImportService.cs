@@ -1,0 +1,46 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+/// <summary>
+/// Imports <c>incidents.json</c> at startup. A failure is reported as a warning and retried, and does not stop monitoring.
+/// </summary>
+internal sealed class IncidentImportService(
+    LegacyIncidentsFile file, IncidentStore store, WarningRegistry warnings, TimeProvider time, ILogger<IncidentImportService> logger)
+    : BackgroundService
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
+    // The first attempt precedes the start of the web server, so that a new incident cannot take the number of an old one.
+    public override Task StartAsync(CancellationToken cancellationToken) =>
+        TryImport() ? Task.CompletedTask : base.StartAsync(cancellationToken);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        do
+        {
+            await Task.Delay(RetryDelay, time, stoppingToken).ConfigureAwait(false);
+        }
+        while (!TryImport());
+    }
+
+    private bool TryImport()
+    {
+        try
+        {
+            if (file.ImportInto(store) is { } message)
+            {
+                logger.LogInformation("{Text}", message);
+            }
+
+            warnings.Set("incidents", "");
+            return true;
+        }
+        catch (UserError e)
+        {
+            warnings.Set("incidents", $"failed to import incidents: {e.Message}");
+            return false;
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using ClusterMonitor.Seed.Configuration.Store;
+using static ClusterMonitor.Seed.Configuration.Shared.HoconBuilder;
+
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+/// <summary>Converts between incidents and entries of the store. The name of an entry is the incident number.</summary>
+internal static class IncidentSerializer
+{
+    public const string Kind = "incidents";
+
+    public static string GetName(int id) => id.ToString(CultureInfo.InvariantCulture);
+
+    /// <param name="defaultTime">The value of the times that are omitted.</param>
+    /// <exception cref="HoconException">The name or body is invalid.</exception>
+    public static Incident Parse(string name, HoconObject body, DateTimeOffset defaultTime)
+    {
+        if (!int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) || id == 0 || GetName(id) != name)
+        {
+            throw new HoconException(body.Origin, $"invalid incident name \"{name}\": must be a positive integer without leading zeros");
+        }
+
+        var block = new ConfigBlock(body, $"{Kind}.{name}");
+        var incident = new Incident(
+            id,
+            block.GetString("title"),
+            block.GetStrings("services"),
+            block.GetOptionalString("alert") ?? "",
+            GetTime(block, "from") ?? defaultTime,
+            GetTime(block, "until"),
+            GetTime(block, "ended"),
+            [.. block.GetSections("updates").Select(ParseUpdate)])
+        {
+            FeedEntryId = block.GetOptionalString("feed-id"),
+        };
+        block.RejectUnknownKeys();
+        return incident;
+
+        IncidentUpdate ParseUpdate(ConfigBlock fields)
+        {
+            var update = new IncidentUpdate(
+                GetTime(fields, "time") ?? defaultTime, fields.GetString("text"), fields.GetOptionalString("who") ?? "");
+            fields.RejectUnknownKeys();
+            return update;
+        }
+    }
+
+    public static ConfigChange ToChange(Incident incident) => new(Kind, GetName(incident.Id), CreateObject(
+        ("title", CreateString(incident.Title)),
+        ("services", CreateArray(incident.Services.Select(CreateString))),
+        ("alert", incident.Alert.Length > 0 ? CreateString(incident.Alert) : null),
+        ("from", CreateTime(incident.From)),
+        ("until", CreateTime(incident.Until)),
+        ("ended", CreateTime(incident.Ended)),
+        ("updates", CreateArray(incident.Updates.Select(
+            u => CreateObject(("time", CreateTime(u.Time)), ("text", CreateString(u.Text)), ("who", CreateString(u.Who)))))),
+        ("feed-id", incident.FeedEntryId is { } feedId ? CreateString(feedId) : null)).ToHocon());
+
+    private static HoconScalar? CreateTime(DateTimeOffset? time) =>
+        time is { } value ? CreateString(value.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", CultureInfo.InvariantCulture)) : null;
+
+    private static DateTimeOffset? GetTime(ConfigBlock block, string key) => block.GetValue(
+        key,
+        (string text, out DateTimeOffset time) =>
+            DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time),
+        "a time such as 2030-01-15T22:00:00Z");
+}

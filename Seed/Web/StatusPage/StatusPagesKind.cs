@@ -1,0 +1,36 @@
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Shared;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Web.StatusPage;
+
+internal sealed partial class StatusPagesKind(SharedSettingsSource settings) : IConfigKind
+{
+    public string Name => SharedKinds.StatusPages;
+
+    public Permission ReadPermission => Permission.Read;
+
+    public Permission WritePermission => Permission.Administer;
+
+    public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) =>
+        settings.Resolve(snapshot).StatusPages.Where(e => !e.IsStored).ToDictionary(e => e.Name, e => e.Body);
+
+    public bool IsSecret(HoconObject body, IReadOnlyList<string> path) => false;
+
+    public PreparedChange Prepare(string name, HoconObject? body, ConfigSnapshot snapshot, Caller caller)
+    {
+        if (body is not null)
+        {
+            // A dot would be ambiguous in /status/NAME.json.
+            _ = NameRegex().IsMatch(name)
+                ? StatusPageSettings.Parse(new SharedEntry(name, body, [], IsLocal: false))
+                : throw new HoconException(body.Origin, $"invalid status page name \"{name}\": must be 1 to 64 letters, digits, - or _");
+        }
+
+        return new PreparedChange([new ConfigChange(Name, name, body?.ToHocon())]);
+    }
+
+    [GeneratedRegex(@"^[A-Za-z0-9_-]{1,64}\z")]
+    private static partial Regex NameRegex();
+}
