@@ -47,7 +47,7 @@ internal readonly record struct StatusSummary(StatusLevel Level, string Text, lo
         {
             return new(
                 input.IsCritical ? StatusLevel.Critical : StatusLevel.Warning,
-                input.FiringCount == 1 ? "1 alert firing; unacknowledged" : $"{input.FiringCount} alerts firing; unacknowledged");
+                input.FiringCount == 1 ? "1 unacknowledged alert" : $"{input.FiringCount} unacknowledged alerts");
         }
 
         if (input.Unknown > 0)

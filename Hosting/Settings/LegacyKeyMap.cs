@@ -158,14 +158,20 @@ public sealed class LegacyKeyMap
             return new HoconObject([.. merged, .. legacyBlock.Fields.Where(f => !currentBlock.TryGet(f.Key, out _))], legacy.Origin);
         }
 
-        return IsDefault(current, defaultValue) || legacy.ToHocon() == current.ToHocon()
+        return IsDefault(current, defaultValue) || AreEquivalent(legacy, current)
             ? legacy
             : throw new HoconException(
                 legacy.Origin,
                 $"{legacy.Origin.OriginalPath ?? HoconPath.Render(legacyPath)} is the former name of "
-                    + $"{current.Origin.OriginalPath ?? HoconPath.Render(path)}, which is set to a different value at {current.Origin}; "
+                    + $"{current.Origin.OriginalPath ?? HoconPath.Render(path)}, which is set to a different value in {current.Origin}; "
                     + "remove one of them");
     }
+
+    private static bool AreEquivalent(HoconValue first, HoconValue second) => first.ToHocon() == second.ToHocon()
+        || (first is HoconScalar { Text: var a } && second is HoconScalar { Text: var b }
+            && ((HoconUnits.TryBoolean(a, out var firstFlag) && HoconUnits.TryBoolean(b, out var secondFlag) && firstFlag == secondFlag)
+                || (HoconUnits.TryDuration(a, out var firstTime) && HoconUnits.TryDuration(b, out var secondTime)
+                    && firstTime == secondTime)));
 
     // Merging preserves the identity of scalars and lists but copies blocks.
     private static bool IsDefault(HoconValue value, HoconValue? defaultValue) => value is HoconObject block

@@ -231,9 +231,10 @@ public static class SettingsLoader
             var name = HoconPath.Render(keyPath);
             if (!ObsoleteKeys.Contains(name))
             {
-                throw new HoconException(
-                    value.Origin,
-                    $"unknown setting \"{value.Origin.OriginalPath ?? name}\"{SpellingSuggester.FormatHint(name, GetKeys())}");
+                // An unknown block is compared with the known blocks at its depth if no key is similar.
+                var blocks = GetKeys().Select(known => string.Join('.', known.Split('.').Take(keyPath.Length))).Distinct();
+                var hint = SpellingSuggester.FormatHint(name, SpellingSuggester.FindClosest(name, GetKeys()) is null ? blocks : GetKeys());
+                throw new HoconException(value.Origin, $"unknown setting \"{value.Origin.OriginalPath ?? name}\"{hint}");
             }
         }
     }

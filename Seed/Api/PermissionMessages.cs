@@ -17,8 +17,8 @@ internal static class PermissionMessages
         }
 
         return caller.Role.Permissions.HasFlag(permission)
-            ? $"This request requires the {permission} permission, which this token or user is not granted. "
-                + $"Create one that has the full {role.Name} role with `Seed web token NAME --role {role.Name}`."
+            ? "This token or user is limited to other purposes. "
+                + $"To create an unrestricted token, run `Seed web token NAME --role {role.Name}`."
             : $"This request requires the {role.Name} role. To grant it, run `Seed web invite NAME --role {role.Name}`.";
     }
 }

@@ -140,7 +140,7 @@ internal static class WebCommand
     {
         List<Row> rows =
         [
-            .. accounts.Tokens.Values.Select(token => new Row(token.Name, token.Rights, "signed in", token.ExpiresAt)),
+            .. accounts.Tokens.Values.Select(token => new Row(token.Name, token.Rights, "API token", token.ExpiresAt)),
             .. accounts.Invitations.Values.OfType<ImportedInvitation>().Select(i => new Row(i.Name, i.Rights, "invited", i.ExpiresAt)),
         ];
         foreach (var user in accounts.Users.Values.Where(user => !user.IsExpired(now)))

@@ -44,7 +44,7 @@ internal sealed class SeedHost : IAsyncDisposable
     {
         // The empty builder adds no configuration sources or log providers. The caller handles signals, so the console lifetime is
         // replaced.
-        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = AppContext.BaseDirectory });
         builder.Services
             .AddSingleton<IHostLifetime>(new NoopHostLifetime())
             .AddSingleton(options)

@@ -27,8 +27,8 @@ internal sealed class ReloadingCertificateProvider(string certificatePath, strin
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new UserError(
-                $"cannot start the web UI: failed to load {certificatePath} and {keyPath} ({e.Message}); monitor.seed.web.certificate and "
-                    + "monitor.seed.web.key must be PEM files that the current user can read",
+                $"cannot load {certificatePath} and {keyPath} ({e.Message}); monitor.seed.web.certificate and "
+                    + "monitor.seed.web.key must be a readable PEM certificate and its matching private key",
                 e);
         }
     }

@@ -27,7 +27,13 @@ internal static partial class WebAssets
             var bytes = ReadResource(name);
             if (Path.GetFileNameWithoutExtension(name) is var page && name.EndsWith(".html", StringComparison.Ordinal))
             {
-                Map(app, page == "fleet" ? "/" : "/" + page, contentType, RenderPage(layout, page, Encoding.UTF8.GetString(bytes)));
+                var html = RenderPage(layout, page, Encoding.UTF8.GetString(bytes));
+                Map(app, "/" + GetPagePath(page), contentType, html);
+                if (page == "services")
+                {
+                    // The path in earlier releases.
+                    Map(app, "/services", contentType, html);
+                }
             }
             else
             {
@@ -37,13 +43,20 @@ internal static partial class WebAssets
         }
     }
 
+    private static string GetPagePath(string page) => page switch
+    {
+        "fleet" => "",
+        "services" => "checks",
+        _ => page,
+    };
+
     /// <summary>
     /// Renders a page into the layout. A page file contains a <c>main</c> element followed by the keyboard hints for the footer.
     /// </summary>
     private static byte[] RenderPage(string layout, string page, string pageHtml)
     {
         var keyHintsIndex = pageHtml.IndexOf("</main>", StringComparison.Ordinal) + "</main>".Length;
-        var href = page == "fleet" ? "./" : page;
+        var href = page == "fleet" ? "./" : GetPagePath(page);
         var currentPageAttribute = " aria-current=\"page\"";
         return Encoding.UTF8.GetBytes(layout
             .Replace("{version}", ProgramContext.Version, StringComparison.Ordinal)

@@ -58,7 +58,7 @@ internal sealed class WebServer : IAsyncDisposable
 
         // Use the empty builder so that configuration files in the working directory and ASPNETCORE_ variables are ignored. It also omits
         // console logging, which would corrupt the terminal dashboard.
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, NoopHostLifetime>();
         CredentialAuthenticationHandler.Register(builder.Services, authenticator);
         builder.Services.AddSingleton(settings);
@@ -122,7 +122,7 @@ internal sealed class WebServer : IAsyncDisposable
         {
             await server.DisposeAsync().ConfigureAwait(false);
             throw new UserError(
-                $"cannot start the web UI: failed to bind to port {settings.Port} on {settings.Host} ({e.GetBaseException().Message}); set "
+                $"cannot bind to port {settings.Port} on {settings.Host} ({e.GetBaseException().Message}); set "
                     + "monitor.seed.web.port to a different port",
                 e);
         }
@@ -208,7 +208,8 @@ internal sealed class WebServer : IAsyncDisposable
             context.Response.StatusCode = StatusCodes.Status403Forbidden;
             context.Response.ContentType = "text/plain; charset=utf-8";
             return context.Response.WriteAsync(
-                "HTTPS is required. Only the proxies listed in monitor.seed.web.proxies can connect without TLS.\n",
+                $"HTTPS is required. If {context.Connection.RemoteIpAddress} is a TLS-terminating proxy, add it to "
+                    + "monitor.seed.web.proxies.\n",
                 context.RequestAborted);
         }
 

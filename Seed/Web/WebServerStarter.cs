@@ -71,8 +71,9 @@ internal sealed class WebServerStarter(
                 }
 
                 logger.LogInformation(
-                    "Web UI at {Address}; run `Seed web invite NAME {DataOption}` to get a sign-in link",
+                    "Web UI at {Address}; {ExternalUrl}run `Seed web invite NAME {DataOption}` to get a sign-in link",
                     server.Address,
+                    settings.PublicUrl is { } url ? $"external URL {url}; " : "",
                     folder.CommandLineOption);
                 return server;
             }
@@ -81,7 +82,7 @@ internal sealed class WebServerStarter(
                 if (e.Message != lastError)
                 {
                     lastError = e.Message;
-                    logger.LogWarning("Web UI unavailable: {Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
+                    logger.LogWarning("Failed to start the web UI: {Error}; retrying every {Seconds}s", e.Message, retryDelay.TotalSeconds);
                 }
             }
 

@@ -27,14 +27,11 @@ public sealed class TwoSeedsTests
             () => b.Transcript);
         await fleet.WaitForAsync("seed a lists node b", s => s.GetCpu("b") is not null);
 
-        // A checks.conf mismatch between the seeds is reported until the file is copied.
-        var checks = Path.Combine(fleet.Data, "checks.conf");
-        await File.WriteAllTextAsync(checks, "web = \"127.0.0.1\"");
+        // A check that is added to the first seed's file reaches the second seed.
+        await File.WriteAllTextAsync(Path.Combine(fleet.Data, "checks.conf"), "web = \"127.0.0.1\"");
         await Wait.ForAsync(
-            "seed b reports the mismatch", ListChecksOnSeedBAsync, output => output.Contains("seed has a different checks.conf"));
-        File.Copy(checks, Path.Combine(GetDataDirectory("b"), "checks.conf"));
-        await Wait.ForAsync(
-            "the mismatch is resolved", ListChecksOnSeedBAsync, output => output.StartsWith("CHECK") && !output.Contains("different"));
+            "seed b runs the check", ListChecksOnSeedBAsync, output => output.StartsWith("CHECK") && !output.Contains("different"));
+        Assert.Equal("web = \"127.0.0.1\"", await File.ReadAllTextAsync(Path.Combine(GetDataDirectory("b"), "checks.conf")));
 
         // Joining agents are redirected to the first seed.
         var redirected = await RunningProgram.RunAsync(

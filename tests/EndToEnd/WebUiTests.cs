@@ -14,7 +14,7 @@ public sealed class WebUiTests : ChromiumTestBase
         await SignInAsync("operator");
 
         // The summary must report the firing alert even though all nodes are up.
-        await WaitForExpressionAsync("/^.?1 alert firing; unacknowledged$/.test(document.querySelector('#answer').textContent)");
+        await WaitForExpressionAsync("/^.?1 unacknowledged alert$/.test(document.querySelector('#answer').textContent)");
         await WaitForExpressionAsync("document.querySelector('nav').textContent.includes('alerts 1')");
 
         await NavigateAsync("alerts");
@@ -119,7 +119,7 @@ public sealed class WebUiTests : ChromiumTestBase
         await WaitForExpressionAsync("/node .* not found/.test(document.querySelector('#span').textContent)");
         await AssertNoOverflowAsync(360);
 
-        await NavigateAsync("services");
+        await NavigateAsync("checks");
         await WaitForExpressionAsync("document.querySelector('#target').textContent");
         await AssertNoOverflowAsync(360);
         Assert.True(

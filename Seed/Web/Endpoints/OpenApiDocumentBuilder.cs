@@ -48,7 +48,7 @@ internal static class OpenApiDocumentBuilder
 
     private static JsonObject Build(ApiRoute route, (JsonNode? Body, JsonNode? Response) example)
     {
-        var error = JsonNode.Parse("""{"error": "node \"web-9\" not found; run `Tui status` to list nodes"}""");
+        var error = JsonNode.Parse("""{"error": "node \"web-9\" not found"}""");
         var operation = new JsonObject
         {
             ["summary"] = route.Summary,

@@ -18,12 +18,12 @@ internal sealed class StatusPageCache(StatusPageSnapshot state)
     public CompressedResponse Feed { get; } = new("application/atom+xml; charset=utf-8", StatusPageFeedWriter.Write(state));
 
     /// <summary>
-    /// Returns the badge for a query such as <c>?service=Orders&amp;availability=30d</c>. Without <c>service</c>, the badge shows the
+    /// Returns the badge for a query such as <c>?component=Orders&amp;availability=30d</c>. Without a component, the badge shows the
     /// overall status.
     /// </summary>
     public CompressedResponse GetBadge(HttpRequest request)
     {
-        var name = request.Query["service"].ToString();
+        var name = request.Query[request.Query.ContainsKey("component") ? "component" : "service"].ToString();
         var days = 0;
         var component = name.Length == 0 ? null : state.Settings.Components.FirstOrDefault(s => s.Name == name)
             ?? throw new BadHttpRequestException($"status page component \"{name}\" not found", StatusCodes.Status404NotFound);

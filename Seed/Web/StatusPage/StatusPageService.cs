@@ -242,7 +242,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
         foreach (var warning in _warnings.Except(_reportedWarnings))
         {
-            _logger.LogWarning("Status page warning: {Warning}", warning);
+            _logger.LogWarning("Invalid {Warning}", warning);
         }
 
         _reportedWarnings = _warnings;

@@ -22,7 +22,7 @@ export function nodeLink(name, time = past, text = name) {
 
 // A link to a service; services are shown as they are now.
 export function serviceLink(name) {
-  return Object.assign(make('a', '', name), { href: to('services', { name }, null) });
+  return Object.assign(make('a', '', name), { href: to('checks', { name }, null) });
 }
 
 // `?id=`, the link of a message, shows its alerts alone: one by its id, or all of an incident. Once they are forgotten, it shows all.

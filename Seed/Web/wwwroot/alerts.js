@@ -139,7 +139,7 @@ function answer(loud, open, isLinked) {
   const worst = loud[0]?.severity;
   let text = 'No active alerts';
   if (loud.length) {
-    text = loud.length > 1 ? `${loud.length} alerts firing; unacknowledged` : '1 alert firing; unacknowledged';
+    text = loud.length > 1 ? `${loud.length} unacknowledged alerts` : '1 unacknowledged alert';
   } else if (part('filter').value.trim()) {
     text = 'No firing alerts match the filter';
   } else if (open.length) {

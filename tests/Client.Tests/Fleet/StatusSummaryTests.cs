@@ -61,7 +61,7 @@ public sealed class StatusSummaryTests
     {
         ApplyFleet(unavailableCount: 0);
         ApplyAlerts(new AlertInfo { Id = "a1", NodeId = "n1", State = AlertState.Firing });
-        Assert.Equal("1 alert firing; unacknowledged", GetSummary());
+        Assert.Equal("1 unacknowledged alert", GetSummary());
     }
 
     [Fact]

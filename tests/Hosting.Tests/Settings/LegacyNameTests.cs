@@ -56,6 +56,16 @@ public sealed class LegacyNameTests : IDisposable
     }
 
     [Fact]
+    public void Equivalent_values_under_both_names_are_accepted() => Assert.True(
+        Load("monitor.seed.web { public.enabled = on, status-page.enabled = true }").GetBoolean("monitor.seed.web.status-page.enabled"));
+
+    [Fact]
+    public void A_misspelled_block_gets_a_suggestion() => Assert.EndsWith(
+        "did you mean monitor.seed.web.status-page?",
+        Assert.Throws<UserError>(() => Load("monitor.seed.web.statuspage.enabled = on")).Message,
+        StringComparison.Ordinal);
+
+    [Fact]
     public void Different_values_under_both_names_are_rejected()
     {
         var error = Assert.Throws<UserError>(
@@ -63,7 +73,7 @@ public sealed class LegacyNameTests : IDisposable
         Assert.Equal(ExitCodes.Usage, error.ExitCode);
         Assert.Matches(
             @"test\.conf:1:\d+: monitor\.seed\.web\.public\.enabled is the former name of monitor\.seed\.web\.status-page\.enabled, "
-                + @"which is set to a different value at .*test\.conf:2:\d+; remove one of them$",
+                + @"which is set to a different value in .*test\.conf:2:\d+; remove one of them$",
             error.Message);
 
         error = Assert.Throws<UserError>(

@@ -135,7 +135,7 @@ public sealed class LegacyNameTests : IDisposable
 
     [Fact]
     public void Different_values_under_both_names_are_rejected() => Assert.StartsWith(
-        "flapping.calm is the former name of flapping.stable-for, which is set to a different value at ",
+        "flapping.calm is the former name of flapping.stable-for, which is set to a different value in ",
         Assert.Throws<HoconException>(() => ReadRules("flapping { calm = 1m, stable-for = 2m }")).Problem,
         StringComparison.Ordinal);
 

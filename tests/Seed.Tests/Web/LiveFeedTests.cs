@@ -31,7 +31,7 @@ public sealed class LiveFeedTests : AkkaTestKit
         _router.Reply(new AlertsFrame { Full = true, Version = 1, Counts = new AlertCounts { Critical = 1 } });
         var firstTick = await first;
         Assert.Equal(
-            "1 alert firing; unacknowledged", Decompress(_feed.GetFleetMessage(0)).GetProperty("answer").GetProperty("text").GetString());
+            "1 unacknowledged alert", Decompress(_feed.GetFleetMessage(0)).GetProperty("answer").GetProperty("text").GetString());
         Assert.Equal(1, Decompress(_feed.GetHeaderMessage()).GetProperty("firing").GetInt32());
 
         // Two waiting clients share a single poll.

@@ -169,6 +169,8 @@ public sealed class WebServerTests : WebTestKit
     [Theory]
     [InlineData("/")]
     [InlineData("/look.css")]
+    [InlineData("/checks")]
+    [InlineData("/services")]
     [InlineData("/metrics")]
     [InlineData("/api/v1/nodes")]
     [InlineData("/api/v1/openapi.json")]
