@@ -211,7 +211,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
     private async Task RefreshHistoriesAsync()
     {
         var historiesByPage = new Dictionary<string, IReadOnlyDictionary<string, ServicePast>>(StringComparer.Ordinal);
-        List<string> warnings = [.. _configErrors, .. _incidents.Errors];
+        List<string> warnings = [.. _configErrors, .. _pages.SelectMany(page => page.Warnings), .. _incidents.Errors];
         foreach (var page in _pages)
         {
             var names = page.ComponentNames;
@@ -242,7 +242,7 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
 
         foreach (var warning in _warnings.Except(_reportedWarnings))
         {
-            _logger.LogWarning("Invalid {Warning}", warning);
+            _logger.LogWarning("Configuration problem: {Warning}", warning);
         }
 
         _reportedWarnings = _warnings;

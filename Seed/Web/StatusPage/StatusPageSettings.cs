@@ -9,6 +9,8 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 
     public string Name { get; init; } = SharedKinds.DefaultStatusPage;
 
+    public ImmutableArray<string> Warnings { get; init; } = [];
+
     public bool IsDefault => Name == SharedKinds.DefaultStatusPage;
 
     /// <summary>Gets the relative URL of the web root from the page, which is served at <c>status</c> or <c>status/NAME</c>.</summary>
@@ -75,11 +77,16 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 
         var groupsPath = $"{path}.groups";
         var groups = block.GetSection("groups") is null ? HoconObject.Empty : (HoconObject)entry.Body.Find("groups")!;
+
+        // Unknown keys in a file are only a warning, because earlier releases accepted them.
+        var warnings = new List<string>();
+        Action<HoconException> onUnknownKey = entry.IsStored ? e => throw e : e => warnings.Add(e.Message);
         var page = new StatusPageSettings(
             block.GetOptionalString("title") ?? "Status",
-            [.. groups.Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(groupsPath, g.Key, g.Value, entry.IsStored)))])
+            [.. groups.Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(groupsPath, g.Key, g.Value, onUnknownKey)))])
         {
             Name = entry.Name,
+            Warnings = [.. warnings],
         };
         if (entry.IsStored)
         {
@@ -93,16 +100,23 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
             : isEnabled ? page : null;
     }
 
-    /// <param name="isStrict">Whether to reject unknown keys. They are ignored in files, which earlier releases accepted.</param>
-    private static List<StatusComponent> ParseComponents(string path, string group, HoconValue value, bool isStrict)
+    /// <param name="onUnknownKey">Receives an error for each component that has an unknown key.</param>
+    private static List<StatusComponent> ParseComponents(string path, string group, HoconValue value, Action<HoconException> onUnknownKey)
     {
         var components = value as HoconObject
             ?? throw CreateConfigError(path, value, group, "a group such as { \"Web shop\" = \"role=web\" }");
-        foreach (var (name, fields) in components.Fields.Where(f => isStrict && f.Value is HoconObject))
+        foreach (var (name, fields) in components.Fields.Where(f => f.Value is HoconObject))
         {
             var block = new ConfigBlock((HoconObject)fields, $"{path}.{group}.{name}");
             Array.ForEach(["nodes", "node", "check", "min-up"], key => block.Contains(key));
-            block.RejectUnknownKeys();
+            try
+            {
+                block.RejectUnknownKeys();
+            }
+            catch (HoconException e)
+            {
+                onUnknownKey(e);
+            }
         }
 
         return [.. components.Fields.Select(s => ParseComponent(path, s.Key, s.Value))];
