@@ -104,7 +104,8 @@ internal static class SeedRunCommand
     private static async Task RunDashboardAsync(
         DashboardProcess dashboard, SeedHost host, ProgramLog log, TaskCompletionSource<string> stopRequested)
     {
-        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName)).ConfigureAwait(false))
+        if (await dashboard.ShowAsync(host.Address, userName => GetQuitPromptAsync(host, userName), () => host.FirstAdminLink)
+            .ConfigureAwait(false))
         {
             stopRequested.TrySetResult("quit from dashboard");
         }

@@ -32,10 +32,11 @@ internal static class AccountServiceCollectionExtensions
         });
 
     public static IServiceCollection AddFirstAdminLink(this IServiceCollection services, SeedOptions options) =>
-        options.Web is null ? services : services.AddSingleton<IHostedService>(provider => new FirstAdminService(
+        options.Web is null ? services : services.AddSingleton(provider => new FirstAdminService(
             provider.GetRequiredService<AccountStore>(),
             options.Folder,
             options.Name,
             options.Time,
-            provider.GetLogger<FirstAdminService>()));
+            provider.GetLogger<FirstAdminService>()))
+            .AddSingleton<IHostedService>(provider => provider.GetRequiredService<FirstAdminService>());
 }

@@ -9,12 +9,15 @@ namespace ClusterMonitor.Seed.Startup;
 /// </summary>
 /// <remarks>
 /// The child receives the seed address once the seed is listening. Before stopping the seed, the child sends the viewer name and receives
-/// the confirmation prompt. Each message is a single line.
+/// the confirmation prompt. The first-admin link is also sent over the pipe, so that no other dashboard can request it. Each message is a
+/// single line.
 /// </remarks>
 internal sealed class DashboardProcess : IDisposable
 {
     public const string PipesEnvironmentVariable = "CLUSTERMONITOR_DASHBOARD_PIPES";
+    public const string FirstAdminLinkPrefix = "first-admin-link ";
 
+    private static readonly TimeSpan LinkPollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
 
     private readonly AnonymousPipeServerStream _responsePipe = new(PipeDirection.Out, HandleInheritability.Inheritable);
@@ -35,15 +38,35 @@ internal sealed class DashboardProcess : IDisposable
     /// <summary>Shows the dashboard until the user quits or the terminal is closed.</summary>
     /// <param name="getQuitPrompt">Returns the confirmation prompt for the given user, or null if no confirmation is needed.</param>
     /// <returns>True if the user requested that the seed stop.</returns>
-    public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string?>> getQuitPrompt)
+    public async Task<bool> ShowAsync(HostPort seed, Func<string, Task<string?>> getQuitPrompt, Func<string> getFirstAdminLink)
     {
         try
         {
             await _writer.WriteLineAsync(seed.ToString()).ConfigureAwait(false);
             using var reader = new StreamReader(_requestPipe);
-            while (await reader.ReadLineAsync().ConfigureAwait(false) is { } userName)
+            var sentLink = "";
+            var request = reader.ReadLineAsync();
+            while (true)
             {
+                if (getFirstAdminLink() is var link && link != sentLink)
+                {
+                    await _writer.WriteLineAsync(FirstAdminLinkPrefix + link).ConfigureAwait(false);
+                    sentLink = link;
+                }
+
+                await ((Task)request).WaitAsync(LinkPollInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!request.IsCompleted)
+                {
+                    continue;
+                }
+
+                if (await request.ConfigureAwait(false) is not { } userName)
+                {
+                    break;
+                }
+
                 await _writer.WriteLineAsync(await getQuitPrompt(userName).ConfigureAwait(false) ?? "").ConfigureAwait(false);
+                request = reader.ReadLineAsync();
             }
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)

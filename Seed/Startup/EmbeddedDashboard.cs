@@ -15,6 +15,7 @@ internal sealed class EmbeddedDashboard : IDisposable
     private readonly StreamWriter _requestWriter;
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly CancellationTokenSource _seedExitedCts = new();
+    private volatile string _firstAdminLink = "";
 
     private EmbeddedDashboard(string[] pipes)
     {
@@ -51,7 +52,12 @@ internal sealed class EmbeddedDashboard : IDisposable
 
     /// <summary>Disables suspension, because Ctrl-Z would stop only this child process and leave the shell with no job to resume.</summary>
     private DashboardOptions ConfigureOptions(DashboardOptions options) =>
-        options with { AllowSuspend = false, ConfirmQuit = () => RequestQuitPrompt(options.User) };
+        options with
+        {
+            AllowSuspend = false,
+            ConfirmQuit = () => RequestQuitPrompt(options.User),
+            GetFirstAdminLink = () => _firstAdminLink,
+        };
 
     private QuitDecision RequestQuitPrompt(string userName)
     {
@@ -70,7 +76,14 @@ internal sealed class EmbeddedDashboard : IDisposable
         using var reader = new StreamReader(_responsePipe);
         while (await reader.ReadLineAsync().ConfigureAwait(false) is { } line)
         {
-            _lines.Writer.TryWrite(line);
+            if (line.StartsWith(DashboardProcess.FirstAdminLinkPrefix, StringComparison.Ordinal))
+            {
+                _firstAdminLink = line[DashboardProcess.FirstAdminLinkPrefix.Length..];
+            }
+            else
+            {
+                _lines.Writer.TryWrite(line);
+            }
         }
 
         _lines.Writer.Complete();

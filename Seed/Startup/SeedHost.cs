@@ -1,6 +1,7 @@
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Fleet;
 using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.SignIn;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -18,11 +19,13 @@ internal sealed class SeedHost : IAsyncDisposable
 
     private readonly IHost _host;
     private readonly ActorSystemService _actorSystem;
+    private readonly FirstAdminService? _firstAdmin;
 
     private SeedHost(IHost host)
     {
         _host = host;
         _actorSystem = host.Services.GetRequiredService<ActorSystemService>();
+        _firstAdmin = host.Services.GetService<FirstAdminService>();
         System = host.Services.GetRequiredService<ActorSystem>();
         Trust = host.Services.GetRequiredService<SeedTrustManager>();
     }
@@ -37,6 +40,9 @@ internal sealed class SeedHost : IAsyncDisposable
 
     /// <summary>The request pipeline. Commands must be wrapped in a <see cref="Auth.CallerRequest"/>.</summary>
     public IActorRef RequestRouter => _actorSystem.RequestRouter;
+
+    /// <summary>The link that creates the first admin, or an empty string if an admin exists or the web UI is disabled.</summary>
+    public string FirstAdminLink => _firstAdmin?.Link ?? "";
 
     /// <summary>Starts the seed. Agents and dashboards can connect when the task completes.</summary>
     /// <exception cref="UserError">Startup failed, for example because the port is in use or the database is corrupt.</exception>

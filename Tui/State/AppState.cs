@@ -60,6 +60,9 @@ internal sealed class AppState
 
     public bool IsOperator { get; init; } = true;
     public Func<QuitDecision>? ConfirmQuit { get; }
+
+    /// <summary>Returns the link that creates the first admin, or an empty string. It is null except in the embedded dashboard.</summary>
+    public Func<string>? GetFirstAdminLink { get; init; }
     public Theme Theme { get; private set; }
     public ThemeCatalog Themes { get; init; } = ThemeCatalog.Default;
 

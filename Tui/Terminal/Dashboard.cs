@@ -37,6 +37,9 @@ internal sealed record DashboardOptions
 
     /// <summary>Determines whether quitting requires confirmation. If null, the dashboard quits immediately.</summary>
     public Func<QuitDecision>? ConfirmQuit { get; init; }
+
+    /// <summary>Returns the link that creates the first admin, or an empty string. It is null except in the embedded dashboard.</summary>
+    public Func<string>? GetFirstAdminLink { get; init; }
 }
 
 internal static class Dashboard
@@ -59,7 +62,7 @@ internal static class Dashboard
             theme,
             ViewCatalog.Default,
             options.ConfirmQuit)
-        { User = options.User, IsOperator = options.IsOperator, Themes = options.Themes };
+        { User = options.User, IsOperator = options.IsOperator, Themes = options.Themes, GetFirstAdminLink = options.GetFirstAdminLink };
         if (options.Preferences?.Read(out var error) is { } preferences)
         {
             state.RestorePreferences(preferences);

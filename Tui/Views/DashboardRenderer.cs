@@ -18,7 +18,8 @@ internal static class DashboardRenderer
         }
 
         var headerHeight = Header.Draw(screen, state, theme);
-        var body = new Rect(0, headerHeight, screen.Width, screen.Height - headerHeight - 1);
+        var bannerHeight = state.View == state.Views[0] ? FirstAdminBanner.Draw(screen, state.GetFirstAdminLink?.Invoke() ?? "", theme) : 0;
+        var body = new Rect(0, headerHeight, screen.Width, screen.Height - headerHeight - bannerHeight - 1);
         state.View.Draw(screen, body, state, theme);
         Footer.Draw(screen, state, theme);
         if (state.CommandInput.Prompt is not null)

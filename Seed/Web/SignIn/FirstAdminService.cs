@@ -13,6 +13,10 @@ internal sealed class FirstAdminService(
     private static readonly TimeSpan LinkLifetime = TimeSpan.FromDays(1);
 
     private string _linkHash = "";
+    private volatile string _link = "";
+
+    /// <summary>Gets the current link, or an empty string if there is none. It must never be sent to a remote peer.</summary>
+    public string Link => _link;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -50,6 +54,8 @@ internal sealed class FirstAdminService(
         var links = snapshot.Invitations.Values.OfType<SetupInvitation>().ToList();
         if (snapshot.HasAdmin(now))
         {
+            _link = "";
+
             // Old links would otherwise become valid again when the last admin is removed.
             accounts.Store.UpdateEventually(seedName, links.Select(link => link.ToDeletion()));
         }
@@ -59,7 +65,8 @@ internal sealed class FirstAdminService(
             var link = new SetupInvitation(Secrets.Hash(secret), now + LinkLifetime, seedName);
             accounts.Update(seedName, _ => [.. links.Where(old => old.Seed == seedName).Select(old => old.ToDeletion()), link.ToChange()]);
             _linkHash = link.Hash;
-            logger.LogInformation("No admin exists. To create one, open {BaseUrl}signin?k={Secret} within 24 hours", baseUrl, secret);
+            _link = $"{baseUrl}signin?k={secret}";
+            logger.LogInformation("No admin exists. To create one, open {Link} within 24 hours", Link);
         }
     }
 }
