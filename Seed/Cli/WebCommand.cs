@@ -33,8 +33,8 @@ internal static class WebCommand
     {
         var options = new CredentialOptions(
             command,
-            "viewer (default), operator or admin. An existing user keeps the current role unless this option is given",
-            "Lifetime of the link, for example 12h (default: 30d). If given, the access of a new user ends at the same time");
+            "viewer (default), operator or admin. Without --for, this also changes the role of an existing user",
+            "Lifetime of the link, for example 12h (default: 30d). If given, the access that the link grants ends at the same time");
         command.SetHandler(async run =>
         {
             var request = new InvitationOptions(options.GetName(run))
@@ -46,16 +46,24 @@ internal static class WebCommand
             };
             var accounts = OpenAccounts(run);
             var baseUrl = GetBaseUrl(run);
-            var (secret, _, user, isNewUser) = accounts.Invite(request, GetAuthor(run));
-            run.Audit(new AuditEvent("invitation.create", user.Name, $"role {user.Rights.Role.Name}") { IsAdminOnly = true });
+            var (secret, linkExpiresAt, name, rights, user, isNewUser) = accounts.Invite(request, GetAuthor(run));
+            run.Audit(new AuditEvent("invitation.create", name, $"role {rights.Role.Name}") { IsAdminOnly = true });
             await run.Context.Out.WriteLineAsync($"{baseUrl}signin?k={secret}").ConfigureAwait(false);
-            if (!isNewUser)
+            if (user is null)
+            {
+                await PrintNoteAsync(
+                    run,
+                    $"This guest link signs in one browser with the {rights.Role.Name} role until {FormatTime(linkExpiresAt)}. "
+                        + $"To reset the password or change the role of the existing user {name}, specify --role and omit --for")
+                    .ConfigureAwait(false);
+            }
+            else if (!isNewUser)
             {
                 await PrintNoteAsync(run, $"This link signs in the existing user {user.Name} with the {user.Rights.Role.Name} role")
                     .ConfigureAwait(false);
             }
 
-            if (user.ExpiresAt is { } expiresAt)
+            if (user?.ExpiresAt is { } expiresAt)
             {
                 await PrintNoteAsync(run, $"Access for {user.Name} expires at {FormatTime(expiresAt)}").ConfigureAwait(false);
             }
@@ -141,7 +149,7 @@ internal static class WebCommand
         List<Row> rows =
         [
             .. accounts.Tokens.Values.Select(token => new Row(token.Name, token.Rights, "API token", token.ExpiresAt)),
-            .. accounts.Invitations.Values.OfType<ImportedInvitation>().Select(i => new Row(i.Name, i.Rights, "invited", i.ExpiresAt)),
+            .. accounts.Invitations.Values.OfType<GuestInvitation>().Select(i => new Row(i.Name, i.Rights, "invited", i.ExpiresAt)),
         ];
         foreach (var user in accounts.Users.Values.Where(user => !user.IsExpired(now)))
         {

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Auth;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 
@@ -28,11 +29,11 @@ internal static partial class WebAssets
             if (Path.GetFileNameWithoutExtension(name) is var page && name.EndsWith(".html", StringComparison.Ordinal))
             {
                 var html = RenderPage(layout, page, Encoding.UTF8.GetString(bytes));
-                Map(app, "/" + GetPagePath(page), contentType, html);
+                Map(app, "/" + GetPagePath(page), contentType, html).RequirePermission(Permission.Read);
                 if (page == "services")
                 {
                     // The path in earlier releases.
-                    Map(app, "/services", contentType, html);
+                    Map(app, "/services", contentType, html).RequirePermission(Permission.Read);
                 }
             }
             else

@@ -13,6 +13,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,7 +36,6 @@ internal sealed class WebServer : IAsyncDisposable
             + "'none'; form-action 'self'";
 
     private readonly WebSettings _settings;
-    private readonly IActorRef _router;
     private readonly SignInThrottle _throttle;
     private readonly ReloadingCertificateProvider? _certificate;
     private readonly ConnectionLimiter _connectionLimiter = new(MaxConnections);
@@ -51,7 +51,6 @@ internal sealed class WebServer : IAsyncDisposable
         ILogger<WebServer> logger)
     {
         _settings = settings;
-        _router = router;
         _certificate = settings.Certificate is { } files ? ReloadingCertificateProvider.Open(files.Certificate, files.Key) : null;
         _throttle = new SignInThrottle(time);
         var authenticator = new RequestAuthenticator(accounts, time, logger);
@@ -60,7 +59,7 @@ internal sealed class WebServer : IAsyncDisposable
         // console logging, which would corrupt the terminal dashboard.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddRoutingCore().AddSingleton<IHostLifetime, NoopHostLifetime>();
-        CredentialAuthenticationHandler.Register(builder.Services, authenticator);
+        CredentialAuthenticationHandler.Register(builder.Services, authenticator, router, audit);
         builder.Services.AddSingleton(settings);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(ConfigureKestrel);
         if (settings.Certificate is not null)
@@ -88,19 +87,28 @@ internal sealed class WebServer : IAsyncDisposable
             new OidcEndpoints(settings, oidc, accounts.Store, sessions, cookies, audit, logger).Map(_app);
         }
 
+        var accountService = new AccountService(accounts, sessions, _throttle, audit, time);
+        new AccountPage(settings, accountService).Map(_app);
         new ReadinessEndpoint(router).Map(_app);
         var feed = new LiveFeedRegistry(router, time);
-        new WebApi(router, time, statusPage).Map(_app, settings.BasePath);
+        new WebApi(router, new AccountEndpoints(settings, accountService), time, statusPage).Map(_app, settings.BasePath);
         new ReportEndpoints(router, time).Map(_app);
         statusPage?.Map(_app);
 
         // Over HTTP/2, browsers open WebSockets with the CONNECT method (RFC 8441).
         var liveSocket = new LiveWebSocketHandler(
             feed, router, new ConnectionLimiter(MaxWebSockets), authenticator.IsUnchanged);
-        _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], liveSocket.HandleAsync);
+
+        // Callers share the live feed, so the request pipeline does not check their permissions.
+        _app.MapMethods("/live", [HttpMethods.Get, HttpMethods.Connect], liveSocket.HandleAsync)
+            .RequirePermission(Permission.Read)
+            .RequirePermission(Permission.ReadMetrics);
     }
 
     public Uri Address { get; private set; } = new("http://127.0.0.1");
+
+    public IEnumerable<RouteEndpoint> Routes =>
+        ((IEndpointRouteBuilder)_app).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>();
 
     /// <param name="statusPage">The status page, or null if it is disabled.</param>
     /// <exception cref="UserError">The port is in use, or the certificate cannot be read.</exception>
@@ -245,18 +253,11 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>
     /// Protects an authenticated request from eviction while it is processed. Slow unauthenticated connections remain evictable.
     /// </summary>
-    private async Task InvokeEndpointAsync(HttpContext context, RequestDelegate next)
+    private static async Task InvokeEndpointAsync(HttpContext context, RequestDelegate next)
     {
-        if (context.Features.Get<Caller>() is not { } caller)
+        if (context.Features.Get<Caller>() is null)
         {
             await next(context).ConfigureAwait(false);
-            return;
-        }
-
-        if (!context.WebSockets.IsWebSocketRequest && !HttpMethods.IsGet(context.Request.Method) && caller.Role == Role.Viewer)
-        {
-            await ErrorMiddleware.WriteErrorAsync(context, StatusCodes.Status403Forbidden, _router.ReportAccessDenied(caller))
-                .ConfigureAwait(false);
             return;
         }
 

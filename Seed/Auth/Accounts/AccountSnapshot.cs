@@ -72,6 +72,11 @@ internal sealed record AccountSnapshot(
     public IEnumerable<ConfigChange> GetDeletions(User user, DateTimeOffset now) =>
         GetSignOutChanges(user, now).Prepend(new ConfigChange(User.Kind, user.Name, null));
 
+    /// <summary>Returns the changes that cancel the unused guest links with the specified name.</summary>
+    public IEnumerable<ConfigChange> GetGuestDeletions(string name) => Invitations.Values.OfType<GuestInvitation>()
+        .Where(invitation => invitation.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
+        .Select(invitation => invitation.ToDeletion());
+
     /// <summary>Returns the changes that end the sessions of a user and cancel the user's invitations.</summary>
     public IEnumerable<ConfigChange> GetSignOutChanges(User user, DateTimeOffset now) =>
         GetSessions(user, now).Select(session => session.ToDeletion())

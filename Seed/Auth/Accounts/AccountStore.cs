@@ -3,7 +3,7 @@ using ClusterMonitor.Seed.Storage;
 
 namespace ClusterMonitor.Seed.Auth.Accounts;
 
-/// <summary>A request to invite a user. An existing user keeps the role and scope unless they are specified.</summary>
+/// <summary>A request to invite a user. The role defaults to viewer. An existing user keeps the scope unless one is specified.</summary>
 internal sealed record InvitationOptions(string UserName)
 {
     public Role? Role { get; init; }
@@ -12,12 +12,13 @@ internal sealed record InvitationOptions(string UserName)
 
     public ImmutableArray<string> Checks { get; init; } = [];
 
-    /// <summary>Gets the lifetime of the link, which also limits the access of a new user. If null, only the link expires.</summary>
+    /// <summary>Gets the lifetime of the link and of the access that it grants. If null, only the link expires.</summary>
     public TimeSpan? Lifetime { get; init; }
 }
 
-/// <param name="IsNewUser">False if the user already existed, in which case the link resets the password.</param>
-internal sealed record CreatedInvitation(string Secret, DateTimeOffset ExpiresAt, User User, bool IsNewUser);
+/// <param name="User">The user whose password the link can set, or null for a <see cref="GuestInvitation"/>.</param>
+internal sealed record CreatedInvitation(
+    string Secret, DateTimeOffset ExpiresAt, string Name, AccessRights Rights, User? User, bool IsNewUser);
 
 /// <summary>
 /// Manages users, tokens and invitations in the <see cref="ConfigStore"/>. Methods that make changes block the calling thread and throw
@@ -79,11 +80,18 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
             }
 
             var rights = new AccessRights(
-                options.Role ?? existing?.Rights.Role ?? Role.Viewer,
+                options.Role ?? Role.Viewer,
                 options is { Nodes: [], Checks: [] } ? existing?.Rights.Scope : AccessRights.CreateScope(options.Nodes, options.Checks));
             if (rights.Validate() is { } error)
             {
                 throw new UserError($"the role {error}");
+            }
+
+            // A link must not grant more than the requested role and lifetime, and must not change a user as a side effect.
+            if (existing is not null && (options.Lifetime is not null || (options.Role is null && existing.Rights.Role != Role.Viewer)))
+            {
+                result = new CreatedInvitation(secret, expiresAt, existing.Name, rights, User: null, IsNewUser: false);
+                return [new GuestInvitation(Secrets.Hash(secret), expiresAt, existing.Name, rights).ToChange()];
             }
 
             var user = existing is null
@@ -93,7 +101,7 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
                 }
                 : existing with { Rights = rights, ExpiresAt = existing.ExpiresAt < expiresAt ? expiresAt : existing.ExpiresAt };
             validate?.Invoke(accounts, user);
-            result = new CreatedInvitation(secret, expiresAt, user, existing is null);
+            result = new CreatedInvitation(secret, expiresAt, user.Name, rights, user, existing is null);
             var invitation = new UserInvitation(Secrets.Hash(secret), expiresAt, user.Name, user.Id);
             return user == existing ? [invitation.ToChange()] : [user.ToChange(), invitation.ToChange()];
         });
@@ -112,7 +120,7 @@ internal sealed class AccountStore(ConfigStore store, TimeProvider time, Action<
             [
                 .. accounts.Users.Values.Where(user => HasName(user.Name)).SelectMany(user => accounts.GetDeletions(user, now)),
                 .. accounts.Tokens.Values.Where(token => HasName(token.Name) || HasName(token.Key)).Select(token => token.ToDeletion()),
-                .. accounts.Invitations.Values.OfType<ImportedInvitation>().Where(i => HasName(i.Name)).Select(i => i.ToDeletion()),
+                .. accounts.GetGuestDeletions(name),
             ];
             return changes.Count == 0 ? [] : [.. changes, WebJsonImporter.CreateRevocationMarker(name)];
         });

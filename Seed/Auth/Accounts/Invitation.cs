@@ -14,7 +14,7 @@ internal abstract record Invitation(string Hash, DateTimeOffset ExpiresAt)
         var expiresAt = EntryBody.ReadRequiredTime(block, "expires");
         return block.Contains("user") ? new UserInvitation(hash, expiresAt, block.GetString("user"), block.GetString("user-id"))
             : block.Contains("seed") ? new SetupInvitation(hash, expiresAt, block.GetString("seed"))
-            : new ImportedInvitation(hash, expiresAt, block.GetString("name"), AccessRights.Read(block, allowPurpose: true));
+            : new GuestInvitation(hash, expiresAt, block.GetString("name"), AccessRights.Read(block, allowPurpose: true));
     }
 
     public ConfigChange ToChange() => new(Kind, Hash, ToBody().Add("expires", ExpiresAt).ToString(), ExpiresAt.ToUnixTimeMilliseconds());
@@ -37,8 +37,8 @@ internal sealed record SetupInvitation(string Hash, DateTimeOffset ExpiresAt, st
     protected override EntryBody ToBody() => new EntryBody().Add("seed", Seed);
 }
 
-/// <summary>An invitation from <c>web.json</c>. It signs in one browser with fixed rights until it expires, and creates no user.</summary>
-internal sealed record ImportedInvitation(string Hash, DateTimeOffset ExpiresAt, string Name, AccessRights Rights)
+/// <summary>Signs in one browser with fixed rights until it expires, like the invitations in <c>web.json</c>. It has no user.</summary>
+internal sealed record GuestInvitation(string Hash, DateTimeOffset ExpiresAt, string Name, AccessRights Rights)
     : Invitation(Hash, ExpiresAt)
 {
     protected override EntryBody ToBody() => Rights.ToBody().Add("name", Name);

@@ -72,7 +72,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
         {
             UserInvitation invitation => RedeemForUser(snapshot, invitation),
             SetupInvitation => CreateFirstAdmin(snapshot),
-            ImportedInvitation invitation => RedeemImported(invitation),
+            GuestInvitation invitation => RedeemForGuest(invitation),
             _ => [],
         });
         return session;
@@ -107,7 +107,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
             ];
         }
 
-        List<ConfigChange> RedeemImported(ImportedInvitation invitation)
+        List<ConfigChange> RedeemForGuest(GuestInvitation invitation)
         {
             var secret = Secrets.Generate();
             var hash = Secrets.Hash(secret);
@@ -118,15 +118,11 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
     }
 
     /// <summary>Changes the password of a signed-in user, ends the user's other sessions and cancels the user's invitations.</summary>
-    /// <returns>False if the current password is incorrect or the session has ended.</returns>
-    public bool ChangePassword(Credential session, string currentPassword, string newPassword)
+    /// <param name="session">A session whose current password the caller has verified.</param>
+    /// <returns>False if the password has changed since it was verified, or the session has ended.</returns>
+    public bool ChangePassword(Credential session, string newPassword)
     {
         var verifiedHash = session.User?.PasswordHash;
-        if (!Passwords.Verify(verifiedHash, currentPassword))
-        {
-            return false;
-        }
-
         var now = time.GetUtcNow();
         var newHash = Passwords.Hash(newPassword);
         var isChanged = false;
@@ -160,12 +156,18 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 
     private static User CreateExternalUser(AccountSnapshot snapshot, string name, ExternalIdentity identity, AccessRights rights)
     {
-        if (User.ValidateName(name) is not null || snapshot.Users.Find(name) is not null)
+        var candidate = name;
+        for (var hash = Secrets.Hash($"{identity.Issuer}\n{identity.Subject}"); !IsAvailable(candidate); hash = Secrets.Hash(hash))
         {
-            name = ApiToken.CreateUniqueKey(name, Secrets.Hash($"{identity.Issuer}\n{identity.Subject}"));
+            candidate = ApiToken.CreateUniqueKey(name, hash);
         }
 
-        return User.Create(name, rights) with { External = identity };
+        return User.Create(candidate, rights) with { External = identity };
+
+        // Users can often choose their name at the provider. It must be usable in an API path and unambiguous in the audit log.
+        bool IsAvailable(string text) => User.ValidateName(text) is null && !text.Contains('/') && text.Any(c => c != '.')
+            && snapshot.Users.Find(text) is null
+            && !snapshot.Tokens.Values.Any(token => token.Name.Equals(text, StringComparison.OrdinalIgnoreCase));
     }
 
     private List<ConfigChange> Start(

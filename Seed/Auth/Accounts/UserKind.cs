@@ -37,7 +37,8 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         if (body is null)
         {
             EnsureAdminRemains(current, existing, updated: null, now);
-            return new PreparedChange(existing is null ? [new ConfigChange(Name, name, null)] : [.. current.GetDeletions(existing, now)])
+            var deletions = existing is null ? [new ConfigChange(Name, name, null)] : current.GetDeletions(existing, now);
+            return new PreparedChange([.. deletions, .. current.GetGuestDeletions(name)])
             {
                 Warnings =
                 [

@@ -52,7 +52,7 @@ internal static partial class WebJsonImporter
         var rights = guest.IsOperator ? new AccessRights(Role.Operator, Purpose: TokenPurpose.Operations) : new AccessRights(Role.Viewer);
         if (guest.Invitation.Length > 0)
         {
-            yield return new ImportedInvitation(guest.Invitation, guest.Until, guest.Name, rights).ToChange();
+            yield return new GuestInvitation(guest.Invitation, guest.Until, guest.Name, rights).ToChange();
         }
 
         if (guest.Session.Length > 0)

@@ -1,4 +1,4 @@
-using Microsoft.AspNetCore.Http;
+using ClusterMonitor.Seed.Auth;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
@@ -8,18 +8,21 @@ internal static class ActionEndpoints
     public static void Map(ApiRoutes routes)
     {
         routes.Get(
+            Permission.RunActions,
             "/nodes/{name}/actions",
             "List the actions allowed on a node and get a single-use ticket",
-            async request => new ActionsDto(await QueryAsOperatorAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
+            async request => new ActionsDto(await AskAsync<ActionsAllowed>(request, new ActionsQuery { Node = request.Name })
                 .ConfigureAwait(false)));
         routes.Post<RunActionRequest, OutputDto>(
+            Permission.RunActions,
             "/nodes/{name}/actions",
             "Start an action or read a log. Requires a ticket from the action list. Tickets expire after 30 seconds",
             StartActionAsync);
         routes.Get(
+            Permission.RunActions,
             "/nodes/{name}/actions/{id}",
             "Get new output and the result of an action. Waits up to 2 seconds for output",
-            async request => new OutputDto(await QueryAsOperatorAsync<ActionOutput>(
+            async request => new OutputDto(await AskAsync<ActionOutput>(
                 request, new ActionNext
                 {
                     Node = request.Name,
@@ -37,7 +40,7 @@ internal static class ActionEndpoints
             throw new UserError("\"ticket\" and \"verb\" are required; send a GET request to this URL to obtain them");
         }
 
-        return new OutputDto(await QueryAsOperatorAsync<ActionOutput>(request, new DoAction
+        return new OutputDto(await AskAsync<ActionOutput>(request, new DoAction
         {
             Node = request.Name,
             Ticket = ticket,
@@ -52,10 +55,7 @@ internal static class ActionEndpoints
         }).ConfigureAwait(false));
     }
 
-    /// <summary>Requires the operator role, because logs can contain information that viewers must not see.</summary>
-    private static Task<T> QueryAsOperatorAsync<T>(ApiRequest request, IMessage query) => request.Caller.Has(Auth.Permission.RunActions)
-        ? request.AskAsync<T>(query, ActionSession.RequestTimeout)
-        : throw new BadHttpRequestException(request.Router.ReportAccessDenied(request.Caller), StatusCodes.Status403Forbidden);
+    private static Task<T> AskAsync<T>(ApiRequest request, IMessage query) => request.AskAsync<T>(query, ActionSession.RequestTimeout);
 
     private static ulong ParseUInt64OrZero(string? text) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;

@@ -13,6 +13,8 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 {
     public IActorRef Router => router;
 
+    public HttpContext HttpContext => context;
+
     public Credential Credential => context.Features.GetRequiredFeature<Credential>();
 
     public Caller Caller => context.Features.GetRequiredFeature<Caller>();
@@ -103,15 +105,6 @@ internal sealed class ApiRequest(HttpContext context, IActorRef router, TimeProv
 internal static class SeedApiExtensions
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>Records an event for a viewer who attempted an operator-only request.</summary>
-    /// <returns>The error message for the viewer.</returns>
-    public static string ReportAccessDenied(this IActorRef router, Caller viewer)
-    {
-        var refused = new RefusedPeer { Name = viewer.Name, Who = "web UI viewer", Reason = "operator role required" };
-        router.Tell(refused, ActorRefs.NoSender);
-        return "This request requires the operator role. To grant it, run `Seed web invite NAME --role operator`.";
-    }
 
     /// <param name="query">A <see cref="CallerRequest"/>, or a query that the seed sends on its own behalf and that is not scoped.</param>
     /// <exception cref="BadHttpRequestException">The seed rejected the query.</exception>

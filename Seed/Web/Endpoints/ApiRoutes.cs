@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ClusterMonitor.Seed.Auth;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -7,6 +8,7 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 /// <param name="QueryParameters">The query parameters and their descriptions.</param>
 /// <param name="RequestBodyType">The type of the request body, or null if the request has no body.</param>
 internal sealed record ApiRoute(
+    Permission Permission,
     string Method,
     string Path,
     string Summary,
@@ -31,11 +33,15 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
     private readonly List<ApiRoute> _routes = [];
 
     public void Get<T>(
-        string path, string summary, Func<ApiRequest, Task<T>> handler, params (string Name, string Description)[] queryParameters) =>
-            MapRoute(new ApiRoute(HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
+        Permission permission,
+        string path,
+        string summary,
+        Func<ApiRequest, Task<T>> handler,
+        params (string Name, string Description)[] queryParameters) =>
+            MapRoute(new ApiRoute(permission, HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
 
-    public void Post<TBody, T>(string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) => MapRoute(
-        new ApiRoute(HttpMethods.Post, RoutePrefix + path, summary, [], typeof(T), typeof(TBody)),
+    public void Post<TBody, T>(Permission permission, string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) => MapRoute(
+        new ApiRoute(permission, HttpMethods.Post, RoutePrefix + path, summary, [], typeof(T), typeof(TBody)),
         async request => await handler(request, await request.ReadBodyAsync<TBody>().ConfigureAwait(false)).ConfigureAwait(false));
 
     /// <param name="basePath">The path prefix under which a reverse proxy serves the API, or an empty string if there is none.</param>
@@ -45,15 +51,15 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
         var serverUrl = new Uri(new Uri($"{context.Request.Scheme}://{context.Request.Host}"), basePath).ToString().TrimEnd('/');
         return new CompressedResponse(CompressedResponse.JsonContentType, JsonSerializer.SerializeToUtf8Bytes(
             OpenApiDocumentBuilder.Build(_routes, serverUrl))).SendAsync(context);
-    });
+    }).RequirePermission(Permission.None);
 
     private void MapRoute<T>(ApiRoute route, Func<ApiRequest, Task<T>> handler)
     {
         _routes.Add(route);
-        app.MapMethods(route.Path, [route.Method], HandleAsync);
+        app.MapMethods(route.Path, [route.Method], HandleAsync).RequirePermission(route.Permission);
         if (LegacyPaths.TryGetValue(route.Path, out var legacyPath))
         {
-            app.MapMethods(legacyPath, [route.Method], HandleAsync);
+            app.MapMethods(legacyPath, [route.Method], HandleAsync).RequirePermission(route.Permission);
         }
 
         async Task HandleAsync(HttpContext context)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -22,11 +23,13 @@ internal sealed class ConfigEndpoints(IActorRef router, TimeProvider time)
 
     public void Map(WebApplication app)
     {
-        app.MapGet(RoutePrefix, ListKindsAsync);
-        app.MapGet(RoutePrefix + "/{kind}", ListAsync);
-        app.MapGet(EntryRoute, GetAsync);
-        app.MapPut(EntryRoute, PutAsync);
-        app.MapDelete(EntryRoute, DeleteAsync);
+        app.MapGet(RoutePrefix, ListKindsAsync).RequirePermission(Permission.Read);
+        app.MapGet(RoutePrefix + "/{kind}", ListAsync).RequirePermission(Permission.Read);
+        app.MapGet(EntryRoute, GetAsync).RequirePermission(Permission.Read);
+
+        // The pipeline checks the permission of the kind.
+        app.MapPut(EntryRoute, PutAsync).RequirePermission(Permission.Operate, Permission.Configure);
+        app.MapDelete(EntryRoute, DeleteAsync).RequirePermission(Permission.Operate, Permission.Configure);
     }
 
     private static string GetRouteValue(HttpContext context, string name) => (string)context.Request.RouteValues[name]!;

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Reports;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -17,8 +18,8 @@ internal sealed class ReportEndpoints(IActorRef router, TimeProvider time)
 
     public void Map(WebApplication app)
     {
-        app.MapGet("/report", HandleHtmlAsync);
-        app.MapGet("/report.csv", HandleCsvAsync);
+        app.MapGet("/report", HandleHtmlAsync).RequirePermission(Permission.Read);
+        app.MapGet("/report.csv", HandleCsvAsync).RequirePermission(Permission.Read);
     }
 
     private async Task HandleHtmlAsync(HttpContext context)

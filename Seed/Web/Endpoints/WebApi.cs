@@ -7,7 +7,7 @@ namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Maps the JSON API and the Prometheus <c>/metrics</c> endpoint.</summary>
 /// <param name="statusPage">The status page, or null if it is disabled.</param>
-internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageService? statusPage)
+internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimeProvider time, StatusPageService? statusPage)
 {
     /// <param name="basePath">The path prefix under which a reverse proxy serves the API, or an empty string if there is none.</param>
     public void Map(WebApplication app, string basePath)
@@ -18,10 +18,12 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
         var until = ("until", "End of the time range");
         var metric = ("metric", "Metric name with optional attributes, for example system.network.io{direction=receive}");
         var history = new HistoryEndpoints();
-        routes.Get("/nodes", "List nodes", history.GetFleetAsync, at);
+        routes.Get(Permission.ReadMetrics, "/nodes", "List nodes", history.GetFleetAsync, at);
         routes.Get(
+            Permission.ReadMetrics,
             "/nodes/{name}", "Get the state, outages, top processes and latest metric values of a node", history.GetNodeAsync, at);
         routes.Get(
+            Permission.ReadMetrics,
             "/nodes/{name}/history",
             "Get a time series with min, mean and max values for each metric",
             history.GetHistoryAsync,
@@ -30,6 +32,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             until,
             ("step", "Interval between points, for example 10s or 1m"));
         routes.Get(
+            Permission.ReadMetrics,
             "/top",
             "List the top nodes by a metric",
             history.GetTopNodesAsync,
@@ -40,6 +43,7 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             ("lowest", "Set to true to return the nodes with the lowest values"),
             ("count", "Number of nodes to return, from 1 to 1000"));
         routes.Get(
+            Permission.Read,
             "/events",
             "List state changes in chronological order. Returns the latest 1,000 node events and 1,000 check events; the Link header "
                 + "points to older events",
@@ -48,22 +52,24 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             until,
             ("node", "Filter by node or check"));
         routes.Get(
+            Permission.Read,
             "/audit",
             "List audit log entries for operator and rule actions in chronological order",
             history.GetAuditLogAsync,
             since,
             until,
             ("node", "Filter by node"));
-        routes.Get("/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
+        routes.Get(Permission.Read, "/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
             new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
-        routes.Get("/seeds", "List the seeds with their version, role, state and node count", async request =>
+        routes.Get(Permission.Read, "/seeds", "List the seeds with their version, role, state and node count", async request =>
             (await request.AskAsync<SeedList>(new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From));
-        routes.Get("/checks", "List checks with their state, reason and results per location", async request =>
+        routes.Get(Permission.Read, "/checks", "List checks with their state, reason and results per location", async request =>
             new ChecksDto(await request.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false)));
         MapWorkloads("/containers", "List the current containers on all nodes, busiest first", WorkloadKind.WorkloadContainers);
         MapWorkloads("/units", "List the current systemd units on all nodes, busiest first", WorkloadKind.WorkloadUnits);
         MapWorkloads("/jobs", "List the last run of each job, failing jobs first", WorkloadKind.WorkloadJobs);
         MapCommand<JobRequest>(
+            Permission.ReportJobs,
             "/jobs/{name}",
             "Report the start of a job run, or its completion with exit_code and duration",
             (name, body, _) => new ReportJob
@@ -76,21 +82,25 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
                 DurationMs = body.Duration is null ? 0 : ApiRequest.ParseDurationMs("duration", body.Duration),
                 Output = body.Output ?? "",
             });
-        routes.Get("/me", "Get the name, role and expiration time of the current token or session", request => Task.FromResult(
-            new CurrentUserDto(
+        routes.Get(
+            Permission.None,
+            "/me",
+            "Get the name, role and expiration time of the current token or session",
+            request => Task.FromResult(new CurrentUserDto(
                 request.Caller.Name,
                 request.Caller.Role.Name,
                 request.Credential.ExpiresAt,
                 PublicPage: statusPage?.Pages.IsEmpty == false)));
         MapCommand<DurationRequest>(
+            Permission.Operate,
             "/nodes/{name}/maintenance",
             "Start maintenance on a node. A duration of 0s ends maintenance",
             (name, body, userName) =>
                 new SetMaintenance { Node = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName });
-        routes.Get("/maintenance", "List recurring maintenance schedules and their next windows", async request =>
+        routes.Get(Permission.Read, "/maintenance", "List recurring maintenance schedules and their next windows", async request =>
             (await request.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false)).Plans
                 .Select(p => new MaintenanceDto(p)));
-        MapCommand<MaintenanceRequest>("/maintenance", "Add a recurring maintenance schedule", (_, body, userName) =>
+        MapCommand<MaintenanceRequest>(Permission.Operate, "/maintenance", "Add a recurring maintenance schedule", (_, body, userName) =>
         {
             var draft = new MaintenanceDraft(
                 body.Nodes ?? "*", body.Every ?? "day", body.At ?? "", body.For ?? "", body.Zone ?? time.LocalTimeZone.Id, body.Why ?? "")
@@ -100,44 +110,53 @@ internal sealed class WebApi(IActorRef router, TimeProvider time, StatusPageServ
             return draft.ToCommand(body.Name ?? "", userName, out var error) ?? throw new UserError(error!);
         });
         MapCommand<EmptyRequest>(
+            Permission.Operate,
             "/maintenance/{name}/end",
             "Remove a recurring maintenance schedule",
             (name, _, userName) => new KeepMaintenance { Name = name, Who = userName });
         MapCommand<ReasonRequest>(
+            Permission.Operate,
             "/alerts/{name}/acknowledge",
             "Acknowledge an alert",
             (name, body, userName) => new AckAlert { Id = name, Why = body.Why ?? "", Who = userName });
         MapCommand<ReasonRequest>(
+            Permission.Operate,
             "/alerts/{name}/unacknowledge",
             "Unacknowledge an alert",
             (name, body, userName) => new AckAlert { Id = name, Undo = true, Why = body.Why ?? "", Who = userName });
         MapCommand<DurationRequest>(
+            Permission.Operate,
             "/alerts/{name}/silence",
             "Silence an alert for a duration",
             (name, body, userName) =>
                 new SetSilence { AlertId = name, ForMs = ApiRequest.ParseWindowMs(body.For), Why = body.Why ?? "", Who = userName });
         MapCommand<EmptyRequest>(
+            Permission.Operate,
             "/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
         ActionEndpoints.Map(routes);
+        accounts.Map(routes);
         new ConfigEndpoints(router, time).Map(app);
         var incidents = new IncidentEndpoints(statusPage, time);
-        routes.Get("/incidents", "List status page incidents, newest first", incidents.ListAsync);
+        routes.Get(Permission.Read, "/incidents", "List status page incidents, newest first", incidents.ListAsync);
         routes.Post<IncidentRequest, IncidentDto>(
+            Permission.Operate,
             "/incidents", "Create an incident. Set \"from\" and \"for\" to schedule maintenance", incidents.CreateAsync);
-        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/update", "Add an update to an incident", incidents.UpdateAsync);
-        routes.Post<TextRequest, IncidentDto>("/incidents/{id}/end", "Resolve an incident", incidents.ResolveAsync);
+        routes.Post<TextRequest, IncidentDto>(
+            Permission.Operate, "/incidents/{id}/update", "Add an update to an incident", incidents.UpdateAsync);
+        routes.Post<TextRequest, IncidentDto>(Permission.Operate, "/incidents/{id}/end", "Resolve an incident", incidents.ResolveAsync);
         routes.MapOpenApi(basePath);
-        app.MapGet("/metrics", HandleMetricsAsync);
+        app.MapGet("/metrics", HandleMetricsAsync).RequirePermission(Permission.ReadMetrics);
 
         void MapWorkloads(string path, string summary, WorkloadKind kind) => routes.Get(
+            Permission.Read,
             path,
             summary,
             async request => new WorkloadsDto(await request.AskAsync<WorkloadList>(
                 new WorkloadsQuery { Node = request.GetQueryValue("node"), Kind = kind }).ConfigureAwait(false)),
             ("node", "Filter by node"));
 
-        void MapCommand<TBody>(string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>
-            routes.Post<TBody, CommandResultDto>(path, summary, async (request, body) => new CommandResultDto(
+        void MapCommand<TBody>(Permission permission, string path, string summary, Func<string, TBody, string, IMessage> createCommand) =>
+            routes.Post<TBody, CommandResultDto>(permission, path, summary, async (request, body) => new CommandResultDto(
                 (await request.AskAsync<OperatorDone>(createCommand(request.Name, body, request.Caller.Name)).ConfigureAwait(false)).Text));
     }
 

@@ -1,33 +1,38 @@
 using System.Security.Claims;
+using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Auth;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterMonitor.Seed.Web.SignIn;
 
 /// <summary>
-/// Authenticates requests by session cookie or bearer token, and adds the <see cref="Auth.Caller"/> and its
+/// Authenticates requests by session cookie or bearer token, and adds the <see cref="Caller"/> and its
 /// <see cref="Auth.Accounts.Credential"/> to <see cref="HttpContext.Features"/>.
 /// </summary>
-internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authenticator) : IAuthenticationHandler
+internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authenticator, IActorRef router, AuditLog audit)
+    : IAuthenticationHandler
 {
     private const string SchemeName = "ClusterMonitor";
 
     private HttpContext _context = null!;
 
     /// <summary>Registers the scheme, and a fallback policy that requires it for every endpoint that is not marked as anonymous.</summary>
-    public static void Register(IServiceCollection services, RequestAuthenticator authenticator) => services
-        .AddTransient(_ => new CredentialAuthenticationHandler(authenticator))
+    public static void Register(IServiceCollection services, RequestAuthenticator authenticator, IActorRef router, AuditLog audit) =>
+        services
+            .AddTransient(_ => new CredentialAuthenticationHandler(authenticator, router, audit))
 
-        // AddAuthentication would also start Data Protection, which writes a key ring to the home directory.
-        .AddAuthenticationCore(options =>
-        {
-            options.AddScheme<CredentialAuthenticationHandler>(SchemeName, displayName: null);
-            options.DefaultScheme = SchemeName;
-        })
-        .AddAuthorizationBuilder()
-        .SetFallbackPolicy(new AuthorizationPolicyBuilder().RequireAuthenticatedUser().Build());
+            // AddAuthentication would also start Data Protection, which writes a key ring to the home directory.
+            .AddAuthenticationCore(options =>
+            {
+                options.AddScheme<CredentialAuthenticationHandler>(SchemeName, displayName: null);
+                options.DefaultScheme = SchemeName;
+            })
+            .AddAuthorizationBuilder()
+            .SetFallbackPolicy(new AuthorizationPolicyBuilder().RequireAuthenticatedUser().Build());
 
     public Task InitializeAsync(AuthenticationScheme scheme, HttpContext context)
     {
@@ -64,6 +69,21 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
                 .SendAsync(_context, StatusCodes.Status401Unauthorized);
     }
 
-    public Task ForbidAsync(AuthenticationProperties? properties) =>
-        ErrorMiddleware.WriteErrorAsync(_context, StatusCodes.Status403Forbidden, "You do not have permission to access this resource.");
+    public Task ForbidAsync(AuthenticationProperties? properties)
+    {
+        var caller = _context.Features.GetRequiredFeature<Caller>();
+        var unmet = _context.GetEndpoint()!.Metadata.GetOrderedMetadata<AuthorizationPolicy>()
+            .SelectMany(policy => policy.Requirements.OfType<PermissionRequirement>())
+            .First(requirement => !requirement.IsMetBy(caller));
+        var reason = PermissionMessages.FormatDenial(caller, unmet.MinPermission);
+        var target = $"{_context.Request.Method} {_context.Request.Path}";
+        audit.Append(caller, new AuditEvent("request.send", target) { Outcome = AuditOutcome.Denied, Error = reason });
+        if (caller.Role == Role.Viewer && Role.All.First(role => role.Permissions.HasFlag(unmet.MinPermission)) == Role.Operator)
+        {
+            router.Tell(
+                new RefusedPeer { Name = caller.Name, Who = "web UI viewer", Reason = "operator role required" }, ActorRefs.NoSender);
+        }
+
+        return ErrorMiddleware.WriteErrorAsync(_context, StatusCodes.Status403Forbidden, reason);
+    }
 }

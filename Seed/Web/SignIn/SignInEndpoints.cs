@@ -26,14 +26,14 @@ internal sealed class SignInEndpoints(
         app.MapPost("/signout", SignOutAsync).WithMetadata(new AllowAnonymousMetadata());
     }
 
-    private static void Redirect(HttpContext context, string relativeUrl)
+    public static void Redirect(HttpContext context, string relativeUrl)
     {
         // The "./" prefix keeps the target on this server, even if the URL starts with a scheme or with slashes.
         context.Response.StatusCode = StatusCodes.Status303SeeOther;
         context.Response.Headers.Location = "./" + (relativeUrl.All(c => c is > ' ' and <= '~') ? relativeUrl : "");
     }
 
-    private static async Task<IFormCollection> ReadFormAsync(HttpContext context)
+    public static async Task<IFormCollection> ReadFormAsync(HttpContext context)
     {
         try
         {
@@ -49,7 +49,7 @@ internal sealed class SignInEndpoints(
 
     private static string? ValidateInvitationForm(Invitation invitation, string name, string password, IFormCollection form) =>
         invitation is SetupInvitation && User.ValidateName(name) is { } nameError ? $"The name {nameError}."
-        : invitation is ImportedInvitation && password.Length > 0 ? "This link cannot set a password. Ask an admin for a new link."
+        : invitation is GuestInvitation && password.Length > 0 ? "This link cannot set a password. Ask an admin for a new link."
         : (invitation is SetupInvitation || password.Length > 0) && Passwords.Validate(password) is { } error ? $"The password {error}."
         : form.TryGetValue("confirm", out var confirmation) && confirmation != password ? "The passwords do not match."
         : null;

@@ -85,7 +85,7 @@ internal static class SignInPages
 
     private static string CreateForm(string button, string error, params ReadOnlySpan<string> fields)
     {
-        var alert = error.Length == 0 ? "" : $"""<p class="critical" role="alert">{Encode(error)}</p>""";
+        var alert = error.Length == 0 ? "" : CreateAlert(error);
         return $"""
             <form class="fields" method="post" action="signin">{alert}{string.Concat(fields)}<button class="first">{button}</button></form>
             """;
@@ -94,12 +94,12 @@ internal static class SignInPages
     private static string CreateHiddenField(string name, string value) =>
         $"""<input type="hidden" name="{name}" value="{Encode(value)}">""";
 
-    private static string CreateNameField(string value, string attributes) => $"""
+    public static string CreateNameField(string value, string attributes) => $"""
         <label>Name <input type="text" name="name" value="{Encode(value)}" maxlength="{User.MaxNameLength}" autocomplete="username"
           autocapitalize="none" spellcheck="false" {attributes}></label>
         """;
 
-    private static string CreateNewPasswordFields(string attributes) =>
+    public static string CreateNewPasswordFields(string attributes) =>
         CreatePasswordField(
             "password",
             $"New password (at least {Passwords.MinLength} characters)",
@@ -107,8 +107,10 @@ internal static class SignInPages
             $"minlength=\"{Passwords.MinLength}\" {attributes}")
         + CreatePasswordField("confirm", "Confirm password", "new-password", attributes);
 
-    private static string CreatePasswordField(string name, string label, string autocomplete, string attributes) =>
+    public static string CreatePasswordField(string name, string label, string autocomplete, string attributes) =>
         $"""<label>{label} <input type="password" name="{name}" autocomplete="{autocomplete}" {attributes}></label>""";
 
-    private static string Encode(string text) => HtmlEncoder.Default.Encode(text);
+    public static string CreateAlert(string text) => $"""<p class="critical" role="alert">{Encode(text)}</p>""";
+
+    public static string Encode(string text) => HtmlEncoder.Default.Encode(text);
 }

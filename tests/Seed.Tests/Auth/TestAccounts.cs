@@ -9,6 +9,29 @@ namespace ClusterMonitor.Seed.Tests.Auth;
 /// <summary>Creates credentials for tests. A seed that runs on the same data directory accepts them at once.</summary>
 internal static class TestAccounts
 {
+    public const string Password = "correct horse";
+
+    private static readonly DateTimeOffset FarFuture = new(2200, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly Lazy<string> LazyPasswordHash = new(() => Passwords.Hash(Password));
+
+    public static string PasswordHash => LazyPasswordHash.Value;
+
+    /// <summary>Adds a user who can sign in with <see cref="Password"/>.</summary>
+    public static User AddUser(this AccountStore accounts, string name, Role role)
+    {
+        var user = User.Create(name, new AccessRights(role)) with { PasswordHash = PasswordHash };
+        accounts.Update("test", _ => [user.ToChange()]);
+        return user;
+    }
+
+    public static Session AddSession(this AccountStore accounts, User user, string secret)
+    {
+        var createdAt = new DateTimeOffset(2025, 12, 1, 8, 0, 0, TimeSpan.Zero);
+        var session = new Session(Secrets.Hash(secret), user.Name, user.Id, createdAt, FarFuture, new ClientInfo("192.0.2.7", "Firefox"));
+        accounts.Update("test", _ => [session.ToChange()]);
+        return session;
+    }
+
     /// <summary>Opens the accounts in the SQLite store of a data directory. An invalid entry fails the test.</summary>
     public static AccountStore Open(DataFolder folder, TimeProvider? time = null)
     {
@@ -27,6 +50,6 @@ internal static class TestAccounts
         this AccountStore accounts, Role role, Scope? scope = null, string? purpose = null, string name = "ann") => accounts.CreateToken(
             name,
             new AccessRights(role, scope, purpose is null ? null : TokenPurpose.All.Single(p => p.Name == purpose)),
-            new DateTimeOffset(2200, 1, 1, 0, 0, 0, TimeSpan.Zero),
+            FarFuture,
             "test");
 }

@@ -1,5 +1,8 @@
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Tests.Certificates;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Json.Schema;
@@ -9,13 +12,19 @@ namespace ClusterMonitor.Seed.Tests.Web;
 /// <summary>
 /// Requests every route in the OpenAPI document over HTTP, against a fake seed that returns both fully populated and minimal items.
 /// </summary>
-public sealed class ApiTests() : WebTestKit(new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(FakeApiRouter.NowMs)))
+public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(FakeApiRouter.NowMs)))
 {
+    private const string AdminSession = "admin-session";
+
+    private string _otherSessionId = "";
+
     public override async Task InitializeAsync()
     {
         var statusPage = new StatusPageSettings("Nordhafen", [new("Shop", [new StatusComponent("Orders", new() { Nodes = "role=web" })])]);
         await StartAsync(Sys.ActorOf(Props.Create(() => new FakeApiRouter())), statusPage, new Uri("http://localhost/monitor"));
         SignIn(isOperator: true);
+        Users.AddSession(Users.AddUser("root", Role.Admin), AdminSession);
+        _otherSessionId = Users.AddSession(Users.AddUser("bob", Role.Viewer), "other-session").Id;
     }
 
     [Fact]
@@ -68,7 +77,7 @@ public sealed class ApiTests() : WebTestKit(new ManualTimeProvider(DateTimeOffse
         {
             var request = lines[i].Split(' ', 3);
             using var response = await SendAsync(HttpMethod.Parse(request[0]), request[1], request.ElementAtOrDefault(2));
-            var text = await response.Content.ReadAsStringAsync();
+            var text = LinkSecretRegex().Replace(await response.Content.ReadAsStringAsync(), "?k=SECRET");
             var recorded = lines[i + 1].Split(' ', 2);
             lines[i + 1] = $"{(int)response.StatusCode} {text}";
             errors.AddRange(recorded[0] == lines[i + 1][..3] ? [] : [$"{lines[i]} had status {recorded[0]}, has {lines[i + 1][..3]}"]);
@@ -91,9 +100,10 @@ public sealed class ApiTests() : WebTestKit(new ManualTimeProvider(DateTimeOffse
     [InlineData("""{"for": 2, "why": {}, "text": 5, "title": []}""")]
     public async Task Returns_400_with_an_error_message_for_an_invalid_body(string body)
     {
-        // Ending a silence or a recurring maintenance window does not require a body.
+        // Ending a silence, a session or a recurring maintenance window does not require a body.
         var routes = GetRoutes(await GetOpenApiDocumentAsync()).Where(r => r.Body is not null);
         foreach (var route in routes.Where(r => !(r.Path.Contains("silences", StringComparison.Ordinal)
+            || r.Path.Contains("v1/sessions/", StringComparison.Ordinal)
             || r.Path.Contains("v1/maintenance/", StringComparison.Ordinal))))
         {
             using var response = await SendAsync(route.Method, route.Path, body);
@@ -155,13 +165,25 @@ public sealed class ApiTests() : WebTestKit(new ManualTimeProvider(DateTimeOffse
 
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, string? body)
     {
+        path = path.Replace("sessions/{id}", $"sessions/{_otherSessionId}", StringComparison.Ordinal);
         path = path.Replace("{name}", "web-1", StringComparison.Ordinal).Replace("{id}", "1", StringComparison.Ordinal);
         using var request = new HttpRequestMessage(method, GetUrl(path))
         {
             Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"),
         };
+        if (AccountRouteRegex().IsMatch(path))
+        {
+            request.Headers.Authorization = new("Bearer", AdminSession);
+        }
+
         return await Http.SendAsync(request);
     }
+
+    [GeneratedRegex("^/api/v1/(sessions|invitations|me/password)")]
+    private static partial Regex AccountRouteRegex();
+
+    [GeneratedRegex(@"\?k=[\w-]+")]
+    private static partial Regex LinkSecretRegex();
 
     private static string GetGoldenFilePath([CallerFilePath] string sourcePath = "") =>
         Path.Combine(Path.GetDirectoryName(sourcePath)!, "../../../Seed/Web/api-answers.txt");

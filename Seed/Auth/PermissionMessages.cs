@@ -1,6 +1,4 @@
-using ClusterMonitor.Seed.Auth;
-
-namespace ClusterMonitor.Seed.Api;
+namespace ClusterMonitor.Seed.Auth;
 
 internal static class PermissionMessages
 {

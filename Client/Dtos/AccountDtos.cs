@@ -1,0 +1,13 @@
+namespace ClusterMonitor.Client.Dtos;
+
+/// <param name="Current">True for the session that sent the request.</param>
+internal sealed record SessionDto(
+    string Id, string User, DateTimeOffset Created, DateTimeOffset Until, string Address, string UserAgent, bool Current);
+
+internal sealed record PasswordRequest(string? CurrentPassword, string? NewPassword);
+
+internal sealed record InvitationRequest(
+    string? Name, string? Role, string? For, IReadOnlyList<string?>? Nodes, IReadOnlyList<string?>? Checks);
+
+/// <param name="CanSetPassword">False for a guest link, which signs in one browser and does not change the user.</param>
+internal sealed record InvitationDto(string Url, string Name, string Role, DateTimeOffset Until, bool CanSetPassword);

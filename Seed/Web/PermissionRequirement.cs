@@ -1,0 +1,37 @@
+using ClusterMonitor.Seed.Auth;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web;
+
+/// <summary>
+/// Rejects a caller before the request body is read. The request pipeline still checks the exact permission and the scope.
+/// </summary>
+/// <param name="anyOf">The permissions of which the caller needs at least one, least privileged first.</param>
+internal sealed class PermissionRequirement(ImmutableArray<Permission> anyOf)
+    : AuthorizationHandler<PermissionRequirement, HttpContext>, IAuthorizationRequirement
+{
+    public Permission MinPermission => anyOf[0];
+
+    public bool IsMetBy(Caller caller) => anyOf.Any(caller.Has);
+
+    protected override Task HandleRequirementAsync(
+        AuthorizationHandlerContext context, PermissionRequirement requirement, HttpContext resource)
+    {
+        if (resource.Features.Get<Caller>() is { } caller && requirement.IsMetBy(caller))
+        {
+            context.Succeed(requirement);
+        }
+
+        return Task.CompletedTask;
+    }
+}
+
+internal static class PermissionEndpointExtensions
+{
+    /// <summary>Requires one of the permissions. <see cref="Permission.None"/> admits every authenticated caller.</summary>
+    public static IEndpointConventionBuilder RequirePermission(
+        this IEndpointConventionBuilder endpoint, params ImmutableArray<Permission> anyOf) =>
+        endpoint.RequireAuthorization(new AuthorizationPolicy([new PermissionRequirement(anyOf)], []));
+}

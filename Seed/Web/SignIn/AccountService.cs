@@ -1,0 +1,85 @@
+using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Storage;
+using Microsoft.AspNetCore.Http;
+
+namespace ClusterMonitor.Seed.Web.SignIn;
+
+/// <summary>
+/// Implements the account operations of the account page and the API. Methods throw <see cref="BadHttpRequestException"/> if a request is
+/// rejected.
+/// </summary>
+internal sealed class AccountService(
+    AccountStore accounts, SessionManager sessions, SignInThrottle throttle, AuditLog audit, TimeProvider time)
+{
+    /// <summary>Returns the caller's sessions, or all sessions if the caller is an admin, oldest first.</summary>
+    public IEnumerable<Session> GetSessions(Credential credential) =>
+        credential.Caller.Has(Permission.Administer) ? accounts.Current.GetSessions(time.GetUtcNow())
+        : credential.User is { } user ? accounts.Current.GetSessions(user, time.GetUtcNow())
+        : [];
+
+    public async Task EndSessionAsync(Credential credential, string id)
+    {
+        var session = GetSessions(credential).FirstOrDefault(s => s.Id == id)
+            ?? throw new BadHttpRequestException("The session does not exist or has already ended.", StatusCodes.Status404NotFound);
+        await sessions.EndAsync(session.Hash, credential.Caller.Name).ConfigureAwait(false);
+        audit.Append(credential.Caller, new AuditEvent("session.end", session.UserName, $"session {id}") { IsAdminOnly = true });
+    }
+
+    public async Task ChangePasswordAsync(Credential credential, IPAddress address, string currentPassword, string newPassword)
+    {
+        if (credential.User is not { PasswordHash: { } hash } user)
+        {
+            throw new BadHttpRequestException("Only a user who is signed in and has a password can change it.");
+        }
+
+        if (Passwords.Validate(newPassword) is { } error)
+        {
+            throw new BadHttpRequestException($"The new password {error}.");
+        }
+
+        var auditEvent = new AuditEvent("password.change", user.Name, $"from {address}") { IsAdminOnly = true };
+        switch (await throttle.RunAsync(user.Name, address, () => Passwords.Verify(hash, currentPassword)).ConfigureAwait(false))
+        {
+            case SignInAttemptResult.Throttled:
+                throw new BadHttpRequestException("Too many attempts. Try again in a few seconds.", StatusCodes.Status429TooManyRequests);
+            case SignInAttemptResult.Failed:
+                audit.Append(credential.Caller, auditEvent with { Outcome = AuditOutcome.Denied, Error = "incorrect password" });
+                throw new BadHttpRequestException("The current password is incorrect.", StatusCodes.Status403Forbidden);
+        }
+
+        if (!Write(() => sessions.ChangePassword(credential, newPassword)))
+        {
+            throw new BadHttpRequestException("The account has changed in the meantime. Sign in again.", StatusCodes.Status409Conflict);
+        }
+
+        audit.Append(credential.Caller, auditEvent);
+    }
+
+    public CreatedInvitation Invite(Caller caller, InvitationOptions options)
+    {
+        var invitation = Write(() => accounts.Invite(options, caller.Name, (snapshot, user) =>
+            UserKind.EnsureAdminRemains(snapshot, snapshot.Users.Find(user.Name), user, time.GetUtcNow())));
+        audit.Append(
+            caller, new AuditEvent("invitation.create", invitation.Name, $"role {invitation.Rights.Role.Name}") { IsAdminOnly = true });
+        return invitation;
+    }
+
+    private static T Write<T>(Func<T> write)
+    {
+        try
+        {
+            return write();
+        }
+        catch (ConfigError e)
+        {
+            throw new BadHttpRequestException(e.Message, StatusCodes.Status409Conflict, e);
+        }
+        catch (DatabaseUnavailableError e)
+        {
+            throw new BadHttpRequestException("The database is unavailable. Try again later.", StatusCodes.Status503ServiceUnavailable, e);
+        }
+    }
+}

@@ -1,0 +1,160 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Storage;
+
+namespace ClusterMonitor.Seed.Tests.Auth;
+
+/// <summary>Manages users and tokens through <c>/api/v1/config</c> of a complete seed.</summary>
+public sealed class AccountConfigApiTests : DataFolderTestBase
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+
+    private Uri _baseUrl = null!;
+
+    [Fact]
+    public Task Only_an_admin_can_read_or_change_users_and_tokens() => RunAsync(async _ =>
+    {
+        var accounts = TestAccounts.Open(Folder);
+        accounts.AddUser("bob", Role.Viewer);
+        string[] secrets =
+        [
+            accounts.CreateToken(Role.Viewer, name: "bob"),
+            accounts.CreateToken(Role.Operator),
+            accounts.CreateToken(Role.Admin, purpose: "config"),
+        ];
+        foreach (var (secret, kind) in secrets.SelectMany(secret => new[] { (secret, "users"), (secret, "tokens") }))
+        {
+            Assert.Equal(403, (await SendAsync(secret, "GET", $"config/{kind}")).Status);
+            Assert.Equal(403, (await SendAsync(secret, "GET", $"config/{kind}?format=hocon")).Status);
+            Assert.Equal(403, (await SendAsync(secret, "GET", $"config/{kind}/bob")).Status);
+            Assert.Equal(403, (await SendAsync(secret, "PUT", $"config/{kind}/bob", """{"role":"admin"}""")).Status);
+            Assert.Equal(403, (await SendAsync(secret, "DELETE", $"config/{kind}/bob")).Status);
+        }
+
+        var admin = accounts.CreateToken(Role.Admin);
+        foreach (var kind in new[] { "sessions", "invitations", "keys", "files", "meta" })
+        {
+            Assert.Equal(404, (await SendAsync(admin, "GET", $"config/{kind}")).Status);
+        }
+    });
+
+    [Fact]
+    public Task A_token_secret_is_returned_once_and_survives_a_round_trip() => RunAsync(async _ =>
+    {
+        var admin = TestAccounts.CreateToken(Folder, Role.Admin);
+        var created = await SendAsync(admin, "PUT", "config/tokens/ci", """{"purpose":"jobs","for":"1h"}""");
+        Assert.Equal(201, created.Status);
+        var secret = JsonElement.Parse(created.Body).GetProperty("secret").GetString()!;
+        var me = await SendAsync(secret, "GET", "me");
+        Assert.Equal(200, me.Status);
+
+        var responses = await RoundTripAsync(admin, "tokens", "ci");
+        Assert.DoesNotContain(secret, responses, StringComparison.Ordinal);
+        Assert.DoesNotContain(Secrets.Hash(secret), created.Body + responses, StringComparison.Ordinal);
+        Assert.Equal(me, await SendAsync(secret, "GET", "me"));
+        Assert.Equal(400, (await SendAsync(admin, "PUT", "config/tokens/ci", $$"""{"hash":"{{Secrets.Hash("weak")}}"}""")).Status);
+
+        Assert.Equal(200, (await SendAsync(admin, "DELETE", "config/tokens/ci")).Status);
+        Assert.Equal(401, (await SendAsync(secret, "GET", "me")).Status);
+        Assert.Equal(409, (await SendAsync(admin, "DELETE", "config/tokens/ann")).Status);
+        Assert.Equal(409, (await SendAsync(admin, "PUT", "config/tokens/ann", """{"role":"operator"}""")).Status);
+    });
+
+    [Fact]
+    public Task Changes_to_a_user_keep_the_password_and_apply_to_existing_sessions() => RunAsync(async _ =>
+    {
+        var admin = TestAccounts.CreateToken(Folder, Role.Admin);
+        var created = await SendAsync(admin, "PUT", "config/users/bob", """{"role":"operator","password":"correct horse"}""");
+        Assert.Equal(201, created.Status);
+        var accounts = TestAccounts.Open(Folder);
+        var bob = accounts.Current.Users.Find("bob")!;
+        Assert.True(Passwords.Verify(bob.PasswordHash, "correct horse"));
+        accounts.AddSession(bob, "phone");
+
+        var responses = created.Body + await RoundTripAsync(admin, "users", "bob");
+        Assert.DoesNotContain("correct horse", responses, StringComparison.Ordinal);
+
+        // Every hash starts with this Base64-encoded header, whereas later characters may be escaped in JSON.
+        Assert.DoesNotContain(bob.PasswordHash![..12], responses, StringComparison.Ordinal);
+        Assert.Equal(200, (await SendAsync("phone", "PUT", "config/checks/a?dry-run", """{"ping":"a.example"}""")).Status);
+
+        Assert.Equal(200, (await SendAsync(admin, "PUT", "config/users/bob", """{"role":"viewer"}""")).Status);
+        Assert.Equal(bob.PasswordHash, TestAccounts.Open(Folder).Current.Users.Find("bob")!.PasswordHash);
+        Assert.Equal(403, (await SendAsync("phone", "PUT", "config/checks/a?dry-run", """{"ping":"a.example"}""")).Status);
+        Assert.Equal(409, (await SendAsync(admin, "PUT", "config/users/BOB", "{}")).Status);
+
+        Assert.Equal(200, (await SendAsync(admin, "DELETE", "config/users/bob")).Status);
+        Assert.Equal(201, (await SendAsync(admin, "PUT", "config/users/bob", "{}")).Status);
+        Assert.Equal(401, (await SendAsync("phone", "GET", "me")).Status);
+    });
+
+    [Fact]
+    public Task The_first_admin_link_creates_an_admin_who_cannot_be_removed_until_there_is_another() => RunAsync(async seed =>
+    {
+        await WaitUntilAsync(() => seed.FirstAdminLink.Length > 0);
+        using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false });
+        using var form = new FormUrlEncodedContent(
+            [new("k", seed.FirstAdminLink.Split("?k=")[1]), new("name", "root"), new("password", "correct horse")]);
+        using var response = await http.PostAsync(new Uri(seed.FirstAdminLink), form);
+        var root = response.Headers.GetValues("Set-Cookie").Single().Split('=', ';')[1];
+        await WaitUntilAsync(() => seed.FirstAdminLink.Length == 0);
+
+        Assert.Equal(201, (await SendAsync(root, "PUT", "config/users/bob", """{"role":"admin"}""")).Status);
+        Assert.Equal(409, (await SendAsync(root, "DELETE", "config/users/root")).Status);
+        Assert.Equal(409, (await SendAsync(root, "PUT", "config/users/root", """{"role":"operator"}""")).Status);
+        Assert.Equal(409, (await SendAsync(root, "PUT", "config/users/root", """{"role":"admin","expires":"2200-01-01"}""")).Status);
+        Assert.Equal(200, (await SendAsync(root, "PUT", "config/users/bob", """{"role":"admin","password":"battery staple"}""")).Status);
+        Assert.Equal(200, (await SendAsync(root, "DELETE", "config/users/root")).Status);
+    });
+
+    private static async Task WaitUntilAsync(Func<bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(Timeout);
+        while (!condition())
+        {
+            await Task.Delay(50, timeout.Token);
+        }
+    }
+
+    private async Task RunAsync(Func<SeedHost, Task> test)
+    {
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        using var seedLock = SeedLock.TryAcquire(Folder, out _);
+        var settings = SettingsLoader.Load(
+            new Dictionary<string, string> { ["MONITOR_SEED_PORT"] = "0", ["MONITOR_SEED_WEB_PORT"] = "0", ["MONITOR_SEED_AGENT"] = "off" },
+            HoconObject.Empty);
+        var context = TestCli.CreateContext();
+        await using var seed = await TestSeed.StartAsync(
+            SeedOptions.Load(context, settings, Folder), ProgramLog.CreateForStandardError(context, settings));
+        await WaitUntilAsync(() => new WebUrlFile(Folder).Read() is not null);
+        _baseUrl = new Uri(new WebUrlFile(Folder).Read() + "api/v1/");
+        await test(seed);
+        await seed.StopAsync();
+    }
+
+    /// <summary>Sends an entry back unchanged, and returns the text of all responses that contain it.</summary>
+    private async Task<string> RoundTripAsync(string secret, string kind, string name)
+    {
+        var entry = await SendAsync(secret, "GET", $"config/{kind}/{name}");
+        (int Status, string Body)[] responses =
+        [
+            entry,
+            await SendAsync(secret, "PUT", $"config/{kind}/{name}", entry.Body),
+            await SendAsync(secret, "GET", $"config/{kind}"),
+            await SendAsync(secret, "GET", $"config/{kind}?format=hocon"),
+            await SendAsync(secret, "GET", "audit"),
+        ];
+        Assert.All(responses, response => Assert.Equal(200, response.Status));
+        return string.Concat(responses.Select(response => response.Body));
+    }
+
+    private async Task<(int Status, string Body)> SendAsync(string secret, string method, string path, string? body = null)
+    {
+        using var http = new HttpClient { BaseAddress = _baseUrl, DefaultRequestHeaders = { Authorization = new("Bearer", secret) } };
+        using var request = new HttpRequestMessage(
+            new HttpMethod(method), path) { Content = body is null ? null : new StringContent(body) };
+        using var response = await http.SendAsync(request);
+        return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+}
