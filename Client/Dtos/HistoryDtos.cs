@@ -73,7 +73,23 @@ internal readonly struct EventDto(EventLine line)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ActionDto? Action => ActionDto.From(line.Action);
 }
 
-internal readonly struct AuditEntryDto(AlertDeed entry)
+internal readonly struct AuditEntryDto(AuditEntry entry)
+{
+    public string Id => entry.Id;
+    public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds(entry.TimeMs);
+    public string User => entry.User;
+    public string Credential => entry.Credential;
+    public string? Remark => Json.NullIfEmpty(entry.Remark);
+    public string Action => entry.Action;
+    public string Target => entry.Target;
+    public string Detail => entry.Detail;
+    public string? Node => Json.NullIfEmpty(entry.Node);
+    public string? Check => Json.NullIfEmpty(entry.Check);
+    public string Outcome => entry.Outcome.ToString().ToLowerInvariant();
+    public string? Error => Json.NullIfEmpty(entry.Error);
+}
+
+internal readonly struct OperatorEventDto(AlertDeed entry)
 {
     public DateTimeOffset? Time => Json.ToTimestamp(entry.Word.TimeMs);
     public string Who => entry.Word.Who;

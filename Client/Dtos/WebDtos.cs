@@ -49,6 +49,12 @@ internal sealed record DurationRequest(string? For, string? Why);
 /// <param name="Duration">The run time, or null to calculate it from the reported start time.</param>
 internal sealed record JobRequest(string? Node, bool? Started, int? ExitCode, string? Duration, string? Output);
 
+/// <param name="Names">A pattern for the names that may join, or null for any name.</param>
+internal sealed record JoinTokenRequest(string? Role, string? For, string? Names);
+
+/// <param name="Command">The command to run on the joining host. It contains the secret.</param>
+internal sealed record JoinTokenDto(string Command, IEnumerable<string> Warnings);
+
 internal sealed record TextRequest(string? Text);
 
 /// <summary>A request to create a recurring maintenance window.</summary>

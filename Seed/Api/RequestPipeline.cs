@@ -135,6 +135,11 @@ internal sealed class RequestPipeline : ReceiveActor
             auditEvent = auditEvent with { Detail = item.Body };
         }
 
+        if (response is OperatorDone done && done.Node.Length + done.Check.Length > 0)
+        {
+            auditEvent = auditEvent with { Node = done.Node, Check = done.Check };
+        }
+
         auditEvent = auditEvent with { Remark = remark, Outcome = outcome, Error = (response as QueryRefused)?.Text ?? "" };
         _dependencies.AuditLog.Append(auditEvent.ToEntry(caller.Name, caller.Credential, startTime));
         await _dependencies.AuditLog.FlushAsync().ConfigureAwait(false);

@@ -21,6 +21,7 @@ internal static class SeedCommand
         ReportCommand.AddTo(root);
         DatabaseCommands.AddTo(root, JoinSeedCommand.ApplySavedSettings);
         ListSeedsCommand.AddTo(root);
+        AuditCommand.AddTo(root);
         DrainCommand.AddTo(root);
         OutputCommand.AddTo(root);
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Certificates.Enrollment;
 
@@ -78,6 +79,8 @@ internal static class TrustCommand
             run.GetDataFolder(), run.Settings, context.Time, new TokenRequest(role, pattern, uses, ttl), context.WriteError)
             .ConfigureAwait(false);
         await context.Out.WriteLineAsync(joinCommand).ConfigureAwait(false);
+        run.Audit(
+            new AuditEvent("join-token.create", role, $"for {Durations.Say((long)ttl.TotalMilliseconds)}, names {pattern}, uses {uses}"));
         return ExitCodes.Success;
     }
 
@@ -129,6 +132,7 @@ internal static class TrustCommand
             throw new UserError($"token {id} not found; see `Seed token list`");
         }
 
+        run.Audit(new AuditEvent("join-token.revoke", id));
         await run.Context.Out.WriteLineAsync($"revoked token {id}; certificates already issued with it remain valid (see `Seed cert list`)")
             .ConfigureAwait(false);
         return ExitCodes.Success;
@@ -147,6 +151,10 @@ internal static class TrustCommand
         {
             var hint = c.Token.Length == 0 ? "; local certificates are reissued when the seed restarts" : "";
             await run.Context.Out.WriteLineAsync($"revoked {c.Name} ({c.Role}, {c.Serial}){hint}").ConfigureAwait(false);
+            run.Audit(new AuditEvent("certificate.revoke", c.Name, $"role {c.Role}, serial {c.Serial}")
+            {
+                Node = c.Role == PeerRoles.Agent ? c.Name : "",
+            });
         }
 
         var folder = run.GetDataFolder();

@@ -82,7 +82,7 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
     public QueryRefused? Validate(NodeRecord node, ClockReading now) => tracker.IsAlive(node, now)
         ? new QueryRefused
         {
-            Reason = QueryRefusal.NotAuthorized,
+            Reason = QueryRefusal.Conflict,
             Text = $"cannot remove {node.Hello.Name} while it is connected; stop the agent at {node.Hello.Address} first",
         }
         : null;

@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
@@ -6,6 +7,7 @@ using ClusterMonitor.Seed.Certificates.Enrollment;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace ClusterMonitor.Seed.Startup;
 
@@ -13,6 +15,7 @@ namespace ClusterMonitor.Seed.Startup;
 internal static class RequestServiceCollectionExtensions
 {
     private static readonly TimeSpan SeedListTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan JournalTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Registers the handler of a request type whose target in the catalog is <see cref="RequestTarget.Local"/>.</summary>
     public static IServiceCollection AddRequestHandler<TRequest>(
@@ -33,8 +36,26 @@ internal static class RequestServiceCollectionExtensions
     public static IServiceCollection AddAuditLog(this IServiceCollection services, SeedOptions options) => services
         .AddSingleton(provider => new AuditStore(provider.GetRequiredService<ControlDatabase>()))
         .AddSingleton(provider => new AuditLog(provider.GetRequiredService<AuditStore>(), options.Time, provider.GetLogger<AuditLog>()))
+        .AddSingleton(provider => new JournalAuditImporter(
+            provider.GetRequiredService<AuditStore>(),
+            query => QueryJournalAsync(provider, query),
+            AlertsState.RuleUserPrefix,
+            options.AuditRetention,
+            options.Time))
+        .AddSingleton<IHostedService>(provider => provider.GetRequiredService<AuditMaintenanceService>())
+        .AddSingleton(provider => new AuditMaintenanceService(
+            provider.GetRequiredService<AuditStore>(),
+            provider.GetRequiredService<JournalAuditImporter>(),
+            options.AuditRetention,
+            options.Time,
+            provider.GetLogger<AuditMaintenanceService>()))
         .AddRequestHandler<AuditQuery>(async (provider, query, caller) =>
         {
+            if (query.Cursor.Length == 0 && query.Action.Split('.')[0] is "" or "action" or "alert" or "silence")
+            {
+                await provider.GetRequiredService<AuditMaintenanceService>().RunOnceAsync().ConfigureAwait(false);
+            }
+
             await provider.GetRequiredService<AuditLog>().FlushAsync().ConfigureAwait(false);
             return provider.GetRequiredService<AuditStore>().Query(query, includeAdminOnly: caller.Has(Permission.Administer));
         });
@@ -53,5 +74,18 @@ internal static class RequestServiceCollectionExtensions
             provider.GetRequiredService<AuditLog>(),
             provider.GetRequiredService<SeedOptions>().Time);
         return system.ActorOf(Props.Create(() => new RequestPipeline(dependencies)), SeedPaths.Dashboards);
+    }
+
+    private static async Task<IMessage> QueryJournalAsync(IServiceProvider provider, AlertsQuery query)
+    {
+        try
+        {
+            var router = provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Router);
+            return await router.Ask<IMessage>(query, JournalTimeout).ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return new QueryRefused { Reason = QueryRefusal.Unavailable, Text = "the alerts journal did not respond" };
+        }
     }
 }

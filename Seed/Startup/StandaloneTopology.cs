@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Clustering.Replication;
 using ClusterMonitor.Seed.Clustering.Sharding;
@@ -132,7 +133,10 @@ internal sealed class StandaloneTopology(SeedOptions options, IServiceProvider s
 
         var seeds = options.Seeds;
         var leaderSubscribers = new BroadcastTarget(monitoring.Alerts, outputs.Placement);
-        var replicated = new ReplicatedActors(monitoring.Membership, nodes, monitoring.RequestRouter, leaderSubscribers, monitoring.Checks);
+        var auditStore = services.GetRequiredService<AuditStore>();
+        var audit = system.ActorOf(Props.Create(() => new AuditReplicator(auditStore, clock)), "audit-replicator");
+        var replicated = new ReplicatedActors(
+            monitoring.Membership, nodes, monitoring.RequestRouter, leaderSubscribers, monitoring.Checks, audit);
         var peers = new SeedPeersDependencies(
             services.GetRequiredService<SeedTrustManager>(),
             fleet,

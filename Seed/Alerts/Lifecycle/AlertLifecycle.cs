@@ -143,7 +143,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
 
         var subject = alerts is [var single] ? $"{single.Id}" : $"{alerts.Count} alerts";
-        return new OperatorDone { Text = ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {alerts[0].Text}" };
+        return CreateResult(ack.Undo ? $"Unacknowledged {subject}" : $"Acknowledged {subject}: {alerts[0].Text}", alerts);
     }
 
     public IMessage CreateSilence(SetSilence request, ClockReading now)
@@ -175,10 +175,8 @@ internal sealed class AlertLifecycle(AlertsState state)
         };
         silence.Labels.Add(request.Labels);
         Emit(new SilenceChanged { Silence = silence }, now);
-        return new OperatorDone
-        {
-            Text = $"Silenced {Lifecycle.Silence.Describe(silence)} until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})",
-        };
+        return CreateResult(
+            $"Silenced {Lifecycle.Silence.Describe(silence)} until {TimestampFormat.Format(silence.UntilMs)} UTC ({silence.Id})", silence);
     }
 
     public IMessage ExpireSilence(EndSilence request, ClockReading now)
@@ -189,8 +187,22 @@ internal sealed class AlertLifecycle(AlertsState state)
         }
 
         Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);
-        return new OperatorDone { Text = $"Removed the silence for {Lifecycle.Silence.Describe(silence.Info)}" };
+        return CreateResult($"Removed the silence for {Lifecycle.Silence.Describe(silence.Info)}", silence.Info);
     }
+
+    /// <summary>Patterns and labels can match several nodes, so a silence that uses them has no subject.</summary>
+    private OperatorDone CreateResult(string text, SilenceInfo silence) => state.Find(silence.AlertId) is { } alert
+        ? CreateResult(text, [alert])
+        : new OperatorDone
+        {
+            Text = text,
+            Node = silence.Labels.Count > 0 || silence.Node.AsSpan().ContainsAny("*?=,") ? "" : silence.Node,
+        };
+
+    private static OperatorDone CreateResult(string text, List<AlertInfo> alerts) =>
+        alerts.Select(AlertTargets.GetNames).Distinct().ToList() is [var (node, check)]
+            ? new OperatorDone { Text = text, Node = node, Check = check }
+            : new OperatorDone { Text = text };
 
     private static QueryRefused Reject(string text, QueryRefusal reason = QueryRefusal.Unspecified) =>
         new() { Reason = reason, Text = text };

@@ -38,7 +38,7 @@ internal static class AlertScopeRules
 
         // The result quotes the alert text.
         Task<IMessage> AcknowledgeAsync(string id) => context.SendAsync<OperatorDone>(
-            new AckAlert(ack) { Id = id }, done => new OperatorDone { Text = ReasonRedactor.Redact(done.Text, context.Matcher) });
+            new AckAlert(ack) { Id = id }, done => new OperatorDone(done) { Text = ReasonRedactor.Redact(done.Text, context.Matcher) });
     }
 
     /// <summary>Allows only silences for one alert. Matchers can also match alerts that fire later outside the scope.</summary>

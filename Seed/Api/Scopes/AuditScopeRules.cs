@@ -11,14 +11,13 @@ internal static class AuditScopeRules
             return new QueryRefused { Text = $"\"limit\" must be between 1 and {Audit.AuditStore.MaxPageSize}" };
         }
 
-        var response = await context.SendAsync(new AlertsQuery { ToMs = long.MaxValue, Limit = int.MaxValue, Scope = context.Resolved })
-            .ConfigureAwait(false);
+        var response = await context.SendAsync(new AlertsQuery { ToMs = long.MaxValue, Limit = int.MaxValue }).ConfigureAwait(false);
         if (response is not AlertsAnswer alerts)
         {
             return response;
         }
 
-        var alertIds = alerts.Alerts.Select(a => a.Id).ToHashSet(StringComparer.Ordinal);
+        var alertsById = alerts.Alerts.ToLookup(a => a.Id, StringComparer.Ordinal);
         var limit = query.Limit == 0 ? Audit.AuditStore.MaxPageSize : query.Limit;
         var newestFirst = new List<AuditEntry>();
         var cursor = query.Cursor;
@@ -30,7 +29,7 @@ internal static class AuditScopeRules
                 return response;
             }
 
-            newestFirst.AddRange(page.Entries.Reverse().Where(e => IsVisible(e, alertIds, context)));
+            newestFirst.AddRange(page.Entries.Reverse().Where(e => IsVisible(e, alertsById, context)));
             cursor = page.Next;
         }
         while (cursor.Length > 0 && newestFirst.Count <= limit);
@@ -43,10 +42,14 @@ internal static class AuditScopeRules
     }
 
     /// <summary>Only successful operations are visible. Errors and rejected attempts can name anything.</summary>
-    private static bool IsVisible(AuditEntry entry, HashSet<string> alertIds, ScopeContext context) =>
+    private static bool IsVisible(AuditEntry entry, ILookup<string, AlertInfo> alertsById, ScopeContext context) =>
         entry.Outcome == AuditOutcome.Succeeded && entry.Action.Split('.')[0] switch
         {
-            "alert" or "silence" => alertIds.Contains(entry.Target),
+            // An alert on a visible node is hidden if its series refers to a hidden node.
+            "alert" or "silence" when alertsById[entry.Target].FirstOrDefault() is { } alert => context.Matcher.ContainsAlert(alert),
+            "alert" or "silence" =>
+                context.FindNodeId(entry.Node) is not null
+                    || context.Matcher.ContainsCheck(entry.Check.Length > 0 ? entry.Check : entry.Node),
             "config" => entry.Target.Split('/') is ["checks", var name] && context.Matcher.ContainsCheck(name),
             "check" => context.Matcher.ContainsCheck(entry.Check),
             "maintenance" => context.FindNodeId(entry.Node) is not null || context.Matcher.ContainsCheck(entry.Node),

@@ -73,6 +73,8 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         ForwardFromPeers<OperatorsSaid>(dependencies.Replicated?.Membership);
         ForwardFromPeers<CertificatesNoted>(dependencies.Trust);
         ForwardFromPeers<AlertsSaid>(dependencies.Replicated?.Alerts);
+        ForwardFromPeers<AuditPull>(dependencies.Replicated?.Audit);
+        ForwardFromPeers<AuditBatch>(dependencies.Replicated?.Audit);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -302,6 +304,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         if (hello.Config is { } config)
         {
             _replicator.OnHeartbeat(hello.Name, config);
+            _dependencies.Replicated?.Audit.Tell(new AuditPeerSeen(hello.Name), Self);
         }
     }
 

@@ -3,7 +3,8 @@ using ClusterMonitor.Seed.Configuration.Store;
 namespace ClusterMonitor.Seed.Clustering.Replication;
 
 /// <summary>The actors whose state is replicated between seeds that have separate databases.</summary>
-internal sealed record ReplicatedActors(ICanTell Membership, ICanTell Nodes, ICanTell QueryRouter, ICanTell Alerts, ICanTell Checks);
+internal sealed record ReplicatedActors(
+    ICanTell Membership, ICanTell Nodes, ICanTell QueryRouter, ICanTell Alerts, ICanTell Checks, ICanTell Audit);
 
 /// <param name="Fleet">The actor that receives <see cref="WarningRaised"/> messages.</param>
 /// <param name="Replicated">Null if the seeds share a database, in which case only certificates and configuration are replicated.</param>

@@ -21,15 +21,6 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
 {
     private const string RoutePrefix = "/api/v1";
 
-    /// <summary>
-    /// The paths used by earlier releases, keyed by the current path. Legacy paths are still served but are omitted from the OpenAPI
-    /// document.
-    /// </summary>
-    private static readonly Dictionary<string, string> LegacyPaths = new(StringComparer.Ordinal)
-    {
-        [RoutePrefix + "/audit"] = RoutePrefix + "/deeds",
-    };
-
     private readonly List<ApiRoute> _routes = [];
 
     public void Get<T>(
@@ -39,6 +30,13 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
         Func<ApiRequest, Task<T>> handler,
         params (string Name, string Description)[] queryParameters) =>
             MapRoute(new ApiRoute(permission, HttpMethods.Get, RoutePrefix + path, summary, queryParameters, typeof(T), null), handler);
+
+    /// <summary>Maps a route that is omitted from the OpenAPI document.</summary>
+    public void GetUnlisted<T>(Permission permission, string path, Func<ApiRequest, Task<T>> handler) =>
+        MapHandler(new ApiRoute(permission, HttpMethods.Get, RoutePrefix + path, "", [], typeof(T), null), handler);
+
+    public void Delete<T>(Permission permission, string path, string summary, Func<ApiRequest, Task<T>> handler) =>
+        MapRoute(new ApiRoute(permission, HttpMethods.Delete, RoutePrefix + path, summary, [], typeof(T), null), handler);
 
     public void Post<TBody, T>(Permission permission, string path, string summary, Func<ApiRequest, TBody, Task<T>> handler) => MapRoute(
         new ApiRoute(permission, HttpMethods.Post, RoutePrefix + path, summary, [], typeof(T), typeof(TBody)),
@@ -56,11 +54,12 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
     private void MapRoute<T>(ApiRoute route, Func<ApiRequest, Task<T>> handler)
     {
         _routes.Add(route);
+        MapHandler(route, handler);
+    }
+
+    private void MapHandler<T>(ApiRoute route, Func<ApiRequest, Task<T>> handler)
+    {
         app.MapMethods(route.Path, [route.Method], HandleAsync).RequirePermission(route.Permission);
-        if (LegacyPaths.TryGetValue(route.Path, out var legacyPath))
-        {
-            app.MapMethods(legacyPath, [route.Method], HandleAsync).RequirePermission(route.Permission);
-        }
 
         async Task HandleAsync(HttpContext context)
         {

@@ -11,6 +11,9 @@ internal sealed class HistoryEndpoints
     /// <summary>The seed treats all web clients as a single dashboard, and each dashboard can run only one top-N query at a time.</summary>
     private readonly SemaphoreSlim _topQueryLock = new(1, 1);
 
+    public static string FormatTimestamp(long ms) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
     public async Task<FleetDto> GetFleetAsync(ApiRequest request) => new(request.PointInTimeMs is { } atMs
         ? FleetState.From(await request.AskAsync<FleetAt>(new FleetAtQuery { TimeMs = atMs }).ConfigureAwait(false))
         : FleetState.From(await request.AskAsync<FleetFrame>(new FleetPull()).ConfigureAwait(false)));
@@ -88,15 +91,12 @@ internal sealed class HistoryEndpoints
         }
 
         return new EventLog().Append(response).Where(l => !l.IsRejected).Select(l => new EventDto(l));
-
-        static string FormatTimestamp(long ms) =>
-            DateTimeOffset.FromUnixTimeMilliseconds(ms).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
     }
 
     /// <summary>
     /// Returns acknowledgements, silences, maintenance and actions in chronological order. Example query: <c>?since=24h&amp;node=web-1</c>.
     /// </summary>
-    public async Task<IEnumerable<AuditEntryDto>> GetAuditLogAsync(ApiRequest request)
+    public async Task<IEnumerable<OperatorEventDto>> GetOperatorEventsAsync(ApiRequest request)
     {
         var (from, to) = request.GetTimeRange("24h");
         var nodeFilter = request.GetQueryValue("node");
@@ -126,6 +126,6 @@ internal sealed class HistoryEndpoints
                 What = $"{(entry.Action == "maintenance.create" ? "added" : "removed")} recurring maintenance {entry.Target}",
             };
         return alerts.Deeds.Concat(maintenanceEntries).Concat(scheduleEntries)
-            .OrderBy(d => d.Word.TimeMs).Select(d => new AuditEntryDto(d));
+            .OrderBy(d => d.Word.TimeMs).Select(d => new OperatorEventDto(d));
     }
 }

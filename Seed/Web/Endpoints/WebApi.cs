@@ -51,14 +51,8 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             since,
             until,
             ("node", "Filter by node or check"));
-        routes.Get(
-            Permission.Read,
-            "/audit",
-            "List audit log entries for operator and rule actions in chronological order",
-            history.GetAuditLogAsync,
-            since,
-            until,
-            ("node", "Filter by node"));
+        routes.GetUnlisted(Permission.Read, "/deeds", history.GetOperatorEventsAsync);
+        AuditEndpoints.Map(routes);
         routes.Get(Permission.Read, "/alerts", "List active alerts, alerts from the last hour, and silences", async request =>
             new AlertsDto(await request.AskAsync<AlertsFrame>(new AlertsPull()).ConfigureAwait(false)));
         routes.Get(Permission.Read, "/seeds", "List the seeds with their version, role, state and node count", async request =>
@@ -135,6 +129,7 @@ internal sealed class WebApi(IActorRef router, AccountEndpoints accounts, TimePr
             "/silences/{name}/end", "Expire a silence", (name, _, userName) => new EndSilence { Id = name, Who = userName });
         ActionEndpoints.Map(routes);
         accounts.Map(routes);
+        EnrollmentEndpoints.Map(routes);
         new ConfigEndpoints(router, time).Map(app);
         var incidents = new IncidentEndpoints(statusPage, time);
         routes.Get(Permission.Read, "/incidents", "List status page incidents, newest first", incidents.ListAsync);

@@ -75,7 +75,7 @@ async function readDeeds(query) {
   const earlier = new URLSearchParams(query);
   const running = [...events.values()].filter(({ action }) => action && !action.ended).map(({ time }) => time);
   earlier.set('since', [query.get('since'), ...running].sort()[0]);
-  const deeds = await get(`audit?${earlier}`);
+  const deeds = await get(`deeds?${earlier}`);
   return deeds.map(({ time, who, what, why, action }) =>
     ({ time, node: who || 'unknown user', to: '', reason: `${what}${why && `: ${why}`}`, action }));
 }

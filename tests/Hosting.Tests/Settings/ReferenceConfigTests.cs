@@ -26,6 +26,7 @@ public sealed class ReferenceConfigTests
         ["monitor.seed.history.keep-hours"] = "730d",
         ["monitor.seed.history.compact-every"] = "1h",
         ["monitor.seed.history.compact-after"] = "6m",
+        ["monitor.seed.audit.retention"] = "400d",
         ["monitor.seed.store"] = "",
         ["monitor.seed.storage.provider"] = "SQLite.MS",
         ["monitor.seed.storage.connection-string"] = "",

@@ -122,7 +122,9 @@ public sealed class MembershipActorTests : IDisposable
         harness.Admit(MembershipHarness.CreateHello());
         harness.SendSample();
         harness.Membership.Tell(new ForgetNode { Node = "id-b" }, harness.TestActor);
-        Assert.Contains("stop the agent", harness.ExpectMsg<QueryRefused>().Text, StringComparison.Ordinal);
+        var refusal = harness.ExpectMsg<QueryRefused>();
+        Assert.Contains("stop the agent", refusal.Text, StringComparison.Ordinal);
+        Assert.Equal(QueryRefusal.Conflict, refusal.Reason);
 
         harness.Membership.Tell(
             new LinkStateChanged(MembershipHarness.AddressB, IsOpen: false, "closed", IsGraceful: true), harness.TestActor);

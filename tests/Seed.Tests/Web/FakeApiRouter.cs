@@ -289,6 +289,7 @@ internal sealed class FakeApiRouter : ReceiveActor
                 },
             },
         });
+        ReplyTo<MakeToken>(new OperatorDone { Text = "NodeAgent join 10.0.0.1:4053 --token cm1.example" });
         ReceiveAny(_ => Sender.Tell(new OperatorDone { Text = "done" }));
     }
 

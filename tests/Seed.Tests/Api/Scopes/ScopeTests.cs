@@ -79,7 +79,7 @@ public sealed class ScopeTests : DataFolderTestBase
         Assert.Contains("apple-2", (await GetAsync(_scopedViewer, "top?metric=system.cpu.utilization&count=1")).ToJsonString());
         Assert.Contains("apple-shop", (await GetAsync(_scopedViewer, "config/checks")).ToJsonString());
         Assert.Contains("apple-2", (await GetAsync(_scopedViewer, "audit?limit=1")).ToJsonString());
-        Assert.Contains("zebra-2", (await GetAsync(_viewer, "audit?limit=1")).ToJsonString());
+        Assert.Contains("zebra-2", (await GetAsync(_viewer, "audit?limit=1&outcome=succeeded")).ToJsonString());
         Assert.Contains("clustermonitor_seed_agents 2\n", (await SendAsync(_scopedViewer, HttpMethod.Get, "/metrics")).Body);
         Assert.DoesNotContain("zebra-shop", (await SendAsync(_scopedViewer, HttpMethod.Get, "config/checks/zebra-shob")).Body);
         foreach (var route in new[] { "nodes/X", "nodes/X/history?metric=system.cpu.utilization", "events?node=X", "jobs?node=X" })
@@ -117,6 +117,15 @@ public sealed class ScopeTests : DataFolderTestBase
         await PostAsync(_operator, $"alerts/{await FindAlertAsync("zebra-1")}/silence", """{"for": "1h"}""");
         await PostAsync(_scopedOperator, "silences/s2/end", "{}", 404);
         await PostAsync(_scopedOperator, "silences/s1/end", "{}");
+        var entries = (await GetAsync(_scopedViewer, "audit?node=apple-1")).AsArray();
+        Assert.Equal(
+            ["alert.acknowledge", "maintenance.start", "silence.create", "silence.expire"],
+            entries.Select(e => (string?)e!["action"]).Order(StringComparer.Ordinal));
+        Assert.Equal(409, (await SendAsync(_operator, HttpMethod.Delete, "nodes/apple-1")).Status);
+        Assert.Equal(403, (await SendAsync(_scopedOperator, HttpMethod.Delete, "nodes/apple-1")).Status);
+        await PostAsync(_scopedOperator, "join-tokens", "{}", 403);
+        await PostAsync(_operator, "join-tokens", """{"role": "seed"}""", 400);
+        Assert.Contains("NodeAgent join", (await SendAsync(_operator, HttpMethod.Post, "join-tokens", "{}")).Body);
         await PostAsync(_scopedOperator, "nodes/apple-shop/maintenance", """{"for": "1h"}""");
         await PostAsync(_scopedOperator, "maintenance", """{"nodes": "*", "at": "02:00", "for": "1h"}""", 403);
         await PostAsync(_scopedOperator, "incidents", """{"title": "Outage"}""", 403);

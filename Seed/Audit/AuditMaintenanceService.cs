@@ -1,0 +1,52 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterMonitor.Seed.Audit;
+
+/// <summary>Periodically imports entries from the alerts journal and deletes expired entries.</summary>
+internal sealed class AuditMaintenanceService(
+    AuditStore store, JournalAuditImporter importer, TimeSpan retention, TimeProvider time, ILogger<AuditMaintenanceService> logger)
+    : BackgroundService
+{
+    private static readonly TimeSpan ImportInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
+
+    private long _nextCleanupMs;
+    private string _lastError = "";
+
+    /// <summary>Logs a failure instead of throwing, so that the log stays readable on a full disk. Concurrent calls are harmless.</summary>
+    public async Task RunOnceAsync()
+    {
+        try
+        {
+            await importer.ImportAsync().ConfigureAwait(false);
+            var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+            if (nowMs >= _nextCleanupMs)
+            {
+                store.DeleteOlderThan(nowMs - (long)retention.TotalMilliseconds);
+                _nextCleanupMs = nowMs + (long)CleanupInterval.TotalMilliseconds;
+            }
+
+            _lastError = "";
+        }
+        catch (UserError e)
+        {
+            if (e.Message != _lastError)
+            {
+                logger.LogWarning("Failed to update the audit log; retrying: {Error}", e.Message);
+            }
+
+            _lastError = e.Message;
+        }
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(ImportInterval, time);
+        while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
+        {
+            // Database calls cannot be canceled, so shutdown stops waiting for them instead.
+            await Task.Run(RunOnceAsync, stoppingToken).WaitAsync(stoppingToken).ConfigureAwait(false);
+        }
+    }
+}

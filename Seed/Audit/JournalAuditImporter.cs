@@ -1,0 +1,86 @@
+namespace ClusterMonitor.Seed.Audit;
+
+/// <summary>
+/// Copies to the audit log what does not pass through the request pipeline: actions of rules, results of all actions and, once, the
+/// commands that an earlier release recorded in the alerts journal. This type is thread-safe.
+/// </summary>
+/// <param name="ruleUserPrefix">The prefix of the user name under which rules start actions.</param>
+internal sealed class JournalAuditImporter(
+    AuditStore store, Func<AlertsQuery, Task<IMessage>> queryJournal, string ruleUserPrefix, TimeSpan retention, TimeProvider time)
+{
+    private const string SourceName = "alerts-journal";
+
+    /// <summary>The largest expected difference between the times at which the pipeline and the journal record a command.</summary>
+    private const long MatchWindowMs = 10_000;
+
+    private readonly long _startMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private readonly Lock _lock = new();
+    private HashSet<string> _importedIds = [];
+    private volatile bool _hasImportedCommands;
+
+    /// <summary>Imports new entries. If the journal is unavailable, they are left for the next call.</summary>
+    /// <exception cref="Storage.DatabaseUnavailableError">The audit log cannot be accessed.</exception>
+    public async Task ImportAsync()
+    {
+        var includeCommands = !_hasImportedCommands && store.GetImportPosition(SourceName) is null;
+
+        // The limit applies to alerts, which are needed only to find the nodes of commands.
+        var query = new AlertsQuery
+        {
+            FromMs = Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - (long)retention.TotalMilliseconds),
+            ToMs = long.MaxValue,
+            Limit = includeCommands ? 0 : 1,
+        };
+        if (await queryJournal(query).ConfigureAwait(false) is not AlertsAnswer journal)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (includeCommands)
+            {
+                ImportCommands(journal);
+            }
+
+            _hasImportedCommands = true;
+            ImportActions(journal);
+        }
+    }
+
+    private void ImportCommands(AlertsAnswer journal)
+    {
+        var alerts = journal.Alerts.ToLookup(alert => alert.Id, StringComparer.Ordinal);
+        List<AuditEntry> entries = [.. journal.Deeds
+            .Where(entry => entry.Word.TimeMs < _startMs && !IsRuleAction(entry))
+            .Select(entry => JournalAuditMapper.MapCommand(entry, alerts[entry.AlertId].FirstOrDefault()))
+            .Where(entry => !IsRecordedByPipeline(entry))];
+        store.Import(SourceName, entries, new AuditPosition { Sequence = _startMs });
+    }
+
+    private void ImportActions(AlertsAnswer journal)
+    {
+        List<AuditEntry> entries =
+        [
+            .. journal.Deeds.Where(IsRuleAction).Select(entry => JournalAuditMapper.MapCommand(entry, alert: null)),
+            .. journal.Deeds.Where(entry => entry.Action is { EndedMs: > 0 }).Select(entry => JournalAuditMapper.MapResult(entry.Action)),
+        ];
+        if (entries.FindAll(entry => !_importedIds.Contains(entry.Id)) is { Count: > 0 } added)
+        {
+            store.Append(added);
+        }
+
+        _importedIds = [.. entries.Select(entry => entry.Id)];
+    }
+
+    private bool IsRuleAction(AlertDeed entry) =>
+        entry.Action is not null && entry.Word.Who.StartsWith(ruleUserPrefix, StringComparison.Ordinal);
+
+    /// <summary>Detects a command that was audited before the first import, for example by a seed that was upgraded earlier.</summary>
+    private bool IsRecordedByPipeline(AuditEntry entry)
+    {
+        var query = new AuditQuery { FromMs = entry.TimeMs - MatchWindowMs, ToMs = entry.TimeMs + MatchWindowMs, Action = entry.Action };
+        return store.Query(query, includeAdminOnly: false).Entries
+            .Any(e => e.Credential != JournalAuditMapper.Credential && e.Outcome != AuditOutcome.Denied);
+    }
+}

@@ -1,0 +1,89 @@
+using System.CommandLine;
+using ClusterMonitor.Seed.Audit;
+
+namespace ClusterMonitor.Seed.Cli;
+
+/// <summary>Implements <c>Seed audit</c>. It reads the database directly, so it also works while the seed is stopped.</summary>
+internal static class AuditCommand
+{
+    public static void AddTo(ProgramCommand root)
+    {
+        var command = root.AddCommand("audit", "Show the audit log");
+        var since = CreateOption("--since", "TIME", "Start of the time range, as a time or a duration before now [default: 24h]");
+        var until = CreateOption("--until", "TIME", "End of the time range [default: now]");
+        var user = CreateOption("--user", "NAME", "Filter by user, token, certificate or rule");
+        var action = CreateOption("--action", "ACTION", "Filter by action, such as alert.acknowledge, or by resource, such as alert");
+        var target = CreateOption("--target", "NAME", "Filter by the name or ID of the affected resource");
+        var node = CreateOption("--node", "NAME", "Filter by node or check");
+        var outcome = CreateOption("--outcome", "OUTCOME", "Filter by outcome: succeeded, failed, denied or unknown");
+        var json = new Option<bool>("--json") { Description = "Print JSON, in the format of GET /api/v1/audit" };
+        command.Add(since, until, user, action, target, node, outcome, json);
+        command.SetHandler(run =>
+        {
+            var query = new AuditQuery
+            {
+                FromMs = ParseTimeMs(run, since, "24h"),
+                ToMs = ParseTimeMs(run, until, "now") + 1,
+                User = run.Arguments.GetValue(user) ?? "",
+                Action = run.Arguments.GetValue(action) ?? "",
+                Target = run.Arguments.GetValue(target) ?? "",
+                Node = run.Arguments.GetValue(node) ?? "",
+            };
+            if (run.Arguments.GetValue(outcome) is { } text)
+            {
+                query.Outcome = AuditOutcomes.Parse(outcome.Name, text);
+            }
+
+            return PrintAsync(run, ReadAll(run, query), run.Arguments.GetValue(json));
+        });
+    }
+
+    private static Option<string> CreateOption(string name, string helpName, string description) =>
+        new(name) { HelpName = helpName, Description = description };
+
+    private static long ParseTimeMs(CommandInvocation run, Option<string> option, string defaultValue) =>
+        TimeParser.TryParse(run.Arguments.GetValue(option) ?? defaultValue, run.Context.Time, out var time)
+            ? time.ToUnixTimeMilliseconds()
+            : throw new UsageError($"{option.Name} must be {TimeParser.ExpectedFormat}");
+
+    private static IEnumerable<AuditEntryDto> ReadAll(CommandInvocation run, AuditQuery query)
+    {
+        var database = run.OpenControlDatabase();
+        if (!database.IsShared && !File.Exists(run.GetDataFolder().ConfigDatabaseFile))
+        {
+            throw new UserError($"no audit log found in {run.GetDataFolder().Path}; set --data to the data directory of the seed");
+        }
+
+        var store = new AuditStore(database);
+        var pages = new Stack<AuditPage>();
+        do
+        {
+            pages.Push(store.Query(query, includeAdminOnly: true));
+            query.Cursor = pages.Peek().Next;
+        }
+        while (query.Cursor.Length > 0);
+        return pages.SelectMany(page => page.Entries).Select(entry => new AuditEntryDto(entry));
+    }
+
+    private static async Task<int> PrintAsync(CommandInvocation run, IEnumerable<AuditEntryDto> entries, bool asJson)
+    {
+        if (asJson)
+        {
+            return await run.PrintAsync(Json.Serialize(entries)).ConfigureAwait(false);
+        }
+
+        await run.PrintTableAsync(
+            ["TIME", "USER", "ACTION", "TARGET", "NODE", "OUTCOME", "DETAIL"],
+            entries.Select(entry => new[]
+            {
+                entry.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture),
+                entry.Remark is null ? entry.User : $"{entry.User} ({entry.Remark})",
+                entry.Action,
+                entry.Target,
+                entry.Node ?? entry.Check ?? "-",
+                entry.Outcome,
+                entry.Error ?? entry.Detail,
+            })).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+}

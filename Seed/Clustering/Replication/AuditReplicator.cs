@@ -1,0 +1,76 @@
+using ClusterMonitor.Seed.Audit;
+
+namespace ClusterMonitor.Seed.Clustering.Replication;
+
+/// <summary>Reports a heartbeat of a peer whose release has an audit log.</summary>
+internal sealed record AuditPeerSeen(string Name);
+
+/// <summary>
+/// Copies the audit entries of peers that have separate databases. Each seed pulls from a saved position, so a lost message only delays
+/// replication until the next pull. Messages to peers are sent through the sender, which is the <see cref="SeedPeersActor"/>.
+/// </summary>
+internal sealed class AuditReplicator : ReceiveActor
+{
+    private static readonly TimeSpan PullInterval = TimeSpan.FromSeconds(5);
+
+    private readonly AuditStore _store;
+    private readonly TimeProvider _time;
+    private readonly Dictionary<string, long> _pullTimestamps = new(StringComparer.Ordinal);
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private string _lastError = "";
+
+    public AuditReplicator(AuditStore store, TimeProvider time)
+    {
+        _store = store;
+        _time = time;
+        ReceiveAsync<AuditPeerSeen>(peer =>
+            _pullTimestamps.TryGetValue(peer.Name, out var last) && time.GetElapsedTime(last) < PullInterval
+                ? Task.CompletedTask
+                : ReplyAsync(peer.Name, () => new AuditPull { After = store.GetImportPosition(GetSourceName(peer.Name)) }));
+        ReceiveAsync<PeerMessage>(message => ReplyAsync(message.Name, () => Handle(message)));
+    }
+
+    private static string GetSourceName(string peer) => $"seed/{peer}";
+
+    private IMessage? Handle(PeerMessage message)
+    {
+        if (message.Message is AuditBatch batch)
+        {
+            _store.Import(GetSourceName(message.Name), batch.Entries, batch.End);
+            return new AuditPull { After = batch.End };
+        }
+
+        var next = _store.ReadAfter(((AuditPull)message.Message).After ?? new AuditPosition());
+        return next.Entries.Count > 0 ? next : null;
+    }
+
+    /// <param name="createReply">Accesses the database, so it runs on the thread pool.</param>
+    private async Task ReplyAsync(string peer, Func<IMessage?> createReply)
+    {
+        var sender = Sender;
+        try
+        {
+            // The continuation must run in the actor's context.
+            if (await Task.Run(createReply).ConfigureAwait(true) is { } reply)
+            {
+                sender.Tell(new SendToPeers(reply, peer), Self);
+                if (reply is AuditPull)
+                {
+                    _pullTimestamps[peer] = _time.GetTimestamp();
+                }
+            }
+
+            _lastError = "";
+        }
+        catch (UserError e)
+        {
+            if (e.Message != _lastError)
+            {
+                _log.Warning("Failed to replicate the audit log with seed {Seed}; retrying: {Error}", peer, e.Message);
+            }
+
+            _lastError = e.Message;
+            _pullTimestamps[peer] = _time.GetTimestamp();
+        }
+    }
+}

@@ -1,0 +1,33 @@
+namespace ClusterMonitor.Seed.Web.Endpoints;
+
+/// <summary>Maps the endpoints that add and remove nodes.</summary>
+internal static class EnrollmentEndpoints
+{
+    public static void Map(ApiRoutes routes)
+    {
+        routes.Post<JoinTokenRequest, JoinTokenDto>(
+            Permission.Configure,
+            "/join-tokens",
+            "Create a single-use join token for an agent or dashboard. Requires the seed that holds the cluster CA",
+            CreateTokenAsync);
+        routes.Delete(
+            Permission.Configure,
+            "/nodes/{name}",
+            "Remove a disconnected node and its history, and revoke its certificate",
+            async request => new CommandResultDto((await request.AskAsync<OperatorDone>(
+                new ForgetNode { Node = request.Name, Who = request.Caller.Name }).ConfigureAwait(false)).Text));
+    }
+
+    private static async Task<JoinTokenDto> CreateTokenAsync(ApiRequest request, JoinTokenRequest body)
+    {
+        var response = await request.AskAsync<OperatorDone>(new MakeToken
+        {
+            Role = body.Role ?? "",
+            ForMs = ApiRequest.ParseWindowMs(body.For ?? "1h"),
+            Names = body.Names ?? "",
+            Who = request.Caller.Name,
+        }).ConfigureAwait(false);
+        var lines = response.Text.Split('\n');
+        return new JoinTokenDto(lines[0], lines[1..]);
+    }
+}
