@@ -17,7 +17,12 @@ internal sealed class PostgresSchema : IDisposable
 
     public PostgresSchema() => Execute($"CREATE SCHEMA {_schemaName}");
 
-    public string ConnectionString => new NpgsqlConnectionStringBuilder(_serverConnectionString) { SearchPath = _schemaName }.ToString();
+    /// <summary>
+    /// Gets the connection string. Each schema has its own application name, because advisory locks apply to the whole database and seeds
+    /// terminate blocking transactions that have their application name.
+    /// </summary>
+    public string ConnectionString =>
+        new NpgsqlConnectionStringBuilder(_serverConnectionString) { SearchPath = _schemaName, ApplicationName = _schemaName }.ToString();
 
     /// <summary>Gets the URL to use for <c>monitor.seed.store</c>.</summary>
     public string Address
@@ -32,6 +37,7 @@ internal sealed class PostgresSchema : IDisposable
                 ["user"] = server.Username,
                 ["password"] = server.Password,
                 ["search_path"] = _schemaName,
+                ["application_name"] = _schemaName,
             };
             return $"postgres:///{server.Database}?"
                 + string.Join('&', parameters.Where(p => p.Value is not null).Select(p => $"{p.Key}={Uri.EscapeDataString(p.Value!)}"));
