@@ -1,4 +1,5 @@
 using ClusterMonitor.Seed.Audit;
+using ClusterMonitor.Seed.Auth;
 using Microsoft.AspNetCore.Http;
 
 namespace ClusterMonitor.Seed.Web.Endpoints;

@@ -1,3 +1,5 @@
+using ClusterMonitor.Seed.Auth;
+
 namespace ClusterMonitor.Seed.Web.Endpoints;
 
 /// <summary>Maps the endpoints that add and remove nodes.</summary>
