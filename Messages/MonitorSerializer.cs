@@ -154,6 +154,10 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("d158", typeof(ConfigResult), ConfigResult.Parser),
         ("d159", typeof(ExportConfig), ExportConfig.Parser),
         ("d160", typeof(ConfigExport), ConfigExport.Parser),
+        ("d165", typeof(ListIncidents), ListIncidents.Parser),
+        ("d166", typeof(OpenIncident), OpenIncident.Parser),
+        ("d167", typeof(UpdateIncident), UpdateIncident.Parser),
+        ("d168", typeof(IncidentList), IncidentList.Parser),
 
         // Check queries and the check snapshot
         ("d60", typeof(ChecksPull), ChecksPull.Parser),

@@ -27,6 +27,11 @@ internal static class CommandDescriptions
     public static AuditEvent Describe(KeepMaintenance request) =>
         new(request.Maintenance.Length == 0 ? "maintenance.delete" : "maintenance.create", request.Name, request.Maintenance);
 
+    public static AuditEvent Describe(OpenIncident request) => new("incident.create", request.Title, request.Text);
+
+    public static AuditEvent Describe(UpdateIncident request) =>
+        new(request.Resolve ? "incident.resolve" : "incident.update", request.Id.ToString(CultureInfo.InvariantCulture), request.Text);
+
     public static AuditEvent Describe(DoAction request) =>
         new(request.Verb == "log" ? "log.read" : "action.start", Join(" ", request.Verb, request.Target), request.Why)
         {

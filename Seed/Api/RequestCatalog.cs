@@ -34,6 +34,7 @@ internal static class RequestCatalog
         Query<ReportQuery>(Read, RequestTarget.Reports, NodeScopeRules.ApplyAsync),
         Query<ServicesQuery>(Read, RequestTarget.Reports),
         Query<SeedListQuery>(Read, RequestTarget.Local),
+        Query<ListIncidents>(Read, RequestTarget.Local),
         Query<AuditQuery>(Read, RequestTarget.Local, AuditScopeRules.ApplyAsync),
 
         // A job report is monitoring data, like a sample, so it is not audited.
@@ -44,6 +45,8 @@ internal static class RequestCatalog
         Command<EndSilence>(Operate, RequestTarget.Alerts, r => new("silence.expire", r.Id), AlertScopeRules.ApplyAsync),
         Command<SetMaintenance>(Operate, RequestTarget.Router, CommandDescriptions.Describe, NodeScopeRules.ApplyAsync),
         Command<KeepMaintenance>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
+        Command<OpenIncident>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
+        Command<UpdateIncident>(Operate, RequestTarget.Local, CommandDescriptions.Describe),
 
         Query<ActionsQuery>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),
         Query<ActionNext>(RunActions, RequestTarget.Actions, NodeScopeRules.ApplyAsync),

@@ -1,11 +1,12 @@
 using System.CommandLine;
+using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Cli;
 
 /// <summary>
-/// Implements <c>Seed web incident</c>, which manages status page incidents. Changes are written to the data directory and apply to a
-/// running seed immediately.
+/// Implements <c>Seed web incident</c>, which manages status page incidents. It writes directly to the configuration store, so it
+/// also works while the seed is stopped.
 /// </summary>
 internal static class IncidentCommand
 {
@@ -65,8 +66,9 @@ internal static class IncidentCommand
             var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), GetUserName(run));
             var incident = new Incident(
                 0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
-            return await run.PrintAsync($"{OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, now)).Id}")
-                .ConfigureAwait(false);
+            var opened = OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, now));
+            run.Audit(CommandDescriptions.Describe(new OpenIncident { Title = opened.Title, Text = initialUpdate.Text }));
+            return await run.PrintAsync($"{opened.Id}").ConfigureAwait(false);
         });
     }
 
@@ -85,6 +87,7 @@ internal static class IncidentCommand
             var number = run.Arguments.GetValue(id);
             var incident = OpenStore(run)
                 .Update(update.Who, incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
+            run.Audit(CommandDescriptions.Describe(new UpdateIncident { Id = number, Text = update.Text, Resolve = resolves }));
             return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
         });
     }

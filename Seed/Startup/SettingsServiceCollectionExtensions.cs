@@ -24,7 +24,12 @@ internal static class SettingsServiceCollectionExtensions
             .AddKind(source => new SeedSettingsKind(source))
             .AddKind(source => new OutputsKind(source, new ChannelDependencies(options.Time, options.GetEnvironmentVariable)))
             .AddKind(source => new StatusPagesKind(source))
-            .AddKind(source => new IncidentsKind(source, options.Time));
+            .AddKind(source => new IncidentsKind(source, options.Time))
+            .AddSingleton(provider => new IncidentRequestHandler(
+                provider.GetRequiredService<SharedSettingsSource>(), provider.GetRequiredService<IncidentStore>(), options.Time))
+            .AddIncidentRequest<ListIncidents>()
+            .AddIncidentRequest<OpenIncident>()
+            .AddIncidentRequest<UpdateIncident>();
     }
 
     /// <summary>Adds the hosted services that copy this seed's explicit settings and legacy incidents to the store.</summary>
@@ -42,6 +47,10 @@ internal static class SettingsServiceCollectionExtensions
             provider.GetRequiredService<WarningRegistry>(),
             options.Time,
             provider.GetLogger<IncidentImportService>()));
+
+    private static IServiceCollection AddIncidentRequest<TRequest>(this IServiceCollection services)
+        where TRequest : class, IMessage => services.AddRequestHandler<TRequest>(
+        (provider, request, caller) => Task.FromResult(provider.GetRequiredService<IncidentRequestHandler>().Handle(request, caller)));
 
     private static IServiceCollection AddKind(this IServiceCollection services, Func<SharedSettingsSource, IConfigKind> create) =>
         services.AddSingleton(provider => create(provider.GetRequiredService<SharedSettingsSource>()));

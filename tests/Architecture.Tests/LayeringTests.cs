@@ -55,7 +55,7 @@ public sealed class LayeringTests
             + "Outputs Certificates Checks Fleet Reports Clustering.Sharding Configuration Web Api Storage.Backup "
             + "Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Seed.Cli", "Common Outbound Storage Auth Notifications Alerts Outputs Certificates Checks Fleet Reports Clustering.Sharding "
-            + "Configuration Web Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
+            + "Configuration Web Api Storage.Backup Startup Configuration.Store Audit Auth.Accounts Configuration.Shared"),
         ("Tui.Rendering", ""),
         ("Tui.Widgets", "Rendering"),
         ("Tui.Fleet", "Rendering Widgets"),

@@ -30,7 +30,7 @@ internal sealed record Incident(
     /// <summary>A description of the accepted maintenance durations, for use in error messages.</summary>
     public const string ExpectedDuration = "a duration of at most 36500d, such as 30m or 2h";
 
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromDays(36_500);
+    public static readonly TimeSpan MaxDuration = TimeSpan.FromDays(36_500);
 
     /// <summary>Gets the Atom entry ID of an imported incident, which stays the same if the import changes its number.</summary>
     [JsonIgnore]

@@ -1,22 +1,12 @@
 using ClusterMonitor.Seed.Web.Endpoints;
-using Microsoft.AspNetCore.Http;
 
 namespace ClusterMonitor.Seed.Web.StatusPage;
 
-/// <summary>Handles the API requests that create, update and resolve status page incidents.</summary>
-/// <param name="statusPage">The status page, or null if it is disabled.</param>
-internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvider time)
+/// <summary>Translates the incident routes into requests for the pipeline.</summary>
+internal sealed class IncidentEndpoints(TimeProvider time)
 {
-    private StatusPageService RequiredStatusPage => statusPage is { Pages.IsEmpty: false } ? statusPage : throw new BadHttpRequestException(
-        "the status page is disabled; set monitor.seed.web.status-page.enabled = on to enable it", StatusCodes.Status404NotFound);
-
     /// <summary>Returns all incidents, newest first.</summary>
-    public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request)
-    {
-        RejectScopedCaller(request);
-        return Task.FromResult(
-            RequiredStatusPage.Incidents.Current.Incidents.Reverse().Select(i => StatusPageMapper.ToDto(i, time.GetUtcNow())));
-    }
+    public Task<IEnumerable<IncidentDto>> ListAsync(ApiRequest request) => SendAsync(request, new ListIncidents());
 
     /// <summary>
     /// Creates an incident from a body such as <c>{"title": "Orders are slow", "text": "…", "services": ["Orders"], "alert": "a17"}</c>.
@@ -24,9 +14,7 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
     /// </summary>
     public Task<IncidentDto> CreateAsync(ApiRequest request, IncidentRequest body)
     {
-        RejectScopedCaller(request);
-        var now = time.GetUtcNow();
-        var start = now;
+        var start = time.GetUtcNow();
         if (body.From is { Length: > 0 } from && !TimeParser.TryParse(from, time, out start))
         {
             throw new UserError($"\"from\" must be {TimeParser.ExpectedFormat}");
@@ -37,54 +25,42 @@ internal sealed class IncidentEndpoints(StatusPageService? statusPage, TimeProvi
             throw new UserError($"\"from\" must be {Incident.ExpectedStart}");
         }
 
-        DateTimeOffset? until = null;
+        var command = new OpenIncident
+        {
+            Title = body.Title ?? "",
+            Text = body.Text ?? "",
+            Components = { (body.Services ?? []).Select(s => s ?? "") },
+            Alert = body.Alert ?? "",
+            FromMs = start.ToUnixTimeMilliseconds(),
+        };
         if (body.For is { Length: > 0 } durationText)
         {
             ApiRequest.ThrowIfUnitIsMissing(durationText);
-            until = Incident.TryParseDuration(durationText, out var duration)
-                ? start + duration
+            command.UntilMs = Incident.TryParseDuration(durationText, out var duration)
+                ? (start + duration).ToUnixTimeMilliseconds()
                 : throw new UserError($"\"for\" must be {Incident.ExpectedDuration}");
         }
 
-        var incident = new Incident(
-            0,
-            body.Title ?? "",
-            StatusPageSettings.ValidateComponentNames(
-                (body.Services ?? []).Select(s => s ?? ""), [.. RequiredStatusPage.Pages.SelectMany(p => p.ComponentNames).Distinct()]),
-            body.Alert ?? "",
-            start,
-            until,
-            null,
-            [CreateUpdate(request, body.Text)]);
-        return ApplyAsync(request, incidents => incidents.Open(incident, now));
+        return SendCommandAsync(request, command);
     }
 
     /// <summary>Adds an update from a body such as <c>{"text": "A disk was full."}</c>.</summary>
     public Task<IncidentDto> UpdateAsync(ApiRequest request, TextRequest body) =>
-        ApplyAsync(request, incidents => incidents.AddUpdate(GetIncidentId(request), CreateUpdate(request, body.Text)));
+        SendCommandAsync(request, new UpdateIncident { Id = GetIncidentId(request), Text = body.Text ?? "" });
 
     /// <summary>Resolves an incident. The final update text is optional.</summary>
     public Task<IncidentDto> ResolveAsync(ApiRequest request, TextRequest body) =>
-        ApplyAsync(request, incidents => incidents.Resolve(GetIncidentId(request), CreateUpdate(request, body.Text)));
+        SendCommandAsync(request, new UpdateIncident { Id = GetIncidentId(request), Text = body.Text ?? "", Resolve = true });
 
     private static int GetIncidentId(ApiRequest request) =>
         int.TryParse(request.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0;
 
-    private IncidentUpdate CreateUpdate(ApiRequest request, string? text) => new(time.GetUtcNow(), text ?? "", request.Caller.Name);
+    private async Task<IncidentDto> SendCommandAsync(ApiRequest request, IMessage command) =>
+        (await SendAsync(request, command).ConfigureAwait(false)).Single();
 
-    private Task<IncidentDto> ApplyAsync(
-        ApiRequest request, Func<IncidentsDocument, (IncidentsDocument Document, Incident Incident)> update)
+    private async Task<IEnumerable<IncidentDto>> SendAsync(ApiRequest request, IMessage message)
     {
-        RejectScopedCaller(request);
-        return Task.FromResult(StatusPageMapper.ToDto(RequiredStatusPage.Incidents.Update(request.Caller.Name, update), time.GetUtcNow()));
-    }
-
-    private static void RejectScopedCaller(ApiRequest request)
-    {
-        if (request.Caller.Scope is not null)
-        {
-            throw new BadHttpRequestException(
-                "incidents are not available to users and tokens that have a scope", StatusCodes.Status403Forbidden);
-        }
+        var response = await request.AskAsync<IncidentList>(message).ConfigureAwait(false);
+        return response.Incidents.Select(incident => StatusPageMapper.ToDto(incident, time.GetUtcNow()));
     }
 }

@@ -1,6 +1,6 @@
 namespace ClusterMonitor.Seed.Web.StatusPage;
 
-/// <summary>Maps the status page and its incidents to JSON DTOs.</summary>
+/// <summary>Maps the status page and its incidents to JSON DTOs and messages.</summary>
 internal static class StatusPageMapper
 {
     /// <summary>Limits the response size for a component that flaps for weeks. The most recent outages are kept.</summary>
@@ -22,6 +22,41 @@ internal static class StatusPageMapper
         incident.From,
         incident.EndTime,
         incident.Updates.Select(u => new IncidentUpdateDto(u.Time, u.Text)));
+
+    public static IncidentDto ToDto(StatusIncident message, DateTimeOffset now) => ToDto(
+        new Incident(
+            message.Id,
+            message.Title,
+            [.. message.Components],
+            "",
+            DateTimeOffset.FromUnixTimeMilliseconds(message.FromMs),
+            message.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.UntilMs) : null,
+            message.HasEndedMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.EndedMs) : null,
+            [.. message.Updates.Select(u => new IncidentUpdate(DateTimeOffset.FromUnixTimeMilliseconds(u.TimeMs), u.Text, ""))]),
+        now);
+
+    public static StatusIncident ToMessage(Incident incident)
+    {
+        var message = new StatusIncident
+        {
+            Id = incident.Id,
+            Title = incident.Title,
+            Components = { incident.Services },
+            FromMs = incident.From.ToUnixTimeMilliseconds(),
+            Updates = { incident.Updates.Select(u => new IncidentUpdateInfo { TimeMs = u.Time.ToUnixTimeMilliseconds(), Text = u.Text }) },
+        };
+        if (incident.Until is { } until)
+        {
+            message.UntilMs = until.ToUnixTimeMilliseconds();
+        }
+
+        if (incident.Ended is { } ended)
+        {
+            message.EndedMs = ended.ToUnixTimeMilliseconds();
+        }
+
+        return message;
+    }
 
     private static StatusPageComponentDto ToDto(StatusPageSnapshot state, StatusComponent component)
     {

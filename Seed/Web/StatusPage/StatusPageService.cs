@@ -61,8 +61,6 @@ internal sealed class StatusPageService : IHostedService, IAsyncDisposable
         ApplySettings(settings.Current);
     }
 
-    public IncidentStore Incidents => _incidents;
-
     public ImmutableArray<StatusPageSettings> Pages => _pages;
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();

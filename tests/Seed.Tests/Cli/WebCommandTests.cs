@@ -1,3 +1,4 @@
+using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Auth.Accounts;
 using ClusterMonitor.Seed.Configuration.Store;
@@ -45,6 +46,21 @@ public sealed class WebCommandTests : DataFolderTestBase
         var (code, _, _) = await RunAsync("incident", "open", "Disks", "--text", "New ones.", "--from", "2030-12-20T06:00", "--for", "1h");
         Assert.Equal(ExitCodes.Success, code);
         Assert.Equal(hour, Assert.Single(ReadIncidents().Incidents).From.UtcDateTime.Hour);
+    }
+
+    [Fact]
+    public async Task Incident_commands_are_audited()
+    {
+        WriteLegacyFile(new StatusPageInfo([], "Etc/UTC"));
+        await RunAsync("incident", "open", "Slow", "--text", "Investigating.");
+        await RunAsync("incident", "update", "1", "A disk is full.");
+        await RunAsync("incident", "end", "1", "Fixed.");
+
+        var audit = new AuditStore(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile));
+        Assert.Equal(
+            ["incident.create Slow Investigating.", "incident.resolve 1 Fixed.", "incident.update 1 A disk is full."],
+            audit.Query(new AuditQuery { ToMs = long.MaxValue }, includeAdminOnly: false).Entries
+                .Select(e => $"{e.Action} {e.Target} {e.Detail}").Order(StringComparer.Ordinal));
     }
 
     [FactRequires("root")]

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Xml.Linq;
+using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Web.StatusPage;
 
 namespace ClusterMonitor.Seed.Tests.Web;
@@ -79,6 +80,44 @@ public sealed class StatusPageServiceTests : WebTestKit
         {
             using var response = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), body);
             return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("state").GetString();
+        }
+    }
+
+    [Fact]
+    public async Task Incident_changes_require_the_operate_permission_and_are_audited()
+    {
+        SignIn(Role.Operator, purpose: "jobs");
+        await PostAsync("", HttpStatusCode.Forbidden);
+        Assert.Empty(Incidents!.Current.Incidents);
+
+        SignIn(Role.Operator);
+        await PostAsync("", HttpStatusCode.OK);
+        await PostAsync("/1/update", HttpStatusCode.OK);
+
+        SignIn(Role.Operator, purpose: "jobs");
+        await PostAsync("/1/end", HttpStatusCode.Forbidden);
+        using var list = await Http.GetAsync(GetUrl("api/v1/incidents"));
+        Assert.Equal(HttpStatusCode.Forbidden, list.StatusCode);
+
+        SignIn(Role.Operator);
+        await PostAsync("/1/end", HttpStatusCode.OK);
+
+        var entries = AuditStore.Query(new AuditQuery { ToMs = long.MaxValue }, includeAdminOnly: false).Entries;
+        Assert.Equal(
+            [
+                "incident.create Slow Succeeded",
+                "incident.resolve 1 Succeeded",
+                "incident.update 1 Succeeded",
+                "request.send GET /api/v1/incidents Denied",
+                "request.send POST /api/v1/incidents Denied",
+                "request.send POST /api/v1/incidents/1/end Denied",
+            ],
+            entries.Select(e => $"{e.Action} {e.Target} {e.Outcome}").Order(StringComparer.Ordinal));
+
+        async Task PostAsync(string path, HttpStatusCode expected)
+        {
+            using var response = await Http.PostAsJsonAsync(GetUrl("api/v1/incidents" + path), new { title = "Slow", text = "A disk." });
+            Assert.Equal(expected, response.StatusCode);
         }
     }
 

@@ -58,12 +58,12 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
     /// <param name="statusPageSettings">The status page settings, or null to disable the status page.</param>
     private protected async Task StartAsync(IActorRef router, StatusPageSettings? statusPageSettings = null, Uri? address = null)
     {
-        router = Pipeline = StartPipeline(router);
         var store = OpenConfigStore();
         store.Update("test", _ => statusPageSettings is null ? [] : [ToChange(statusPageSettings)]);
         var defaults = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
         var shared = new SharedSettingsSource(LocalSettings.Load(defaults, Folder, "seed", _time), store);
         Incidents = new IncidentStore(store, 0);
+        router = Pipeline = StartPipeline(router, new IncidentRequestHandler(shared, Incidents, _time));
         _statusPage = new StatusPageService(
             shared, Incidents, router, Folder, _time, new TestLogger<StatusPageService>(StatusPageWarnings.Enqueue));
         await (_statusPage?.StartAsync(CancellationToken.None) ?? Task.CompletedTask);
@@ -72,14 +72,17 @@ public abstract class WebTestKit : AkkaTestKit, IAsyncLifetime
             settings, router, Users, AuditLog, _time, _statusPage, new TestLogger<WebServer>(Warnings.Enqueue));
     }
 
-    /// <summary>Starts the real pipeline. It sends all requests except audit queries to the given actor.</summary>
-    private IActorRef StartPipeline(IActorRef router)
+    /// <summary>Starts the real pipeline. It sends all requests except audit queries and incident requests to the given actor.</summary>
+    private IActorRef StartPipeline(IActorRef router, IncidentRequestHandler incidents)
     {
         var dependencies = new RequestPipelineDependencies(
             router,
-            _ => async (request, _) => request is AuditQuery query
-                ? AuditStore.Query(query, includeAdminOnly: false)
-                : await router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)),
+            _ => async (request, caller) => request switch
+            {
+                AuditQuery query => AuditStore.Query(query, includeAdminOnly: false),
+                ListIncidents or OpenIncident or UpdateIncident => incidents.Handle(request, caller),
+                _ => await router.Ask<IMessage>(request, TimeSpan.FromSeconds(30)),
+            },
             _ => null, _ => null, AuditLog, _time);
         return Sys.ActorOf(Props.Create(() => new RequestPipeline(dependencies)));
     }
