@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace ClusterMonitor.Seed.Outbound;
 
-/// <summary>Opens connections for restricted receivers, enforcing the same egress policy as checks that run on this host.</summary>
+/// <summary>Opens connections for receivers and outputs that are subject to an egress policy.</summary>
 internal static class RestrictedConnector
 {
     /// <summary>Connects to the first allowed address that responds.</summary>

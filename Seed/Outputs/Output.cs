@@ -25,9 +25,13 @@ internal sealed record Output(string Name, IOutput Destination)
         }
     }
 
+    /// <summary>Only admins can store an output, so a stored output has the same egress policy as an admin's stored receiver.</summary>
     /// <exception cref="HoconException">The definition is invalid.</exception>
-    public static Output Load(SharedEntry entry, ChannelDependencies dependencies) =>
-        Load(entry.Name, entry.Body, entry.IsStored, dependencies);
+    public static Output Load(SharedEntry entry, ChannelDependencies dependencies) => Load(
+        entry.Name,
+        entry.Body,
+        entry.IsStored,
+        entry.IsStored ? dependencies with { ActiveEgressPolicy = EgressPolicy.AllowAll } : dependencies);
 
     private static Output Load(string name, HoconValue value, bool isStored, ChannelDependencies dependencies)
     {

@@ -107,7 +107,7 @@ internal static class HttpNotificationSender
     /// Enforces the egress policy when the connection is opened. If a proxy is used, the host is checked before the request instead. That
     /// check is skipped if the host name cannot be resolved locally.
     /// </summary>
-    private static async Task ApplyEgressPolicyAsync(
+    public static async Task ApplyEgressPolicyAsync(
         SocketsHttpHandler handler, Uri uri, EnvironmentWebProxy proxies, EgressPolicy egressPolicy, CancellationToken cancellationToken)
     {
         if (proxies.GetProxy(uri) is null)

@@ -57,7 +57,7 @@ internal sealed record OtlpOutput(
 
     public async Task RunAsync(OutputRunContext run, CancellationToken cancellationToken)
     {
-        using var http = CreateHttpClient(run.Redactor);
+        using var http = await CreateHttpClientAsync(run.Redactor, cancellationToken).ConfigureAwait(false);
         var gzip = GzipSupport.Unknown;
         while (true)
         {
@@ -84,7 +84,7 @@ internal sealed record OtlpOutput(
     /// <summary>Sends an empty export request, which OTLP receivers are required to accept.</summary>
     public async Task TestAsync(SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        using var http = CreateHttpClient(redactor);
+        using var http = await CreateHttpClientAsync(redactor, cancellationToken).ConfigureAwait(false);
         using var response = await PostAsync(http, [], compress: false, redactor, cancellationToken).ConfigureAwait(false);
         if (!response.IsSuccessStatusCode)
         {
@@ -177,17 +177,32 @@ internal sealed record OtlpOutput(
         }
     }
 
-    private HttpClient CreateHttpClient(SecretRedactor redactor) => new(new SocketsHttpHandler
+    private async Task<HttpClient> CreateHttpClientAsync(SecretRedactor redactor, CancellationToken cancellationToken)
     {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        SslOptions = Tls.CreateClientOptions(Address.Resolve(redactor).Host),
-        Proxy = new EnvironmentWebProxy(Dependencies.GetEnvironmentVariable),
-    })
-    {
-        Timeout = RequestTimeout,
-        MaxResponseContentBufferSize = 1 << 20,
-    };
+        var uri = Address.Resolve(redactor);
+        var proxies = new EnvironmentWebProxy(Dependencies.GetEnvironmentVariable);
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            UseCookies = false,
+            SslOptions = Tls.CreateClientOptions(uri.Host),
+            Proxy = proxies,
+        };
+        try
+        {
+            if (Dependencies.ActiveEgressPolicy is { } policy)
+            {
+                await HttpNotificationSender.ApplyEgressPolicyAsync(handler, uri, proxies, policy, cancellationToken).ConfigureAwait(false);
+            }
+
+            return new HttpClient(handler) { Timeout = RequestTimeout, MaxResponseContentBufferSize = 1 << 20 };
+        }
+        catch
+        {
+            handler.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Returns a message that describes the rejected data points, or an empty string if all were accepted.</summary>
     private async Task<string> ReadPartialSuccessAsync(HttpResponseMessage response, CancellationToken cancellationToken)

@@ -10,6 +10,7 @@ namespace ClusterMonitor.Seed.Outputs.Exporters;
 /// <param name="Servers">The servers to choose from, in no particular order.</param>
 /// <param name="Password">The password, or null for the default RabbitMQ user, which can only connect from localhost.</param>
 /// <param name="IsRpcEnabled">Whether to serve RPC requests.</param>
+/// <param name="EgressPolicy">The egress policy, or null if the output is unrestricted.</param>
 internal sealed record RabbitMqOutput(
     ImmutableArray<HostPort> Servers,
     TlsTrustOptions? Tls,
@@ -18,7 +19,8 @@ internal sealed record RabbitMqOutput(
     Secret? Password,
     string Exchange,
     TimeSpan? SampleInterval,
-    bool IsRpcEnabled) : IOutput
+    bool IsRpcEnabled,
+    EgressPolicy? EgressPolicy) : IOutput
 {
     /// <summary>The interval at which the history is polled for new events.</summary>
     private static readonly TimeSpan EventPollInterval = TimeSpan.FromSeconds(0.5);
@@ -42,7 +44,8 @@ internal sealed record RabbitMqOutput(
             user is null ? null : fields.GetSecret("password"),
             fields.GetOptionalString("exchange") ?? "clustermonitor",
             SampleIntervalParser.Read(fields),
-            fields.GetBoolean("rpc", defaultValue: false));
+            fields.GetBoolean("rpc", defaultValue: false),
+            dependencies.ActiveEgressPolicy);
     }
 
     public async Task RunAsync(OutputRunContext run, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using ClusterMonitor.Seed.Notifications;
@@ -74,7 +75,8 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         timeoutSource.CancelAfter(ConnectTimeout);
         try
         {
-            var endpoints = output.Servers.Select(CreateEndpoint).ToList();
+            var servers = await ResolveServersAsync(output, timeoutSource.Token).ConfigureAwait(false);
+            var endpoints = servers.Select(s => CreateEndpoint(s.Server, s.Address)).ToList();
             var connection = await factory.CreateConnectionAsync(endpoints, timeoutSource.Token).ConfigureAwait(false);
             var session = new RabbitMqSession(connection, output.Exchange);
             try
@@ -106,15 +108,15 @@ internal sealed class RabbitMqSession : IAsyncDisposable
             throw new OutputException(reason, e);
         }
 
-        AmqpTcpEndpoint CreateEndpoint(HostPort server)
+        AmqpTcpEndpoint CreateEndpoint(HostPort server, string address)
         {
             if (output.Tls is not { } trust)
             {
-                return new AmqpTcpEndpoint(server.Host, server.Port);
+                return new AmqpTcpEndpoint(address, server.Port);
             }
 
             var policy = trust.CreateClientOptions(server.Host).CertificateChainPolicy;
-            return new AmqpTcpEndpoint(server.Host, server.Port, new SslOption(server.Host, enabled: true)
+            return new AmqpTcpEndpoint(address, server.Port, new SslOption(server.Host, enabled: true)
             {
                 CertificateValidationCallback = (_, certificate, chain, errors) =>
                     (certificateError = CertificateValidator.Validate(certificate as X509Certificate2, chain, errors, policy)).Length == 0,
@@ -247,6 +249,41 @@ internal sealed class RabbitMqSession : IAsyncDisposable
         await _connection.DisposeAsync().ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Applies the egress policy. The client library receives the allowed IP addresses, because a second DNS lookup could return others.
+    /// </summary>
+    private static async Task<List<(HostPort Server, string Address)>> ResolveServersAsync(
+        RabbitMqOutput output, CancellationToken cancellationToken)
+    {
+        if (output.EgressPolicy is not { } policy)
+        {
+            return [.. output.Servers.Select(server => (server, server.Host))];
+        }
+
+        var servers = new List<(HostPort, string)>();
+        SocketException? lookupError = null;
+        foreach (var server in output.Servers)
+        {
+            try
+            {
+                var addresses = await RestrictedConnector.ResolveAllowedAddressesAsync(server.Host, server.Port, policy, cancellationToken)
+                    .ConfigureAwait(false);
+                servers.AddRange(addresses.Select(address => (server, address.ToString())));
+            }
+            catch (SocketException e)
+            {
+                // Another server may still be reachable.
+                lookupError ??= e;
+            }
+            catch (IOException e)
+            {
+                throw new OutputException(e.Message, e);
+            }
+        }
+
+        return servers.Count > 0 ? servers : throw new OutputException(Receiver.GetErrorMessage(lookupError!), lookupError);
+    }
+
     private async Task InitializeAsync(CancellationToken cancellationToken)
     {
         // Try a passive declaration first, so that a user without the configure permission can use an exchange created by an administrator.
@@ -297,7 +334,7 @@ internal sealed class RabbitMqSession : IAsyncDisposable
     private static string GetShutdownMessage(ShutdownEventArgs shutdown) => shutdown.Exception?.GetBaseException() switch
     {
         EndOfStreamException => ConnectionClosedMessage,
-        (IOException or System.Net.Sockets.SocketException) and var cause => $"connection lost: {cause.Message}",
+        (IOException or SocketException) and var cause => $"connection lost: {cause.Message}",
         _ => shutdown.ReplyText,
     };
 }

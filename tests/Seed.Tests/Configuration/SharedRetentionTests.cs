@@ -1,0 +1,86 @@
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Configuration.Shared;
+using ClusterMonitor.Seed.Configuration.Store;
+
+namespace ClusterMonitor.Seed.Tests.Configuration;
+
+public sealed class SharedRetentionTests : DataFolderTestBase
+{
+    private static readonly ConfigChange Published = new(SharedSettings.PublishedMarker.Kind, SharedSettings.PublishedMarker.Name, "");
+    private static readonly TimeSpan Unlimited = SettingDefinition.MaxDuration;
+
+    [Fact]
+    public void First_seed_uses_the_defaults() =>
+        Assert.Equal((Days(1), Days(30), Days(730)), GetRetention(new SharedSettings(Load("a"), ConfigSnapshot.Empty)));
+
+    [Fact]
+    public void Joined_seed_uses_no_default_until_it_has_the_settings_of_the_first_seed()
+    {
+        var first = Load("a", "keep-raw = 7d");
+        Folder.CreateSubdirectory(Folder.SeedDirectory);
+        File.WriteAllText(Folder.JoinedSeedFile, "");
+        var joined = Load("b", "keep-minutes = 5d");
+
+        Assert.Equal((Unlimited, Days(5), Unlimited), GetRetention(new SharedSettings(joined, CreateSnapshot(joined.Explicit.ToChange()))));
+        Assert.Equal(
+            (Days(7), Days(5), Days(730)), GetRetention(new SharedSettings(joined, CreateSnapshot(first.Explicit.ToChange(), Published))));
+    }
+
+    [Fact]
+    public void Longest_period_applies_on_every_seed_and_the_conflict_is_reported()
+    {
+        LocalSettings[] seeds = [Load("a", "keep-raw = 7d, keep-minutes = 3d"), Load("b", "keep-raw = 2d, keep-minutes = 5d")];
+        var snapshot = CreateSnapshot([Published, .. seeds.Select(seed => seed.Explicit.ToChange())]);
+
+        Assert.All(seeds.Select(seed => new SharedSettings(seed, snapshot)), settings =>
+        {
+            Assert.Equal((Days(7), Days(5), Days(730)), GetRetention(settings));
+            Assert.Equal(2, settings.Warnings.Count(w => w.EndsWith("the longer period applies", StringComparison.Ordinal)));
+        });
+    }
+
+    [Fact]
+    public void File_overrides_the_store_and_an_invalid_stored_period_deletes_nothing()
+    {
+        var stored = new ConfigChange(SharedKinds.Settings, "history", "keep-raw = 2d, keep-minutes = 60d, keep-hours = long");
+        var settings = new SharedSettings(Load("a", "keep-raw = 7d"), CreateSnapshot(stored));
+
+        Assert.Equal((Days(7), Days(60), Unlimited), GetRetention(settings));
+        Assert.Contains("keep-hours", Assert.Single(settings.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Deleting_the_settings_of_a_seed_keeps_its_retention()
+    {
+        var local = Load("a");
+        var removed = Load("b", "keep-raw = 7d").Explicit.ToChange();
+        var snapshot = CreateSnapshot(removed);
+        var kind = new SeedSettingsKind(new SharedSettingsSource(local, new FixedConfigSource(snapshot)));
+
+        var prepared = kind.Prepare("b", null, snapshot, new Caller("ann", Role.Admin, "token"));
+
+        var settings = new SharedSettings(local, CreateSnapshot([removed, .. prepared.Changes]));
+        Assert.Single(settings.Seeds);
+        Assert.Equal((Days(7), Days(30), Days(730)), GetRetention(settings));
+    }
+
+    private static TimeSpan Days(int count) => TimeSpan.FromDays(count);
+
+    private static (TimeSpan Raw, TimeSpan Minutes, TimeSpan Hours) GetRetention(SharedSettings settings) => (
+        settings.GetDuration(SettingDefinition.KeepRaw),
+        settings.GetDuration(SettingDefinition.KeepMinutes),
+        settings.GetDuration(SettingDefinition.KeepHours));
+
+    private static ConfigSnapshot CreateSnapshot(params ConfigChange[] changes) =>
+        changes.Aggregate(ConfigSnapshot.Empty, (snapshot, change) => snapshot.With(snapshot.CreateEntry(change, "test", 1)));
+
+    private LocalSettings Load(string seed, string history = "")
+    {
+        var file = Path.Combine(Folder.Path, $"{seed}.conf");
+        File.WriteAllText(file, $"monitor.seed.history {{ {history} }}");
+        var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_CONFIG"] = file }, HoconObject.Empty);
+        return LocalSettings.Load(settings, Folder, seed, TimeProvider.System);
+    }
+
+    private sealed record FixedConfigSource(ConfigSnapshot Current) : IConfigSource;
+}
