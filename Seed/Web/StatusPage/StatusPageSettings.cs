@@ -7,6 +7,11 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 {
     private const string ConfigPath = "monitor.seed.web.status-page";
 
+    // The keys are derived from the full setting names so that a search for a setting finds the code that reads it.
+    private static readonly string EnabledKey = GetKey("monitor.seed.web.status-page.enabled");
+    private static readonly string TitleKey = GetKey("monitor.seed.web.status-page.title");
+    private static readonly string GroupsKey = GetKey("monitor.seed.web.status-page.groups");
+
     public string Name { get; init; } = SharedKinds.DefaultStatusPage;
 
     public ImmutableArray<string> Warnings { get; init; } = [];
@@ -69,20 +74,20 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
     {
         var path = entry.IsStored ? $"{SharedKinds.StatusPages}.{entry.Name}" : ConfigPath;
         var block = new ConfigBlock(entry.Body, path);
-        var isEnabled = block.GetBoolean("enabled", defaultValue: true);
+        var isEnabled = block.GetBoolean(EnabledKey, defaultValue: true);
         if (!isEnabled && !entry.IsStored)
         {
             return null;
         }
 
         var groupsPath = $"{path}.groups";
-        var groups = block.GetSection("groups") is null ? HoconObject.Empty : (HoconObject)entry.Body.Find("groups")!;
+        var groups = block.GetSection(GroupsKey) is null ? HoconObject.Empty : (HoconObject)entry.Body.Find(GroupsKey)!;
 
         // Unknown keys in a file are only a warning, because earlier releases accepted them.
         var warnings = new List<string>();
         Action<HoconException> onUnknownKey = entry.IsStored ? e => throw e : e => warnings.Add(e.Message);
         var page = new StatusPageSettings(
-            block.GetOptionalString("title") ?? "Status",
+            block.GetOptionalString(TitleKey) ?? "Status",
             [.. groups.Fields.Select(g => new ComponentGroup(g.Key, ParseComponents(groupsPath, g.Key, g.Value, onUnknownKey)))])
         {
             Name = entry.Name,
@@ -121,6 +126,8 @@ internal sealed record StatusPageSettings(string Title, IReadOnlyList<ComponentG
 
         return [.. components.Fields.Select(s => ParseComponent(path, s.Key, s.Value))];
     }
+
+    private static string GetKey(string setting) => setting[(ConfigPath.Length + 1)..];
 
     private static StatusComponent ParseComponent(string path, string name, HoconValue value)
     {
