@@ -40,8 +40,11 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
         var kind = GetKind(kindName);
         var snapshot = store.Current;
         var fileEntries = kind.GetFileEntries(snapshot);
-        return new ConfigList { Items = { GetNames(kind, fileEntries, snapshot)
-            .Select(name => Find(kind, name, fileEntries, snapshot)!) } };
+        return new ConfigList
+        {
+            Items = { GetNames(kind, fileEntries, snapshot)
+            .Select(name => Find(kind, name, fileEntries, snapshot)!) }
+        };
     }
 
     public ConfigItem? Find(string kindName, string name)
@@ -115,9 +118,12 @@ internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, Conf
                 .Select(entry => KeyValuePair.Create(entry.Name, ConfigSecrets.Redact(kind, ReadBody(entry)))),
         ]);
         var hasSecrets = text.Contains(ConfigSecrets.Placeholder, StringComparison.Ordinal);
-        return new ConfigExport { Text = hasSecrets
+        return new ConfigExport
+        {
+            Text = hasSecrets
             ? $"# Secrets are not exported. Replace each {ConfigSecrets.Placeholder}.\n{text}"
-            : text };
+            : text
+        };
     }
 
     private static IEnumerable<string> GetNames(

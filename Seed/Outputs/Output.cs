@@ -44,7 +44,8 @@ internal sealed record Output(string Name, IOutput Destination)
         }
 
         var fields = new ReceiverConfigReader(
-            name, block, $"{(isStored ? SharedKinds.Outputs : ConfigPath)}.{name}") { IsStored = isStored };
+            name, block, $"{(isStored ? SharedKinds.Outputs : ConfigPath)}.{name}")
+        { IsStored = isStored };
         var type = fields.GetString(TypeKey);
         if (!OutputCatalog.Factories.TryGetValue(type, out var factory))
         {

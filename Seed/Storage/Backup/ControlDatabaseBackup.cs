@@ -36,11 +36,14 @@ internal sealed class ControlDatabaseBackup(DataFolder folder)
                 command.ExecuteNonQuery();
             }
 
-            return files with { Files =
+            return files with
+            {
+                Files =
             [
                 .. files.Files,
                 new BackupEntry(EntryPath, (int)FileModes.OwnerFile, File.ReadAllBytes(tempPath)),
-            ] };
+            ]
+            };
         }
         finally
         {

@@ -153,7 +153,8 @@ public sealed class AccountConfigApiTests : DataFolderTestBase
     {
         using var http = new HttpClient { BaseAddress = _baseUrl, DefaultRequestHeaders = { Authorization = new("Bearer", secret) } };
         using var request = new HttpRequestMessage(
-            new HttpMethod(method), path) { Content = body is null ? null : new StringContent(body) };
+            new HttpMethod(method), path)
+        { Content = body is null ? null : new StringContent(body) };
         using var response = await http.SendAsync(request);
         return ((int)response.StatusCode, await response.Content.ReadAsStringAsync());
     }

@@ -55,7 +55,8 @@ public sealed class ConfigApiTests : DataFolderTestBase
             string method, string path, string? body = null, params (string Name, string Value)[] headers)
         {
             using var request = new HttpRequestMessage(
-                new HttpMethod(method), path) { Content = body is null ? null : new StringContent(body) };
+                new HttpMethod(method), path)
+            { Content = body is null ? null : new StringContent(body) };
             Array.ForEach(headers, header => request.Headers.Add(header.Name, header.Value));
             using var response = await http.SendAsync(request);
             return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers.ETag?.Tag);
