@@ -57,8 +57,8 @@ internal static class RequestCatalog
         Command<KeepRule>(Configure, RequestTarget.Local, r => new("rule.create", r.Name, r.Remark)),
         Command<KeepReceiver>(Configure, RequestTarget.Local, r => new("receiver.create", r.Name)),
         Command<TestReceiver>(Configure, RequestTarget.Local, r => new("receiver.test", r.Name)),
-        Command<MakeToken>(Configure, RequestTarget.Local, CommandDescriptions.Describe),
-        Command<ForgetNode>(Configure, RequestTarget.Local, r => new("node.remove", r.Node) { Node = r.Node }),
+        Command<MakeToken>(ManageNodes, RequestTarget.Local, CommandDescriptions.Describe),
+        Command<ForgetNode>(ManageNodes, RequestTarget.Local, r => new("node.remove", r.Node) { Node = r.Node }),
 
         // The pipeline replaces these permissions with those of the kind. See RequestDefinition.ApplyConfigKind.
         Query<ListConfigKinds>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),

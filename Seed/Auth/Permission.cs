@@ -20,9 +20,12 @@ internal enum Permission
     /// <summary>Run actions and read logs on nodes.</summary>
     RunActions = 16,
 
-    /// <summary>Change checks, rules, receivers and routes, create join tokens and remove nodes.</summary>
+    /// <summary>Change checks, rules, receivers and routes.</summary>
     Configure = 32,
 
     /// <summary>Manage users, tokens, status pages, outputs and monitor-wide settings.</summary>
     Administer = 64,
+
+    /// <summary>Create join tokens and remove nodes.</summary>
+    ManageNodes = 128,
 }

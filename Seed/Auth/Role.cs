@@ -6,7 +6,9 @@ internal sealed record Role(string Name, Permission Permissions)
     public static Role Viewer { get; } = new("viewer", Permission.ReadMetrics | Permission.Read);
 
     public static Role Operator { get; } = new(
-        "operator", Viewer.Permissions | Permission.ReportJobs | Permission.Operate | Permission.RunActions | Permission.Configure);
+        "operator",
+        Viewer.Permissions | Permission.ReportJobs | Permission.Operate | Permission.RunActions | Permission.Configure
+            | Permission.ManageNodes);
 
     public static Role Admin { get; } = new("admin", Operator.Permissions | Permission.Administer);
 

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Alerts.Rules;
 /// <summary>Parses a <see cref="RuleSet"/> from a rules file.</summary>
 internal static class RuleSetReader
 {
-    private const string OwnerPlaceholder = "{owner}";
+    public const string OwnerPlaceholder = "{owner}";
 
     private static readonly Dictionary<string, ReportPeriodKind> ReportPeriods = new(StringComparer.Ordinal)
     {

@@ -66,7 +66,22 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
         {
             try
             {
-                routes.Add(StoredRuleReader.ReadRoute(name, route, rules.Grouping, receiverNames));
+                // A route keeps notifying its other receivers if one is removed from the file. If none remains, the route is skipped.
+                var parsed = StoredRuleReader.ReadRoute(name, route, rules.Grouping, [.. GetScalars(route.Block)]);
+                var used = parsed.Steps.SelectMany(step => step.Receivers).Distinct().ToList();
+                var missing = used.Where(r => r != RuleSetReader.OwnerPlaceholder && !receiverNames.Contains(r)).ToList();
+                var problem = $"unknown receivers: {string.Join(", ", missing)}";
+                if (missing.Count > 0 && missing.Count == used.Count)
+                {
+                    warnings.Add(_routes.FormatSkipped(name, problem));
+                    continue;
+                }
+
+                warnings.AddRange(missing.Count == 0 ? [] : [$"{RulesDocument.RoutesKey}/{name} ignores {problem}"]);
+                routes.Add(parsed with
+                {
+                    Steps = [.. parsed.Steps.Select(step => step with { Receivers = step.Receivers.RemoveAll(missing.Contains) })],
+                });
             }
             catch (HoconException e)
             {
@@ -76,4 +91,11 @@ internal sealed class StoredRuleMerger(ChannelDependencies channels)
 
         return routes;
     }
+
+    private static IEnumerable<string> GetScalars(HoconValue value) => value switch
+    {
+        HoconObject block => block.Fields.SelectMany(field => GetScalars(field.Value)),
+        HoconArray list => list.Items.SelectMany(GetScalars),
+        _ => [((HoconScalar)value).Text],
+    };
 }

@@ -4,7 +4,8 @@ namespace ClusterMonitor.Seed.Auth.Accounts;
 internal sealed record TokenPurpose(string Name, Permission Permissions)
 {
     /// <summary>Gets everything that an operator may do except changing the configuration.</summary>
-    public static TokenPurpose Operations { get; } = new("operations", Role.Operator.Permissions & ~Permission.Configure);
+    public static TokenPurpose Operations { get; } =
+        new("operations", Role.Operator.Permissions & ~(Permission.Configure | Permission.ManageNodes));
 
     public static ImmutableArray<TokenPurpose> All { get; } =
     [

@@ -63,6 +63,11 @@ internal sealed class ApiRoutes(WebApplication app, IActorRef router, TimeProvid
 
         async Task HandleAsync(HttpContext context)
         {
+            if (route.Method != HttpMethods.Get && context.Request.Query.ContainsKey("dry-run"))
+            {
+                throw new BadHttpRequestException($"dry-run is only supported below {RoutePrefix}/config; no changes were made");
+            }
+
             try
             {
                 await CompressedResponse.FromJson(await handler(new ApiRequest(context, router, time)).ConfigureAwait(false))

@@ -8,12 +8,12 @@ internal static class EnrollmentEndpoints
     public static void Map(ApiRoutes routes)
     {
         routes.Post<JoinTokenRequest, JoinTokenDto>(
-            Permission.Configure,
+            Permission.ManageNodes,
             "/join-tokens",
             "Create a single-use join token for an agent or dashboard. Requires the seed that holds the cluster CA",
             CreateTokenAsync);
         routes.Delete(
-            Permission.Configure,
+            Permission.ManageNodes,
             "/nodes/{name}",
             "Remove a disconnected node and its history, and revoke its certificate",
             async request => new CommandResultDto((await request.AskAsync<OperatorDone>(

@@ -26,7 +26,7 @@ public sealed class WebJsonImporterTests : DataFolderTestBase
         var viewer = sessions.Redeem(Secrets.Hash("b"), "", null, client)!;
         Assert.Null(sessions.Redeem(Secrets.Hash("b"), "", null, client));
         Assert.Equal(Role.Viewer.Permissions, GetPermissions(viewer.Secret));
-        Assert.Equal(Role.Operator.Permissions & ~Permission.Configure, GetPermissions("a"));
+        Assert.Equal(Role.Operator.Permissions & ~(Permission.Configure | Permission.ManageNodes), GetPermissions("a"));
 
         Assert.True(accounts.Revoke("ANN", "test"));
         File.AppendAllText(FilePath, "\n");

@@ -77,6 +77,20 @@ public sealed class StoredEntryReloadTests : ConfigTestBase
     }
 
     [Fact]
+    public void Stored_route_keeps_its_other_receivers_when_one_is_removed_from_the_file()
+    {
+        Put("receivers", "chat", Webhook);
+        Store.Update("test", _ => [new("routes", "all", "receivers = [chat, gone]")]);
+
+        var rules = CreateRulesFile().ReloadIfChanged()!;
+
+        var route = Assert.Single(rules.Routes);
+        Assert.False(route.IsDefault);
+        Assert.Equal("chat", Assert.Single(Assert.Single(route.Steps).Receivers));
+        Assert.Contains("routes/all ignores unknown receivers: gone", rules.Warnings);
+    }
+
+    [Fact]
     public void Invalid_or_shadowed_entry_is_skipped_with_a_warning()
     {
         Store.Update("test", _ =>

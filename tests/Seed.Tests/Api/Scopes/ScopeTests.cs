@@ -125,6 +125,7 @@ public sealed class ScopeTests : DataFolderTestBase
         Assert.Equal(403, (await SendAsync(_scopedOperator, HttpMethod.Delete, "nodes/apple-1")).Status);
         await PostAsync(_scopedOperator, "join-tokens", "{}", 403);
         await PostAsync(_operator, "join-tokens", """{"role": "seed"}""", 400);
+        await PostAsync(_operator, "join-tokens?dry-run", "{}", 400);
         Assert.Contains("NodeAgent join", (await SendAsync(_operator, HttpMethod.Post, "join-tokens", "{}")).Body);
         await PostAsync(_scopedOperator, "nodes/apple-shop/maintenance", """{"for": "1h"}""");
         await PostAsync(_scopedOperator, "maintenance", """{"nodes": "*", "at": "02:00", "for": "1h"}""", 403);
