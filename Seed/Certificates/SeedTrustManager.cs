@@ -30,6 +30,7 @@ internal sealed partial class SeedTrustManager : IDisposable
     private readonly Action<object> _publishDenial;
     private readonly ICancelable _pollTimer;
     private readonly ITimer _renewalTimer;
+    private bool _isRenewing;
     private volatile EnrollmentRegistry _registry;
     private FileStamp _registryFileStamp;
     private string _lastError = "";
@@ -69,7 +70,7 @@ internal sealed partial class SeedTrustManager : IDisposable
         system.ActorOf(Props.Create(() => new CertificateRenewalHandler(issuer, databaseAddress)), RenewalOptions.EnrollmentActorName);
         _pollTimer = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(PollInterval, PollInterval, ReloadIfChanged);
         _renewalTimer = time.CreateTimer(
-            _ => _ = RenewLocalCertificatesAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
+            _ => _ = RenewUnlessBusyAsync(), null, renewalInterval ?? RenewalInterval, renewalInterval ?? RenewalInterval);
     }
 
     public CertificateCallerResolver Callers { get; }
@@ -168,6 +169,24 @@ internal sealed partial class SeedTrustManager : IDisposable
         }
 
         return denial;
+    }
+
+    /// <summary>Timer callbacks can overlap, and one must not load a certificate that another has not yet recorded.</summary>
+    private async Task RenewUnlessBusyAsync()
+    {
+        if (Interlocked.Exchange(ref _isRenewing, true))
+        {
+            return;
+        }
+
+        try
+        {
+            await RenewLocalCertificatesAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            Volatile.Write(ref _isRenewing, false);
+        }
     }
 
     /// <summary>Renews certificates at run time, because a seed can run for longer than their one-year lifetime.</summary>
