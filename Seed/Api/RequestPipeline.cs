@@ -25,7 +25,7 @@ internal sealed record RequestPipelineDependencies(
 /// </summary>
 internal sealed class RequestPipeline : ReceiveActor
 {
-    /// <summary>The longest timeout of any client, which is that of a report.</summary>
+    /// <summary>Matches the timeout for report requests, which is the longest client timeout.</summary>
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(2);

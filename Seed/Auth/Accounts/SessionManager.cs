@@ -17,7 +17,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 
     private static readonly TimeSpan SessionLifetime = TimeSpan.FromDays(30);
 
-    /// <summary>Short, so that removing a user at the identity provider takes effect within a day.</summary>
+    /// <summary>Limits how long a user keeps access after being removed from the identity provider.</summary>
     private static readonly TimeSpan ExternalSessionLifetime = TimeSpan.FromHours(12);
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
