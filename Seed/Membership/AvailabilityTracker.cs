@@ -24,6 +24,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     private const long MaxFailoverMs = 120_000;
 
     private readonly MemberTable _members = new();
+    private readonly RecentDepartures _departures = new();
     private readonly Dictionary<(string Id, string Name, string Reason), long> _lastRejectionMonotonicMs = [];
     private AssignedLabels? _assignedLabels;
     private ClockReading _lastActivity;
@@ -95,8 +96,18 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         }
 
         var node = state.Find(hello.NodeId)!;
+
+        // A restarted agent can reuse the address of its previous process.
+        var isAddressReused = address.Equals(previousAddress)
+            && (previousHello!.Incarnation, previousHello.StartedMs) != (hello.Incarnation, hello.StartedMs);
+        if (isAddressReused)
+        {
+            _departures.Remove(address);
+        }
+
+        var hasLeft = _departures.Contains(address, now.MonotonicMs);
         _members.Bind(address, hello.NodeId);
-        ApplyInput(node, new NodeInput.HandshakeAccepted(hello.Incarnation), now, effects);
+        ApplyInput(node, new NodeInput.HandshakeAccepted(hello.Incarnation, hasLeft), now, effects);
         return effects;
     }
 
@@ -118,15 +129,21 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     /// <summary>Gets the members of all clusters led by this seed.</summary>
     public MemberTable Members => _members;
 
-    public MembershipEffects HandleLinkOpened(Address address, ClockReading now) =>
-        ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
+    public MembershipEffects HandleLinkOpened(Address address, ClockReading now)
+    {
+        _departures.Remove(address);
+        return ApplyInputByAddress(address, new NodeInput.LinkOpened(), now);
+    }
 
     public MembershipEffects HandleLinkClosed(Address address, string detail, ClockReading now) =>
         ApplyInputByAddress(address, new NodeInput.LinkClosed(detail), now);
 
     /// <summary>Handles the graceful shutdown of the agent at the given address.</summary>
-    public MembershipEffects HandleGracefulShutdown(Address address, ClockReading now) =>
-        ApplyInputByAddress(address, new NodeInput.ShutdownAnnounced(), now);
+    public MembershipEffects HandleGracefulShutdown(Address address, ClockReading now)
+    {
+        _departures.Add(address, now.MonotonicMs);
+        return ApplyInputByAddress(address, new NodeInput.ShutdownAnnounced(), now);
+    }
 
     /// <summary>
     /// True if all nodes were up with a recent sample at the last tick. In that case, no node can become suspect within half of the suspect

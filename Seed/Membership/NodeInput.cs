@@ -8,7 +8,8 @@ internal abstract record NodeInput
     }
 
     /// <summary>Indicates that the agent's handshake was accepted.</summary>
-    internal sealed record HandshakeAccepted(ulong Incarnation) : NodeInput;
+    /// <param name="HasLeft">Whether the agent's goodbye overtook the handshake.</param>
+    internal sealed record HandshakeAccepted(ulong Incarnation, bool HasLeft = false) : NodeInput;
 
     /// <summary>Indicates that this seed received a live sample from the agent.</summary>
     internal sealed record SampleReceived(ulong Incarnation) : NodeInput;

@@ -180,6 +180,14 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
         NodeInput.SampleReceived s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
         NodeInput.FrameReceived s when s.AtMonotonicMs > current.LastContactMonotonicMs && current.IsSameAgentProcess =>
             RecordContact(current, s.AtMonotonicMs, now),
+        NodeInput.HandshakeAccepted { HasLeft: true } h => current with
+        {
+            Incarnation = h.Incarnation,
+            HasLeft = true,
+            IsAwaitingContact = false,
+            DisconnectedMonotonicMs = now.MonotonicMs,
+            Link = LinkState.LinkBroken,
+        },
         NodeInput.HandshakeAccepted h => ApplyHandshake(current, h.Incarnation, now, Timing),
         NodeInput.LinkOpened => current with { Link = LinkState.LinkAlive },
         NodeInput.LinkClosed c =>

@@ -68,10 +68,25 @@ internal sealed class FaultInjectingProxy : IDisposable
             client.NoDelay = true;
             await socket.ConnectAsync(_target, _shutdown.Token);
             await using var upstream = new NetworkStream(socket);
+
+            // Closing both directions when one ends would reset the connection and discard data that is still in flight.
+            var downstream = client.GetStream();
             await Task.WhenAny(
                 _closed.Task,
-                CopyAsync(client.GetStream(), upstream, int.MaxValue),
-                CopyAsync(upstream, client.GetStream(), _bytesPerSecond));
+                Task.WhenAll(
+                    ForwardDirectionAsync(downstream, upstream, int.MaxValue), ForwardDirectionAsync(upstream, downstream, _bytesPerSecond)));
+        }
+
+        async Task ForwardDirectionAsync(NetworkStream source, NetworkStream destination, int bytesPerSecond)
+        {
+            try
+            {
+                await CopyAsync(source, destination, bytesPerSecond);
+            }
+            finally
+            {
+                destination.Socket.Shutdown(SocketShutdown.Send);
+            }
         }
 
         async Task CopyAsync(NetworkStream source, NetworkStream destination, int bytesPerSecond)

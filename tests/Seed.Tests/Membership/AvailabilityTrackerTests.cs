@@ -315,6 +315,26 @@ public sealed class AvailabilityTrackerTests
         Assert.Equal([AddressB], _downedAddresses);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_hello_that_is_overtaken_by_the_goodbye_does_not_cause_an_outage(bool isSameAddress)
+    {
+        var address = isSameAddress ? AddressB : AddressC;
+        Admit(CreateHello("id-b", "b"), AddressB);
+        SendSample("id-b");
+        RecordEffects(_tracker.HandleLinkClosed(AddressB, "connection closed", _now));
+        RecordEffects(_tracker.HandleGracefulShutdown(address, _now));
+        RecordEffects(_tracker.HandleLinkClosed(address, "peer shut down", _now));
+        Assert.Null(Admit(CreateHello("id-b", "b"), address));
+        Advance(29_000);
+        Assert.Equal(AvailabilityLeft, GetState("id-b"));
+
+        Admit(CreateHello("id-b", "b", startedMs: 2_000), address);
+        SendSample("id-b");
+        Assert.Equal(AvailabilityUp, GetState("id-b"));
+    }
+
     [Fact]
     public void Does_not_down_the_new_member_of_a_node_that_rejoins()
     {
