@@ -1,3 +1,5 @@
 using ClusterMonitor.Seed.Cli;
 
-return await SeedCommand.Build(ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random())).RunAsync(args);
+var context = ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random());
+var runner = UnifiedCli.IsRequested(ref args, Environment.ProcessPath) ? UnifiedCommand.Build(context) : SeedCommand.Build(context);
+return await runner.RunAsync(args);

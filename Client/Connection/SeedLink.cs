@@ -46,9 +46,35 @@ internal sealed class SeedLink : IAsyncDisposable
     /// <summary>Gets the actor that receives all requests defined in dashboard.proto.</summary>
     public IActorRef Router => Failover.Router;
 
-    /// <summary>Opens a connection to the configured seed, with failover to other known seeds.</summary>
+    /// <summary>
+    /// Opens a connection to the configured seed, with failover to other known seeds. <c>clustermonitor</c> commands use the most
+    /// privileged certificate that the user can read. The read-only <c>Tui</c> commands use the dashboard certificate.
+    /// </summary>
     /// <exception cref="UserError">The certificate is missing, or the seed's host name cannot be resolved.</exception>
-    public static SeedLink Open(CommandInvocation run) => OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run.Settings));
+    public static SeedLink Open(CommandInvocation run) =>
+        run.Context.IsUnifiedCli ? OpenAsOperator(run) : OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run.Settings));
+
+    /// <summary>Opens a connection to the configured seed with the most privileged certificate that the user can read.</summary>
+    public static SeedLink OpenAsOperator(CommandInvocation run) =>
+        OpenWithFailover(run, SeedAddressResolver.ResolveAddress(run.Settings), TryGetOperatorCertificate(run));
+
+    /// <summary>
+    /// Returns the seed's local operator certificate, or null if the current user cannot read it. If null, the dashboard certificate is
+    /// used instead, with the role that was assigned when the user joined.
+    /// </summary>
+    public static CertificateFiles? TryGetOperatorCertificate(CommandInvocation run)
+    {
+        var files = new DataFolder(run.Settings.GetString("monitor.data")).OperatorCertificate;
+        try
+        {
+            using var probe = File.OpenRead(files.Certificate);
+            return files;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Opens a connection to the specified seed, with failover to other known seeds.</summary>
     public static SeedLink OpenWithFailover(CommandInvocation run, HostPort seed, CertificateFiles? certificateOverride = null) =>

@@ -14,6 +14,7 @@ public sealed class ProgramCommand
 {
     private readonly ProgramContext _context;
     private readonly List<(Option Option, string Key, string? Fixed)> _bindings;
+    private readonly Dictionary<string, ProgramCommand> _groups = [];
 
     internal ProgramCommand(Command command, ProgramContext context, IEnumerable<(Option Option, string Key, string? Fixed)> inherited)
     {
@@ -78,6 +79,18 @@ public sealed class ProgramCommand
         var subcommand = new Command(name, description);
         Command.Add(subcommand);
         return new ProgramCommand(subcommand, _context, _bindings.Where(b => b.Option.Recursive));
+    }
+
+    /// <summary>Returns a top-level <c>clustermonitor</c> noun, such as <c>node</c>, to which several classes can add verbs.</summary>
+    /// <param name="name">A name listed in <see cref="CommandCatalog"/>, which provides the description.</param>
+    public ProgramCommand GetOrAddGroup(string name)
+    {
+        if (!_groups.TryGetValue(name, out var group))
+        {
+            _groups[name] = group = AddCommand(name, CommandCatalog.Get(name).Description);
+        }
+
+        return group;
     }
 
     public void SetHandler(Func<CommandInvocation, Task<int>> handler) => Command.SetAction(arguments =>

@@ -4,9 +4,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class AckCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = runner.Root.AddCommand("ack", "Acknowledge an alert to stop repeat notifications and escalation");
+        var command = parent.AddCommand("ack", "Acknowledge an alert to stop repeat notifications and escalation");
         var id = new Argument<string>("ID") { Description = "Alert ID (a17) or alert group ID (i3)" };
         var reason = new Option<string>(
             "--reason")

@@ -5,9 +5,9 @@ namespace ClusterMonitor.Tui.Commands;
 /// <summary>Implements <c>Tui action NODE ACTION TARGET</c>, which runs an action that is allowed on a node.</summary>
 internal static class ActionCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = runner.Root.AddCommand("action", "Run an allowed action on a node, or list the allowed actions");
+        var command = parent.AddCommand("action", "Run an allowed action on a node, or list the allowed actions");
         var node = new Argument<string>("NODE") { Description = "Node name" };
         var action = new Argument<string?>("ACTION")
         {
@@ -42,8 +42,7 @@ internal static class ActionCommand
                 Lines = run.Arguments.GetValue(lines),
                 Filter = run.Arguments.GetValue(grep) ?? "",
             };
-            await using var link = SeedLink.OpenWithFailover(
-                run, SeedAddressResolver.ResolveAddress(run.Settings), OperatorCommandRunner.TryGetOperatorCertificate(run));
+            await using var link = SeedLink.OpenAsOperator(run);
             if (actionRequest.Verb.Length == 0)
             {
                 await ListAllowedActionsAsync(run, link, actionRequest).ConfigureAwait(false);

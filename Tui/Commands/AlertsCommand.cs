@@ -2,9 +2,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class AlertsCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent, string name)
     {
-        var command = runner.Root.AddCommand("alerts", "List active alerts by severity, or past alerts with --since or --from");
+        var command = parent.AddCommand(name, "List active alerts by severity, or past alerts with --since or --from");
         var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         command.Add([.. rangeOptions.All, json]);

@@ -6,22 +6,22 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class DashboardCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void Configure(ProgramCommand command)
     {
-        runner.Root.AddOption(
+        command.AddOption(
             "--seed", "monitor.dashboard.seed", "HOST:PORT",
             "Seed to connect to [default: 127.0.0.1:4053]", OptionValidators.ValidateAddress, recursive: true);
-        runner.Root.AddOption(
+        command.AddOption(
             "--colors", "monitor.dashboard.colors", "DEPTH",
             "Color depth: auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(AppearanceSettings.ColorDepths));
-        runner.Root.AddOption(
+        command.AddOption(
             "--glyphs", "monitor.dashboard.glyphs", "TIER",
             "Glyph set: auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(AppearanceSettings.GlyphTiers));
-        runner.Root.AddOption(
+        command.AddOption(
             "--theme", "monitor.dashboard.theme", "NAME",
             "Color theme: auto, dark, light, contrast, color-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);
-        runner.Root.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Disable mouse input");
-        runner.Root.SetHandler(run => RunAsync(run, SeedAddressResolver.ResolveAddress(run.Settings)));
+        command.AddFlag("--no-mouse", "monitor.dashboard.mouse", value: false, "Disable mouse input");
+        command.SetHandler(run => RunAsync(run, SeedAddressResolver.ResolveAddress(run.Settings)));
     }
 
     public static async Task<int> RunAsync(CommandInvocation run, HostPort seed)
@@ -51,7 +51,7 @@ internal static class DashboardCommand
                     + $"or use `Tui status`");
         }
 
-        var certificate = OperatorCommandRunner.TryGetOperatorCertificate(run);
+        var certificate = SeedLink.TryGetOperatorCertificate(run);
         // Check the certificate first so that errors are reported before the dashboard is drawn.
         var certificateFiles = SeedLink.GetReadableCertificate(run, certificate);
         var connectTask = Task.Run(() => SeedLink.OpenWithFailover(run, seed, certificate), CancellationToken.None);

@@ -4,9 +4,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class EventsCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent, string name)
     {
-        var command = runner.Root.AddCommand("events", "List state changes and node actions in chronological order");
+        var command = parent.AddCommand(name, "List state changes and node actions in chronological order");
         var json = JsonLinesOutput.CreateOption();
         var rangeOptions = new TimeRangeOptions();
         var follow = new Option<bool>("--follow", "-f") { Description = "Follow new events" };

@@ -9,10 +9,10 @@ internal static class FrameCommand
 {
     private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(5);
 
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent)
     {
         var viewNames = ViewCatalog.Names.ToArray();
-        var command = runner.Root.AddCommand("frame", "Print one dashboard frame as plain text");
+        var command = parent.AddCommand("frame", "Print one dashboard frame as plain text");
         var view = new Option<string>(
             "--view")
         { HelpName = "NAME", Description = $"View to print: {string.Join(", ", viewNames)} [default: {viewNames[0]}]" };

@@ -8,9 +8,9 @@ internal static class HistoryCommand
     private static readonly int[] StepsInSeconds = [10, 30, 60, 300, 600, 1800, 3600, 21_600, 86_400];
     private const int MaxDefaultPoints = 2000;
 
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = runner.Root.AddCommand("history", "Print the metric history of one or more nodes, or of a check");
+        var command = parent.AddCommand("history", "Print the metric history of one or more nodes, or of a check");
         var node = new Argument<string>("NODE")
         {
             Description = "Comma-separated node names or IDs (* is a wildcard), or a check name",

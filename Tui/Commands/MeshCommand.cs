@@ -2,9 +2,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class MeshCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = runner.Root.AddCommand("mesh", "Show latency between agents and to the seed, worst first");
+        var command = parent.AddCommand("mesh", "Show latency between agents and to the seed, worst first");
         var json = JsonLinesOutput.CreateOption();
         command.Command.Add(json);
         command.SetHandler(async run =>

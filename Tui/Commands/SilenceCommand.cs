@@ -4,9 +4,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class SilenceCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = runner.Root.AddCommand("silence", "Silence alerts that match all specified options");
+        var command = parent.AddCommand("silence", "Silence alerts that match all specified options");
         var id = new Argument<string?>("ID") { Description = "Alert ID, or silence ID with --end", Arity = ArgumentArity.ZeroOrOne };
         var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rule name pattern, such as filesystem-*" };
         var node = new Option<string>("--node") { HelpName = "PATTERN", Description = "Node name pattern, such as web-*" };

@@ -6,9 +6,9 @@ internal static class StatusCommand
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
 
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent, string name)
     {
-        var command = runner.Root.AddCommand("status", "Show the current or past status of all nodes");
+        var command = parent.AddCommand(name, "Show the current or past status of all nodes");
         var json = new Option<bool>("--json") { Description = "Output a JSON object" };
         var at = new Option<string>("--at") { Description = $"Point in time to show, such as {TimeParser.Examples}", HelpName = "TIME" };
         var follow = new Option<bool>("--follow", "-f") { Description = "Output one JSON object per second (requires --json)" };

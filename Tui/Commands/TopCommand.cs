@@ -9,9 +9,9 @@ internal static class TopCommand
 
     private const int MaxCount = 1000;
 
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = runner.Root.AddCommand("top", "List the top nodes by a metric");
+        var command = parent.AddCommand("top", "List the top nodes by a metric");
         var metric = new Argument<string>("METRIC") { Description = "Metric name, such as system.cpu.utilization" };
         var attributes = new Option<string[]>("--attr")
         {

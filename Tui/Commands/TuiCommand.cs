@@ -5,19 +5,20 @@ internal static class TuiCommand
     public static ProgramRunner Build(ProgramContext context)
     {
         var runner = new ProgramRunner(context, "Terminal dashboard and command-line client for ClusterMonitor");
-        DashboardCommand.Register(runner);
-        StatusCommand.Register(runner);
-        HistoryCommand.Register(runner);
-        TopCommand.Register(runner);
-        EventsCommand.Register(runner);
-        AlertsCommand.Register(runner);
-        ChecksCommand.Register(runner);
-        MeshCommand.Register(runner);
+        var root = runner.Root;
+        DashboardCommand.Configure(root);
+        StatusCommand.AddTo(root, "status");
+        HistoryCommand.AddTo(root);
+        TopCommand.AddTo(root);
+        EventsCommand.AddTo(root, "events");
+        AlertsCommand.AddTo(root, "alerts");
+        ChecksCommand.AddTo(root, "checks");
+        MeshCommand.AddTo(root);
         WorkloadsCommand.Register(runner);
-        AckCommand.Register(runner);
-        ActionCommand.Register(runner);
-        SilenceCommand.Register(runner);
-        FrameCommand.Register(runner);
+        AckCommand.AddTo(root);
+        ActionCommand.AddTo(root);
+        SilenceCommand.AddTo(root);
+        FrameCommand.AddTo(root);
         JoinDashboardCommand.Register(runner);
 
         runner.AddExample("Tui", "Open the dashboard for the local seed");

@@ -126,12 +126,11 @@ public sealed class LayeringTests
         select $"{file} must be in the namespace {expected}");
 
     [Fact]
-    public void Only_the_embedded_dashboard_of_the_seed_uses_Tui() => Assert.Equal(
-        ["ClusterMonitor.Seed.Startup.EmbeddedDashboard"],
-        Dependencies
-            .Where(d => IsIn(d.Source, "Seed") && IsIn(d.Target, "Tui"))
-            .Select(d => d.Source.Split('+', '/')[0])
-            .Distinct());
+    public void Only_the_embedded_dashboard_and_the_command_line_of_the_seed_use_Tui() => Violations.AssertNone(
+        from dependency in Dependencies
+        where IsIn(dependency.Source, "Seed") && IsIn(dependency.Target, "Tui") && !IsIn(dependency.Source, "Seed.Cli")
+        where dependency.Source.Split('+', '/')[0] != "ClusterMonitor.Seed.Startup.EmbeddedDashboard"
+        select $"{dependency.Source} -> {dependency.Target}");
 
     [Fact]
     public void Client_does_not_use_UI_libraries() => Violations.AssertNone(

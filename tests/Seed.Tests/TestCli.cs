@@ -16,8 +16,18 @@ internal static class TestCli
 
     /// <summary>Runs a seed command in process and captures its output.</summary>
     /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
-    public static async Task<(int Code, string Output, string Error)> RunSeedAsync(
-        string[] args, Queue<string>? terminalInput = null, Dictionary<string, string>? environment = null)
+    public static Task<(int Code, string Output, string Error)> RunSeedAsync(
+        string[] args, Queue<string>? terminalInput = null, Dictionary<string, string>? environment = null) =>
+        RunAsync(SeedCommand.Build, args, terminalInput, environment);
+
+    /// <summary>Runs a <c>clustermonitor</c> command in process and captures its output.</summary>
+    /// <param name="terminalInput">The responses to prompts, or null to run without a terminal.</param>
+    public static Task<(int Code, string Output, string Error)> RunUnifiedAsync(
+        string[] args, Queue<string>? terminalInput = null, Dictionary<string, string>? environment = null) =>
+        RunAsync(UnifiedCommand.Build, args, terminalInput, environment);
+
+    public static async Task<(int Code, string Output, string Error)> RunAsync(
+        Func<ProgramContext, ProgramRunner> build, string[] args, Queue<string>? terminalInput, Dictionary<string, string>? environment)
     {
         using var output = new StringWriter { NewLine = "\n" };
         using var error = new StringWriter { NewLine = "\n" };
@@ -27,7 +37,7 @@ internal static class TestCli
         {
             ReadLine = _ => terminalInput!.Dequeue(),
         };
-        return (await SeedCommand.Build(context).RunAsync(args), output.ToString(), error.ToString());
+        return (await build(context).RunAsync(args), output.ToString(), error.ToString());
     }
 
     public static async Task<(int Code, string Error)> RunAgentAsync(params string[] args)

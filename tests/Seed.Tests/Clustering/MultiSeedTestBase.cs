@@ -25,9 +25,9 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
     private static ProgramRunner CreateQueryRunner(ProgramContext context)
     {
         var runner = new ProgramRunner(context, "");
-        DashboardCommand.Register(runner);
-        StatusCommand.Register(runner);
-        EventsCommand.Register(runner);
+        DashboardCommand.Configure(runner.Root);
+        StatusCommand.AddTo(runner.Root, "status");
+        EventsCommand.AddTo(runner.Root, "events");
         return runner;
     }
 

@@ -143,18 +143,8 @@ public sealed partial class RecordedDataTests : IDisposable
         await new AgentHost(options, state, new AgentEnvironment(_data, new Random(3), null)).RunAsync(stop);
     }
 
-    private Task<string> QueryAsync(HostPort seed, params string[] command) => RunAsync(
-        context =>
-        {
-            var runner = new ProgramRunner(context, "");
-            DashboardCommand.Register(runner);
-            StatusCommand.Register(runner);
-            HistoryCommand.Register(runner);
-            EventsCommand.Register(runner);
-            AlertsCommand.Register(runner);
-            return runner;
-        },
-        [.. command, "--seed", seed.ToString()]);
+    private Task<string> QueryAsync(HostPort seed, params string[] command) =>
+        RunAsync(TuiCommand.Build, [.. command, "--seed", seed.ToString()]);
 
     private async Task<string> RunAsync(Func<ProgramContext, ProgramRunner> program, params string[] arguments)
     {

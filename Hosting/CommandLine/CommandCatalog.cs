@@ -1,0 +1,58 @@
+namespace ClusterMonitor.Hosting.CommandLine;
+
+/// <summary>A top-level command of <c>clustermonitor</c>.</summary>
+/// <param name="Section">The heading under which the root help lists the command.</param>
+/// <param name="Package">The smallest package that provides the command.</param>
+internal sealed record CatalogEntry(string Section, string Name, string Description, string Package = CommandCatalog.ClientPackage);
+
+/// <summary>The top-level commands of <c>clustermonitor</c>, in the order of the help and the man page.</summary>
+internal static class CommandCatalog
+{
+    public const string SeedPackage = "clustermonitor-seed";
+    public const string AgentPackage = "clustermonitor-agent";
+    public const string ClientPackage = "clustermonitor-tui";
+
+    private const string Setup = "Setup";
+    private const string Monitoring = "Monitoring";
+    private const string Alerting = "Alerting";
+    private const string Access = "Access";
+    private const string Administration = "Administration";
+
+    public static IReadOnlyList<CatalogEntry> Entries { get; } =
+    [
+        new(Setup, "seed", "Run and manage seeds (the servers)"),
+        new(Setup, "agent", "Run the agent that monitors this node", AgentPackage),
+        new(Setup, "login", "Log in to a remote seed"),
+        new(Setup, "logout", "Remove the saved login"),
+        new(Monitoring, "dashboard", "Open the terminal dashboard (the default command)"),
+        new(Monitoring, "node", "List, add, label and remove nodes"),
+        new(Monitoring, "check", "Manage checks of websites and other services"),
+        new(Monitoring, "metric", "Query metric history and top nodes"),
+        new(Monitoring, "event", "List state changes and node actions"),
+        new(Monitoring, "container", "List containers"),
+        new(Monitoring, "unit", "List systemd units"),
+        new(Monitoring, "job", "List scheduled jobs"),
+        new(Monitoring, "report", "Generate an availability and capacity report"),
+        new(Alerting, "alert", "List, acknowledge and silence alerts"),
+        new(Alerting, "rule", "Manage alert rules"),
+        new(Alerting, "receiver", "Manage notification receivers"),
+        new(Alerting, "route", "Route alerts to receivers"),
+        new(Alerting, "maintenance", "Suppress alerts during planned work"),
+        new(Alerting, "status-page", "Manage public status pages"),
+        new(Alerting, "incident", "Post incidents on a status page"),
+        new(Access, "user", "Manage web UI users"),
+        new(Access, "token", "Manage API tokens"),
+        new(Access, "join-token", "Manage join tokens for agents, dashboards and seeds"),
+        new(Access, "cert", "List and revoke certificates"),
+        new(Access, "audit", "Show the audit log"),
+        new(Administration, "config", "Read and change stored configuration entries"),
+        new(Administration, "output", "List and test metric outputs"),
+        new(Administration, "backup", "Back up the seed to a file", SeedPackage),
+        new(Administration, "restore", "Restore the seed from a backup", SeedPackage),
+        new(Administration, "db", "Verify or migrate the seed's database", SeedPackage),
+        new(Administration, "completion", "Generate a shell completion script"),
+    ];
+
+    public static CatalogEntry Get(string name) => Entries.FirstOrDefault(entry => entry.Name == name)
+        ?? throw new ArgumentException($"{name} is not listed in {nameof(CommandCatalog)}", nameof(name));
+}

@@ -1,0 +1,42 @@
+using ClusterMonitor.Tui.Commands.Access;
+using ClusterMonitor.Tui.Commands.Entries;
+
+namespace ClusterMonitor.Tui.Commands.Unified;
+
+/// <summary>
+/// The <c>clustermonitor</c> commands that send requests to a running seed. They connect with
+/// <see cref="SeedLink.Open(CommandInvocation)"/>.
+/// </summary>
+internal static class ClientCommands
+{
+    public static ProgramRunner Build(ProgramContext context)
+    {
+        var runner = UnifiedCli.CreateRunner(context);
+        AddTo(runner.Root);
+        return runner;
+    }
+
+    public static void AddTo(ProgramCommand root)
+    {
+        DashboardCommand.Configure(root);
+        FrameCommand.AddTo(root.GetOrAddGroup("dashboard"));
+
+        var node = root.GetOrAddGroup("node");
+        StatusCommand.AddTo(node, "list");
+        EntryCommands.AddTo(root);
+        AccessCommands.AddTo(root);
+        MeshCommand.AddTo(node);
+        ActionCommand.AddTo(node);
+
+        var metric = root.GetOrAddGroup("metric");
+        HistoryCommand.AddTo(metric);
+        TopCommand.AddTo(metric);
+
+        var alert = root.GetOrAddGroup("alert");
+        AlertsCommand.AddTo(alert, "list");
+        AckCommand.AddTo(alert);
+        SilenceCommand.AddTo(alert);
+
+        EventsCommand.AddTo(root.GetOrAddGroup("event"), "list");
+    }
+}
