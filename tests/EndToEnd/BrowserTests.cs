@@ -126,6 +126,10 @@ public sealed class BrowserTests : WebUiTestBase
             }
 
             await (_runAccessibilityAudit ? AssertAccessibleAsync() : AssertNoOverflowAsync(360));
+            if (_runAccessibilityAudit)
+            {
+                await AssertKeyboardAccessibleAsync();
+            }
         }
     }
 }

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ClusterMonitor.EndToEnd;
 
 /// <summary>Tests the node page and its charts.</summary>
@@ -55,7 +57,9 @@ public sealed class NodePageTests : ChromiumTestBase
         await Page.Keyboard.PressAsync("End");
         await Page.Keyboard.PressAsync("Enter");
         await WaitForExpressionAsync("document.body.classList.contains('past')");
-        await Page.ReloadAsync();
+
+        // People type a UTC offset without escaping its plus sign.
+        await Page.GoToAsync(Regex.Replace(Page.Url, "(at=[^&]*)Z", "$1+00:00"));
         await WaitForExpressionAsync("""
             document.querySelector('#processes tbody tr') && document.querySelector('.plot .cursor') &&
               document.querySelector('#processes header span').textContent === `at ${document.querySelector('#clock time').textContent}`

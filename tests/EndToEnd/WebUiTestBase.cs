@@ -48,6 +48,34 @@ public abstract class WebUiTestBase : ChromiumTestBase
         await Page.EvaluateExpressionAsync<string>(
             $"fetch('api/v1/{path}', {{ method: '{method}', body: {Quote(body)} }}).then(response => response.ok ? '' : response.text())"));
 
+    /// <summary>Asserts that the Tab key reaches every control and leaves the page again, and that no element requires a mouse.</summary>
+    protected async Task AssertKeyboardAccessibleAsync()
+    {
+        await Page.EvaluateExpressionAsync("""
+            {
+              const focusable = 'a[href], button, input, select, textarea, summary, [tabindex]';
+              const isShown = element => element.isConnected && element.checkVisibility({ visibilityProperty: true });
+              const pending = new Set([...document.querySelectorAll(focusable)].filter(control =>
+                isShown(control) && !control.disabled && control.tabIndex >= 0 && (control.type !== 'radio' || control.checked)));
+              const mouseOnly = [...document.querySelectorAll('main *')].filter(element =>
+                isShown(element) && getComputedStyle(element).cursor === 'pointer'
+                  && !element.closest(focusable) && !element.closest('label, tr')?.querySelector(focusable));
+              const end = document.body.appendChild(Object.assign(document.createElement('button'), { id: 'end-of-page' }));
+              addEventListener('focusin', event => pending.delete(event.target));
+              document.body.insertAdjacentElement('afterbegin', Object.assign(end.cloneNode(), { id: 'start-of-page' })).focus();
+              window.getUnreachable = () => [...[...pending].filter(isShown), ...mouseOnly].map(element => element.outerHTML).join('\n');
+            }
+            """);
+        for (var presses = 0; await Page.EvaluateExpressionAsync<bool>("document.activeElement.id !== 'end-of-page'"); presses++)
+        {
+            Assert.True(presses < 1_000, $"The focus is trapped on {Page.Url}");
+            await Page.Keyboard.PressAsync("Tab");
+        }
+
+        Assert.Equal((Page.Url, ""), (Page.Url, await Page.EvaluateExpressionAsync<string>("getUnreachable()")));
+        await Page.EvaluateExpressionAsync("document.querySelectorAll('#start-of-page, #end-of-page').forEach(marker => marker.remove())");
+    }
+
     private static string Quote(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
 
     private async Task ClickLastAsync(string candidates)

@@ -9,6 +9,9 @@ export const DAY = 24 * HOUR;
 /** Smaller offset changes are attributed to network latency. */
 const CLOCK_JUMP_THRESHOLD_MS = 2000;
 
+/** `toLocaleDateString` creates a formatter on each call, which is too slow for lists with thousands of rows. */
+const MONTH_NAMES = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
+
 let clockOffsetMs = Number(readStorage('sessionStorage', 'clockOffset'));
 
 /** Returns the seed's time in Unix milliseconds. */
@@ -43,8 +46,8 @@ export function formatTime(time, withSeconds = true) {
  */
 export function formatDate(time) {
   const date = new Date(time);
-  const year = date.getFullYear() === new Date(now()).getFullYear() ? undefined : 'numeric';
-  return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year });
+  const year = date.getFullYear() === new Date(now()).getFullYear() ? '' : ` ${date.getFullYear()}`;
+  return `${date.getDate()} ${MONTH_NAMES[date.getMonth()]}${year}`;
 }
 
 /**

@@ -43,7 +43,8 @@ export function onUrlChange(listener) {
 
 /** Returns the time that the page is pinned to, in Unix milliseconds, or null if the page is live. */
 export function getPinnedTime() {
-  return Date.parse(getParam('at')) || null;
+  // An unescaped plus sign in the UTC offset is decoded as a space.
+  return Date.parse(getParam('at').replace(/(T[\d:.]+) (\d\d:?\d\d)$/, '$1+$2')) || null;
 }
 
 /**
