@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.CommandLine.Parsing;
 
 namespace ClusterMonitor.Hosting.CommandLine;
@@ -49,6 +50,19 @@ public static class OptionValidators
 
     public static Func<string, string?> OneOf(params string[] choices) =>
         text => choices.Contains(text, StringComparer.Ordinal) ? null : $"must be one of {string.Join(", ", choices)}";
+
+    /// <param name="validate">Returns an error message such as "must be positive", or null if the value is valid.</param>
+    public static Option<T> WithValidator<T>(this Option<T> option, Func<string, string?> validate)
+    {
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [var token] && validate(token.Value) is { } error)
+            {
+                result.AddError($"invalid value \"{token.Value}\" for {option.Name}: {error}");
+            }
+        });
+        return option;
+    }
 
     /// <summary>Creates a validator that checks every value given for an option or argument.</summary>
     /// <param name="name">The option or argument name to use in error messages.</param>

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Certificates;
 using ClusterMonitor.Seed.Configuration.Shared;
@@ -84,19 +83,6 @@ internal static class SeedCommandExtensions
     public static string GetRulesFilePath(this CommandInvocation run) =>
         run.Settings.GetOptionalString("monitor.seed.alerts.file") ?? run.GetDataFolder().RulesFile;
 
-    /// <param name="validate">Returns an error message such as "must be positive", or null if the value is valid.</param>
-    public static Option<T> WithValidator<T>(this Option<T> option, Func<string, string?> validate)
-    {
-        option.Validators.Add(result =>
-        {
-            if (result.Tokens is [var token] && validate(token.Value) is { } error)
-            {
-                result.AddError($"invalid value \"{token.Value}\" for {option.Name}: {error}");
-            }
-        });
-        return option;
-    }
-
     /// <summary>Returns the address of the seed that uses the data directory.</summary>
     public static HostPort GetSeedAddress(CommandInvocation run) => SeedLock.ReadAddress(run.GetDataFolder())
         ?? throw new UserError($"no seed data found in {run.GetDataFolder().Path}; set --data to the data directory of the running seed");
@@ -111,24 +97,5 @@ internal static class SeedCommandExtensions
         var response = await link.AskAsync<OperatorDone>(createRequest(CurrentUser.GetName(run.Context.Environment.GetValueOrDefault)))
             .ConfigureAwait(false);
         return await run.PrintAsync(response.Text).ConfigureAwait(false);
-    }
-
-    public static async Task PrintTableAsync(this CommandInvocation run, string[] header, IEnumerable<string[]> rows)
-    {
-        var tableRows = rows.Prepend(header).ToList();
-        var widths = Enumerable.Range(0, header.Length).Select(i => tableRows.Max(r => r[i].Length)).ToList();
-        foreach (var row in tableRows)
-        {
-            var cells = row.Select((cell, i) => i == row.Length - 1 ? cell : cell.PadRight(widths[i]));
-            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(string.Join("  ", cells))).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Prints a line with control characters escaped.</summary>
-    /// <returns>The success exit code.</returns>
-    public static async Task<int> PrintAsync(this CommandInvocation run, string line)
-    {
-        await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(line)).ConfigureAwait(false);
-        return ExitCodes.Success;
     }
 }

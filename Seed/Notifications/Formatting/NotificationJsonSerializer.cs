@@ -87,7 +87,7 @@ internal static class NotificationJsonSerializer
         json.WriteString("text", alert.Text);
         WriteMap(json, "labels", alert.Labels);
         WriteMap(json, "attributes", alert.Attributes);
-        json.WriteString("since", FormatTime(Common.TimestampFormat.ToDateTimeOffset(alert.SinceMs)));
+        json.WriteString("since", FormatTime(Client.Formatting.TimestampFormat.ToDateTimeOffset(alert.SinceMs)));
         json.WriteEndObject();
     }
 

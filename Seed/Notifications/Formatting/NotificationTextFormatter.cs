@@ -100,7 +100,7 @@ internal static class NotificationTextFormatter
     public static string FormatAlertDetails(AlertInfo alert)
     {
         var labels = FormatPairs(alert.Labels);
-        var since = FormatTime(Common.TimestampFormat.ToDateTimeOffset(alert.SinceMs));
+        var since = FormatTime(Client.Formatting.TimestampFormat.ToDateTimeOffset(alert.SinceMs));
         return $"{FormatState(alert)}{(alert.State == AlertState.Resolved ? ", started" : " since")} {since}, "
             + $"rule {TextSanitizer.ToSingleLine(alert.Rule, MaxNameLength)}, alert {TextSanitizer.ToSingleLine(alert.Id, MaxNameLength)}"
             + (labels.Length == 0 ? "" : $", {labels}");

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Fleet;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Lifecycle;
 using ClusterMonitor.Seed.Alerts.Rules;

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Formatting;
 using ClusterMonitor.Seed.Membership;
 using ClusterMonitor.Seed.Tests.Alerts;
 

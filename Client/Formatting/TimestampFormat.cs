@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Seed.Common;
+namespace ClusterMonitor.Client.Formatting;
 
 /// <summary>Formats Unix timestamps as UTC for use in messages.</summary>
 internal static class TimestampFormat

@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Seed.Common;
+using System.Collections.Immutable;
+
+namespace ClusterMonitor.Client.Fleet;
 
 /// <summary>
 /// A list of glob patterns, where <c>*</c> matches any sequence, <c>?</c> matches one character, and a leading <c>!</c> marks an exclude
