@@ -10,7 +10,8 @@ Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS
 Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT", "1");
 SystemTrustStore.Disable();
 
-var context = ProgramContext.FromCurrentProcess("NodeAgent", TimeProvider.System, new Random());
+var name = UnifiedCli.IsRequested(ref args, Environment.ProcessPath) ? UnifiedCli.Name : "NodeAgent";
+var context = ProgramContext.FromCurrentProcess(name, TimeProvider.System, new Random());
 args = JobCommand.NormalizeArguments(context, args);
 return await (OperatingSystem.IsWindows() ? WindowsProgram.RunAsync(context, args) : AgentCommand.Build(context).RunAsync(args))
     .ConfigureAwait(false);

@@ -26,7 +26,7 @@ internal static class WindowsProgram
 
     /// <summary>Determines whether the arguments are a <c>join</c> command for the system-wide agent.</summary>
     internal static bool ShouldStartService(string[] args) =>
-        args is ["join", [not '-', ..], ..]
+        args is ["join", [not '-', ..], ..] or ["agent", "join", [not '-', ..], ..]
         && !args.Any(a => a.Split('=')[0] is "--no-run" or "--data" or "--config" or "--help" or "-h" or "-?");
 
     private static async Task<int> RunCoreAsync(ProgramContext context, string[] args)
@@ -44,7 +44,7 @@ internal static class WindowsProgram
             {
                 WindowsPermissions.EnsureTrustedOwner(dataDirectory);
             }
-            catch (UserError e) when (args is ["job", ..])
+            catch (UserError e) when (args is ["job", ..] or ["agent", "job", ..])
             {
                 // The job's command must always run. The directory is untrusted, so continue without its settings.
                 context.WriteError(e.Message);

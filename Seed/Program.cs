@@ -1,5 +1,14 @@
+using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.Seed.Cli;
+using ClusterMonitor.Seed.Startup;
 
 var context = ProgramContext.FromCurrentProcess("Seed", TimeProvider.System, new Random());
-var runner = UnifiedCli.IsRequested(ref args, Environment.ProcessPath) ? UnifiedCommand.Build(context) : SeedCommand.Build(context);
-return await runner.RunAsync(args);
+
+// The dashboard's child process runs the same executable, which can be named clustermonitor.
+if (UnifiedCli.IsRequested(ref args, Environment.ProcessPath) && !EmbeddedDashboard.IsRequested(context))
+{
+    var runner = UnifiedCommand.Build(context);
+    return await runner.RunAsync(JobCommand.NormalizeArguments(runner.Root.Context, args));
+}
+
+return await SeedCommand.Build(context).RunAsync(args);

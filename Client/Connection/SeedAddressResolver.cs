@@ -5,8 +5,6 @@ internal static class SeedAddressResolver
 {
     public const int DefaultPort = 4053;
 
-    private const string SeedSettingKey = "monitor.dashboard.seed";
-
     /// <summary>
     /// Returns the seed address. The order of precedence is an explicit setting, the joined seed, and the seed that owns the data
     /// directory.
@@ -14,17 +12,17 @@ internal static class SeedAddressResolver
     public static HostPort ResolveAddress(MonitorSettings settings)
     {
         var folder = new DataFolder(settings.GetString("monitor.data"));
-        return (settings.IsDefault(SeedSettingKey) ? TryRead(GetJoinedFilePath(folder)) ?? TryRead(folder.DashboardAddressFile) : null)
-            ?? settings.GetEndpoint(SeedSettingKey, DefaultPort);
+        var saved = settings.IsDefault(SeedLocator.AddressKey)
+            ? TryRead(folder.JoinedDashboardFile) ?? TryRead(folder.DashboardAddressFile)
+            : null;
+        return saved ?? settings.GetEndpoint(SeedLocator.AddressKey, DefaultPort);
     }
 
     /// <summary>
     /// Determines whether the certificate in the data directory was obtained by joining a seed. Otherwise, the seed that owns the directory
     /// renews the certificate.
     /// </summary>
-    public static bool HasJoined(DataFolder data) => File.Exists(GetJoinedFilePath(data));
-
-    public static string GetJoinedFilePath(DataFolder data) => Path.Combine(data.DashboardDirectory, "joined");
+    public static bool HasJoined(DataFolder data) => File.Exists(data.JoinedDashboardFile);
 
     private static HostPort? TryRead(string file)
     {

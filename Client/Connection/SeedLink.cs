@@ -92,6 +92,7 @@ internal sealed class SeedLink : IAsyncDisposable
     /// <exception cref="UserError">The certificate cannot be read.</exception>
     public static CertificateFiles GetReadableCertificate(CommandInvocation run, CertificateFiles? certificateOverride)
     {
+        EnsureSeedFound(run);
         var folder = new DataFolder(run.Settings.GetString("monitor.data"));
         var certificate = certificateOverride ?? folder.DashboardCertificate;
         foreach (var file in new[] { certificate.Certificate, certificate.CaCertificate })
@@ -104,6 +105,17 @@ internal sealed class SeedLink : IAsyncDisposable
         }
 
         return certificate;
+    }
+
+    /// <exception cref="UserError">A <c>clustermonitor</c> command found neither a login nor a seed's data directory.</exception>
+    public static void EnsureSeedFound(CommandInvocation run)
+    {
+        if (run.Context.IsUnifiedCli && run.Settings.IsDefault(SeedLocator.DataKey))
+        {
+            throw new UserError(
+                "no seed found; start one with `clustermonitor seed run`, log in to a remote seed with `clustermonitor login`, "
+                    + "or use sudo if the seed runs as a service on this host");
+        }
     }
 
     /// <summary>Starts the actor system with the client certificate. No messages are sent until the first request.</summary>
@@ -280,7 +292,7 @@ internal sealed class SeedLink : IAsyncDisposable
     }
 
     /// <summary>Maps a rejection to an error. Invalid requests exit with code 2, and all other failures with code 1.</summary>
-    private static UserError CreateRejectionError(QueryRefused rejection)
+    private UserError CreateRejectionError(QueryRefused rejection)
     {
         if (rejection.Reason == QueryRefusal.Ambiguous)
         {
@@ -291,6 +303,11 @@ internal sealed class SeedLink : IAsyncDisposable
         }
 
         var message = rejection.Hint.Length > 0 ? $"{rejection.Text}; {rejection.Hint}" : rejection.Text;
+        if (rejection.Reason == QueryRefusal.UnknownMetric && _context.IsUnifiedCli)
+        {
+            return new UsageError(message);
+        }
+
         return rejection.Reason is QueryRefusal.BadRange or QueryRefusal.TooLarge ? new UsageError(message) : new UserError(message);
     }
 

@@ -37,6 +37,25 @@ internal static class MetricSelectors
         return selector;
     }
 
+    /// <summary>
+    /// Parses a metric selector whose name can be a shorthand such as <c>cpu</c>. Empty braces, as in <c>load{}</c>, select a custom metric
+    /// that has the name of a shorthand.
+    /// </summary>
+    public static MetricSelector ParseWithShorthands(string metric, IEnumerable<string> attributes)
+    {
+        var selector = Parse(metric, attributes);
+        if (!metric.EndsWith("{}", StringComparison.Ordinal) && SummaryColumn.Find(selector.Metric) is { } column)
+        {
+            selector.Metric = column.Metric;
+            if (column.Attribute is var (key, value))
+            {
+                selector.Attributes.TryAdd(key, value);
+            }
+        }
+
+        return selector;
+    }
+
     /// <summary>Formats the attributes of a selector, for example <c>device=eth0 direction=receive</c>.</summary>
     public static string FormatAttributes(MetricSelector? selector) => FormatPairs(selector?.Attributes ?? []);
 

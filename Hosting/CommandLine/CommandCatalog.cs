@@ -1,3 +1,5 @@
+using System.CommandLine;
+
 namespace ClusterMonitor.Hosting.CommandLine;
 
 /// <summary>A top-level command of <c>clustermonitor</c>.</summary>
@@ -52,6 +54,14 @@ internal static class CommandCatalog
         new(Administration, "db", "Verify or migrate the seed's database", SeedPackage),
         new(Administration, "completion", "Generate a shell completion script"),
     ];
+
+    public static void Sort(Command root)
+    {
+        var names = Entries.Select(entry => entry.Name).ToList();
+        var commands = root.Subcommands.OrderBy(command => names.IndexOf(command.Name)).ToList();
+        root.Subcommands.Clear();
+        commands.ForEach(root.Add);
+    }
 
     public static CatalogEntry Get(string name) => Entries.FirstOrDefault(entry => entry.Name == name)
         ?? throw new ArgumentException($"{name} is not listed in {nameof(CommandCatalog)}", nameof(name));

@@ -13,11 +13,14 @@ public sealed record CommandInvocation(ProgramContext Context, MonitorSettings S
 public sealed class ProgramCommand
 {
     private readonly ProgramContext _context;
+    private readonly SeedLookup _lookup;
     private readonly List<(Option Option, string Key, string? Fixed)> _bindings;
     private readonly Dictionary<string, ProgramCommand> _groups = [];
 
-    internal ProgramCommand(Command command, ProgramContext context, IEnumerable<(Option Option, string Key, string? Fixed)> inherited)
+    internal ProgramCommand(
+        Command command, ProgramContext context, SeedLookup lookup, IEnumerable<(Option Option, string Key, string? Fixed)> inherited)
     {
+        _lookup = lookup;
         Command = command;
         _context = context;
         _bindings = [.. inherited];
@@ -74,35 +77,47 @@ public sealed class ProgramCommand
     }
 
     /// <summary>Adds a subcommand that inherits the recursive options of this command.</summary>
-    public ProgramCommand AddCommand(string name, string description)
+    /// <param name="lookup">How the subcommand finds the seed, or null to inherit this from the parent command.</param>
+    public ProgramCommand AddCommand(string name, string description, SeedLookup? lookup = null)
     {
         var subcommand = new Command(name, description);
         Command.Add(subcommand);
-        return new ProgramCommand(subcommand, _context, _bindings.Where(b => b.Option.Recursive));
+        var isClient = (lookup ?? _lookup) == SeedLookup.Client;
+        var inherited = _bindings.Where(b => b.Option.Recursive || (isClient && b.Key == SeedLocator.AddressKey));
+        return new ProgramCommand(subcommand, _context, lookup ?? _lookup, inherited);
     }
 
     /// <summary>Returns a top-level <c>clustermonitor</c> noun, such as <c>node</c>, to which several classes can add verbs.</summary>
     /// <param name="name">A name listed in <see cref="CommandCatalog"/>, which provides the description.</param>
-    public ProgramCommand GetOrAddGroup(string name)
+    public ProgramCommand GetOrAddGroup(string name, SeedLookup? lookup = null)
     {
         if (!_groups.TryGetValue(name, out var group))
         {
-            _groups[name] = group = AddCommand(name, CommandCatalog.Get(name).Description);
+            _groups[name] = group = AddCommand(name, CommandCatalog.Get(name).Description, lookup);
         }
 
         return group;
     }
 
-    public void SetHandler(Func<CommandInvocation, Task<int>> handler) => Command.SetAction(arguments =>
+    public void SetHandler(Func<CommandInvocation, Task<int>> handler)
     {
-        var settings = SettingsLoader.Load(_context.Environment, CreateSettingsLayer(arguments));
-        foreach (var warning in settings.Warnings)
+        // --seed cannot be a recursive option, because it does not apply to commands such as `seed run`.
+        foreach (var (option, _, _) in _bindings.Where(b => !b.Option.Recursive && !Command.Options.Contains(b.Option)))
         {
-            _context.WriteError(warning);
+            Command.Add(option);
         }
 
-        return handler(new CommandInvocation(_context, settings, arguments));
-    });
+        Command.SetAction(arguments =>
+        {
+            var settings = SeedLocator.LoadSettings(_context, CreateSettingsLayer(arguments), _lookup);
+            foreach (var warning in settings.Warnings)
+            {
+                _context.WriteError(warning);
+            }
+
+            return handler(new CommandInvocation(_context, settings, arguments));
+        });
+    }
 
     /// <summary>
     /// Sets a handler that loads its own settings. Use this method for commands that reload settings or handle load errors.

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using ClusterMonitor.Hosting.Manual;
@@ -12,8 +13,9 @@ namespace ClusterMonitor.Hosting.CommandLine;
 public sealed class ProgramRunner
 {
     private readonly ProgramContext _context;
-    private readonly RootCommand _root;
+    private readonly Command _root;
     private readonly List<CommandExample> _examples = [];
+    private bool _isTreeComplete;
 
     /// <summary>
     /// Creates a runner with the common options <c>--config</c>, <c>--data</c>, <c>--log-level</c>, <c>--help</c> and <c>--version</c>.
@@ -21,15 +23,16 @@ public sealed class ProgramRunner
     public ProgramRunner(ProgramContext context, string description)
     {
         _context = context;
-        _root = new RootCommand(description);
-        _root.Directives.Clear();
+
+        // A RootCommand would be named after the executable.
+        _root = new Command(context.Name, description) { new HelpOption(), new VersionOption() };
         foreach (var version in _root.Options.OfType<VersionOption>())
         {
             version.Action = new PrintVersionAction(
                 $"{context.Name} {ProgramContext.Version}{(ProgramContext.Commit.Length > 0 ? $" (commit {ProgramContext.Commit})" : "")}");
         }
 
-        Root = new ProgramCommand(_root, context, []);
+        Root = new ProgramCommand(_root, context, context.IsUnifiedCli ? SeedLookup.Client : SeedLookup.None, []);
         Root.AddOption(
             "--config",
             SettingsLoader.ConfigKey,
@@ -41,7 +44,9 @@ public sealed class ProgramRunner
             "--data",
             "monitor.data",
             "DIR",
-            "Directory for certificates, history and logs [default: ./data]",
+            context.IsUnifiedCli
+                ? "Data directory [default: ./data, or that of the local seed]"
+                : "Directory for certificates, history and logs [default: ./data]",
             OptionValidators.ValidateNotEmpty,
             recursive: true);
         Root.AddOption(
@@ -68,6 +73,12 @@ public sealed class ProgramRunner
     public async Task<int> RunAsync(IReadOnlyList<string> args)
     {
         var parseResult = Parse(args);
+        if (_context.IsUnifiedCli && IsNounWithoutVerb(parseResult))
+        {
+            await Parse([.. args, "--help"]).InvokeAsync(new InvocationConfiguration { Output = _context.Error }).ConfigureAwait(false);
+            return ExitCodes.Usage;
+        }
+
         if (GetParseError(parseResult) is { } error)
         {
             return ReportUsageError(parseResult, LegacyCommandLine.RestoreLegacyNames(error, args));
@@ -109,15 +120,31 @@ public sealed class ProgramRunner
         }
     }
 
+    private static bool IsNounWithoutVerb(ParseResult parseResult) =>
+        parseResult is { Action: ParseErrorAction, Errors.Count: 1, UnmatchedTokens: [], CommandResult.Command.Action: null };
+
     private ParseResult Parse(IReadOnlyList<string> args)
     {
-        HelpCommands.AddTo(_root, _context, _examples);
+        if (!_isTreeComplete)
+        {
+            _isTreeComplete = true;
+            HelpCommands.AddTo(_root, _context, _context.IsUnifiedCli ? UnifiedExamples.All : _examples);
+            if (_context.IsUnifiedCli)
+            {
+                UnavailableCommands.AddTo(_root);
+                CommandCatalog.Sort(_root);
+            }
+        }
+
         return _root.Parse(LegacyCommandLine.ReplaceLegacyNames(_root, args), new ParserConfiguration { ResponseFileTokenReplacer = null });
     }
 
     private int ReportUsageError(ParseResult parseResult, string error)
     {
-        _context.WriteError($"{error.TrimEnd('.')} (see {GetCommandPath(parseResult.CommandResult)} --help)");
+        var path = _context.IsUnifiedCli && CommandSuggester.FindUnknownCommand(parseResult) is { } unknown
+            ? unknown.ParentPath
+            : GetCommandPath(parseResult.CommandResult);
+        _context.WriteError($"{error.TrimEnd('.')} (see {path} --help)");
         return ExitCodes.Usage;
     }
 
@@ -126,6 +153,11 @@ public sealed class ProgramRunner
 
     private string? GetParseError(ParseResult parseResult)
     {
+        if (_context.IsUnifiedCli && CommandSuggester.FindUnknownCommand(parseResult) is { } unknown)
+        {
+            return unknown.Error;
+        }
+
         // A misspelled option would be parsed as a positional argument. Allow option-like arguments only after an explicit -- separator.
         var misplacedOption = parseResult.Tokens.Any(t => t.Type == TokenType.DoubleDash) ? null : parseResult.CommandResult.Children
             .OfType<ArgumentResult>()

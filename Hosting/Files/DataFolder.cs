@@ -7,6 +7,8 @@ namespace ClusterMonitor.Hosting.Files;
 /// </summary>
 public sealed class DataFolder
 {
+    public const string RecordedConfigName = "config-path";
+
     /// <param name="path">The directory path. A relative path is resolved against the working directory.</param>
     public DataFolder(string path)
     {
@@ -48,6 +50,12 @@ public sealed class DataFolder
 
     /// <summary>Gets the file that stores the seed's listen address for dashboards that share this data directory.</summary>
     public string DashboardAddressFile => System.IO.Path.Combine(DashboardDirectory, "address");
+
+    /// <summary>Gets the file that stores the address of the seed that issued the dashboard certificate to a remote client.</summary>
+    public string JoinedDashboardFile => System.IO.Path.Combine(DashboardDirectory, "joined");
+
+    /// <summary>Gets the file that points to the config file that the seed last ran with.</summary>
+    public PathFile RecordedConfig => new(System.IO.Path.Combine(SeedDirectory, RecordedConfigName));
 
     /// <summary>Gets the database file that contains the seed's journal and snapshots.</summary>
     public string SeedDatabaseFile => System.IO.Path.Combine(SeedDirectory, "journal.db");

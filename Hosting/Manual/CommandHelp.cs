@@ -22,7 +22,7 @@ internal sealed record CommandHelp(
     IReadOnlyList<ParameterHelp> Arguments)
 {
     /// <summary>Returns the root command and all visible subcommands in depth-first order.</summary>
-    public static IReadOnlyList<CommandHelp> GetAll(RootCommand root) => [.. Walk(root, "", [])];
+    public static IReadOnlyList<CommandHelp> GetAll(Command root) => [.. Walk(root, "", [])];
 
     private static IEnumerable<CommandHelp> Walk(Command command, string path, IReadOnlyList<Option> inherited)
     {

@@ -8,9 +8,9 @@ namespace ClusterMonitor.Hosting.Manual;
 internal static class HelpCommands
 {
     /// <param name="examples">The examples. The list is not copied, so later additions are included.</param>
-    public static void AddTo(RootCommand root, ProgramContext context, IReadOnlyList<CommandExample> examples)
+    public static void AddTo(Command root, ProgramContext context, IReadOnlyList<CommandExample> examples)
     {
-        string[] names = [context.Name, context.PackageName];
+        string[] names = context.IsUnifiedCli ? [context.Name] : [context.Name, context.PackageName];
         foreach (var help in root.Options.OfType<HelpOption>())
         {
             help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context.Name, examples);
@@ -41,6 +41,12 @@ internal static class HelpCommands
 
         public override int Invoke(ParseResult parseResult)
         {
+            if (programName == UnifiedCli.Name && parseResult.CommandResult.Parent is null)
+            {
+                RootHelpWriter.Write(parseResult.InvocationConfiguration.Output, parseResult.CommandResult.Command);
+                return ExitCodes.Success;
+            }
+
             var exitCode = help.Invoke(parseResult);
             var path = programName;
             for (var command = parseResult.CommandResult; command.Parent is not null; command =

@@ -22,35 +22,15 @@ internal static class AgentCommand
     /// </summary>
     private static readonly TimeSpan MemoryTrimDelay = TimeSpan.FromSeconds(25);
 
-    public static ProgramRunner Build(ProgramContext context)
+    public static ProgramRunner Build(ProgramContext context) => context.IsUnifiedCli ? BuildUnified(context) : BuildNodeAgent(context);
+
+    private static ProgramRunner BuildNodeAgent(ProgramContext context)
     {
         var runner = new ProgramRunner(context, "Collect metrics from this node every second and send them to a ClusterMonitor seed");
         var root = runner.Root;
-        root.AddListOption(
-            "--seed",
-            "monitor.agent.seeds",
-            "HOST:PORT",
-            "Seed to report to [default: the seed used to join]",
-            OptionValidators.ValidateAddress);
-        AddNodeOptions(root);
-        root.SetHandler(RunAsync);
-        JoinAgentCommand.AddTo(root, AddNodeOptions, RunAgentAsync);
-
-        var sample = root.AddCommand("sample", "Print this node's metrics without connecting to a seed");
-        var count = new Option<int>("--count")
-        {
-            HelpName = "N",
-            Description = "Number of samples to collect, one per second",
-            DefaultValueFactory = _ => 1,
-        };
-        count.Validators.Add(OptionValidators.CreateValidator(
-            count.Name, text => int.TryParse(text, out var n) && n >= 1 ? null : "must be a positive integer"));
-        var json = new Option<bool>("--json") { Description = "Print one JSON object per line" };
-        sample.Add(count, json);
-        sample.SetHandler(run => RunSampleAsync(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
+        ConfigureRun(root);
+        AddCommands(root);
         HelperCommand.AddTo(root);
-        JobCommand.AddTo(root);
-        HardwareCommand.AddTo(root);
 
         runner.AddExample(
             "NodeAgent join seed.example:4053 --token cm1.…",
@@ -62,11 +42,63 @@ internal static class AgentCommand
         return runner;
     }
 
+    private static ProgramRunner BuildUnified(ProgramContext context)
+    {
+        var runner = UnifiedCli.CreateRunner(context);
+        AddAgentGroup(runner.Root);
+        return runner;
+    }
+
+    public static void AddAgentGroup(ProgramCommand root)
+    {
+        var agent = root.GetOrAddGroup("agent", SeedLookup.None);
+        ConfigureRun(agent.AddCommand("run", "Start an agent that has already joined a cluster"));
+        AddCommands(agent);
+    }
+
+    private static void ConfigureRun(ProgramCommand command)
+    {
+        command.AddListOption(
+            "--seed",
+            "monitor.agent.seeds",
+            "HOST:PORT",
+            "Seed to report to [default: the seed used to join]",
+            OptionValidators.ValidateAddress);
+        AddNodeOptions(command);
+        command.SetHandler(RunAsync);
+    }
+
+    private static void AddCommands(ProgramCommand parent)
+    {
+        JoinAgentCommand.AddTo(parent, AddNodeOptions, RunAgentAsync);
+
+        var sample = parent.AddCommand("sample", "Print this node's metrics without connecting to a seed");
+        var count = new Option<int>("--count")
+        {
+            HelpName = "N",
+            Description = "Number of samples to collect, one per second",
+            DefaultValueFactory = _ => 1,
+        };
+        count.Validators.Add(OptionValidators.CreateValidator(
+            count.Name, text => int.TryParse(text, out var n) && n >= 1 ? null : "must be a positive integer"));
+        var json = new Option<bool>("--json") { Description = "Print one JSON object per line" };
+        sample.Add(count, json);
+        sample.SetHandler(run => RunSampleAsync(run, run.Arguments.GetValue(count), run.Arguments.GetValue(json)));
+        JobCommand.AddTo(parent);
+        HardwareCommand.AddTo(parent);
+    }
+
     private static void AddNodeOptions(ProgramCommand command)
     {
         command.AddOption("--name", "monitor.name", "NODE", "Name of this node [default: host name]", OptionValidators.ValidateNodeName);
-        command.AddOption("--host", "monitor.agent.host", "ADDR", "Ignored; agents do not listen on a port", OptionValidators.ValidateHost);
-        command.AddOption("--port", "monitor.agent.port", "PORT", "Ignored; agents do not listen on a port", OptionValidators.ValidatePort);
+        if (!command.Context.IsUnifiedCli)
+        {
+            command.AddOption(
+                "--host", "monitor.agent.host", "ADDR", "Ignored; agents do not listen on a port", OptionValidators.ValidateHost);
+            command.AddOption(
+                "--port", "monitor.agent.port", "PORT", "Ignored; agents do not listen on a port", OptionValidators.ValidatePort);
+        }
+
         command.AddListOption(
             "--label", "monitor.agent.labels", "KEY=VALUE", "Label to attach to this node", OptionValidators.ValidateLabel);
     }

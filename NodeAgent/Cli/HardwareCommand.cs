@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
 
 namespace ClusterMonitor.NodeAgent.Cli;
@@ -10,8 +11,17 @@ internal static class HardwareCommand
 {
     public static void AddTo(ProgramCommand root)
     {
-        var hardware = root.AddCommand("hardware", "List the RAID arrays, disks, GPUs and other hardware expected on this node");
-        hardware.SetHandler(run => PrintAsync(run, "", QueryInventories(run, inventory => inventory.GetAll())));
+        const string ListDescription = "List the RAID arrays, disks, GPUs and other hardware expected on this node";
+        var isUnified = root.Context.IsUnifiedCli;
+        var hardware = root.AddCommand("hardware", isUnified ? "Manage the hardware inventory of this node" : ListDescription);
+        var list = isUnified ? hardware.AddCommand("list", ListDescription) : hardware;
+        var json = new Option<bool>("--json") { Description = "Output one JSON object per line" };
+        list.Add(json);
+        list.SetHandler(run =>
+        {
+            var parts = QueryInventories(run, inventory => inventory.GetAll());
+            return run.Arguments.GetValue(json) ? PrintJsonAsync(run, parts) : PrintAsync(run, "", parts);
+        });
 
         var forget = hardware.AddCommand("forget", "Remove a part from the inventory and resolve its alert");
         var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by `NodeAgent hardware`" };
@@ -46,6 +56,17 @@ internal static class HardwareCommand
             throw new UserError(
                 $"cannot access {agentsDirectory} (run as root, or specify the agent's data directory with --data): {e.Message}");
         }
+    }
+
+    private static async Task<int> PrintJsonAsync(CommandInvocation run, List<(string Type, string Id, string? Name)> parts)
+    {
+        foreach (var (type, id, name) in parts)
+        {
+            var part = new JsonObject { ["type"] = type, ["id"] = id, ["name"] = name };
+            await run.Context.Out.WriteAsync($"{part.ToJsonString()}\n").ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
     }
 
     private static async Task<int> PrintAsync(CommandInvocation run, string prefix, List<(string Type, string Id, string? Name)> parts)

@@ -14,8 +14,10 @@ internal static class JobArgumentParser
     /// Inserts <c>--</c> before the wrapped command and keeps the last valid value of each option. Otherwise, the parser would consume the
     /// wrapped command's options and reject repeated options. Arguments for other subcommands are returned unchanged.
     /// </summary>
-    public static string[] Normalize(string[] args, Action<string> warn)
+    /// <param name="isUnifiedCli">Whether the subcommand is <c>agent job</c> instead of <c>job</c>.</param>
+    public static string[] Normalize(string[] args, Action<string> warn, bool isUnifiedCli = false)
     {
+        string[] path = isUnifiedCli ? ["agent", "job"] : ["job"];
         var (options, warnings) = (new Dictionary<string, string>(StringComparer.Ordinal), new List<string>());
         var jobArgs = new List<string>();
         var positionalCount = 0;
@@ -39,26 +41,27 @@ internal static class JobArgumentParser
             {
                 jobArgs.Add(args[index]);
             }
-            else if (IsOption(args[index]) || positionalCount == 2)
+            else if (IsOption(args[index]) || positionalCount > path.Length)
             {
                 break;
             }
             else
             {
-                // The first two positional arguments are the subcommand and the job name.
+                // The first positional arguments are the subcommand and the job name.
                 jobArgs.Add(args[index]);
                 positionalCount++;
             }
         }
 
-        if (jobArgs is not ["job", ..])
+        if (!jobArgs.Take(path.Length).SequenceEqual(path))
         {
             return args;
         }
 
         warnings.ForEach(warn);
         string[] separator = index < args.Length && !IsOption(args[index]) ? ["--"] : [];
-        return ["job", .. options.SelectMany(o => new[] { o.Key, o.Value }), .. jobArgs.Skip(1), .. separator, .. args[index..]];
+        var optionArgs = options.SelectMany(o => new[] { o.Key, o.Value });
+        return [.. path, .. optionArgs, .. jobArgs.Skip(path.Length), .. separator, .. args[index..]];
     }
 
     /// <summary>

@@ -68,7 +68,7 @@ internal sealed class JobCommand(ProgramContext context)
 
     /// <inheritdoc cref="JobArgumentParser.Normalize"/>
     public static string[] NormalizeArguments(ProgramContext context, string[] args) =>
-        JobArgumentParser.Normalize(args, new JobCommand(context).Warn);
+        JobArgumentParser.Normalize(args, new JobCommand(context).Warn, context.IsUnifiedCli);
 
     // `job -- NAME COMMAND` is valid syntax. However, if $NAME is empty, `job $NAME -- ssh host reboot` must not use `ssh` as the name and
     // run `host reboot`.

@@ -11,38 +11,55 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class DatabaseCommands
 {
-    /// <param name="withJoinSettings">
-    /// Adds the settings that a joined seed stores in its data directory, such as the database connection.
-    /// </param>
-    public static void AddTo(ProgramCommand root, Func<DataFolder, MonitorSettings, MonitorSettings> withJoinSettings)
+    public static void AddTo(ProgramCommand root)
     {
-        CommandInvocation ApplyJoinSettings(CommandInvocation run) =>
-            run with { Settings = withJoinSettings(run.GetDataFolder(), run.Settings) };
-
-        var backup = root.AddCommand(
-            "backup", "Back up the history, keys, users and settings to a single file. Can run while the seed is running. "
-                + "The file contains private keys, so store it securely");
-        var backupFile = new Argument<string>("FILE") { Description = "Path of the backup file to create (must not exist)" };
-        backup.Command.Add(backupFile);
-        backup.SetHandler(run => RunBackupAsync(ApplyJoinSettings(run), run.Arguments.GetValue(backupFile)!));
-
-        var restore = root.AddCommand("restore", "Restore the database, keys and settings from a backup (stop the seed first)");
-        var restoreFile = new Argument<string>("FILE") { Description = "Path to a file created by \"Seed backup\"" };
-        restore.Command.Add(restoreFile);
-        restore.SetHandler(run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!));
-
-        root.AddCommand("check", "Verify database checksums, sequence numbers and availability history. Can run while the seed is running")
-            .SetHandler(run => RunCheckAsync(ApplyJoinSettings(run)));
-
-        root.AddCommand(
-            "move", "Migrate the history, users and settings to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
-            .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
+        AddBackupCommands(root, SeedLookup.None, SeedLookup.None);
+        AddDatabaseCommands(root, "check", "move");
 
         var forget = root.AddCommand("forget", "Remove a node, revoke its certificate and permanently delete its history");
         var node = new Argument<string>("NODE") { Description = "Node name or ID" };
         forget.Command.Add(node);
         forget.SetHandler(run => RunForgetAsync(run, run.Arguments.GetValue(node)!));
     }
+
+    public static void AddUnifiedTo(ProgramCommand root)
+    {
+        // A restore must target the directory in which `seed run` would start, and never overwrite a seed that was found elsewhere.
+        AddBackupCommands(root, SeedLookup.Local, SeedLookup.RecordedConfig);
+        AddDatabaseCommands(root.GetOrAddGroup("db", SeedLookup.Local), "verify", "migrate");
+    }
+
+    private static void AddBackupCommands(ProgramCommand root, SeedLookup backupLookup, SeedLookup restoreLookup)
+    {
+        var backup = root.AddCommand(
+            "backup",
+            "Back up the history, keys, users and settings to a single file. Can run while the seed is running. "
+                + "The file contains private keys, so store it securely",
+            backupLookup);
+        var backupFile = new Argument<string>("FILE") { Description = "Path of the backup file to create (must not exist)" };
+        backup.Command.Add(backupFile);
+        backup.SetHandler(run => RunBackupAsync(ApplyJoinSettings(run), run.Arguments.GetValue(backupFile)!));
+
+        var restore = root.AddCommand(
+            "restore", "Restore the database, keys and settings from a backup (stop the seed first)", restoreLookup);
+        var restoreFile = new Argument<string>("FILE") { Description = "Path to a file created by `clustermonitor backup`" };
+        restore.Command.Add(restoreFile);
+        restore.SetHandler(run => RunRestoreAsync(ApplyJoinSettings(run), run.Arguments.GetValue(restoreFile)!));
+    }
+
+    private static void AddDatabaseCommands(ProgramCommand parent, string verifyName, string migrateName)
+    {
+        parent.AddCommand(
+            verifyName, "Verify database checksums, sequence numbers and availability history. Can run while the seed is running")
+            .SetHandler(run => RunCheckAsync(ApplyJoinSettings(run)));
+        parent.AddCommand(
+            migrateName,
+            "Migrate the history, users and settings to the PostgreSQL database set in monitor.seed.store (stop the seed first)")
+            .SetHandler(run => RunMoveAsync(ApplyJoinSettings(run)));
+    }
+
+    private static CommandInvocation ApplyJoinSettings(CommandInvocation run) =>
+        run with { Settings = JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings) };
 
     private static Task<int> RunForgetAsync(CommandInvocation run, string node) =>
         run.SendCommandAsync(user => new ForgetNode { Node = node, Who = user });
@@ -163,7 +180,7 @@ internal static class DatabaseCommands
     {
         var settingsProblem = new ControlDatabaseBackup(run.GetDataFolder()).Check();
         var database = GetSqlitePath(run) ?? throw new UserError(
-            settingsProblem ?? "\"Seed check\" supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
+            settingsProblem ?? "verification supports only SQLite, but this seed uses PostgreSQL; use pg_amcheck or pg_dump instead");
         if (!File.Exists(database))
         {
             throw new UserError($"database {database} not found; set --data to the seed's data directory");

@@ -27,7 +27,8 @@ internal static class JoinSeedCommand
         var command = root.AddCommand(
             "join",
             "Join a cluster as an additional seed, then start running. To get the join command, run `Seed token create --role seed` "
-                + "on the first seed");
+                + "on the first seed",
+            SeedLookup.None);
         var seed = new Argument<string>("HOST:PORT") { Description = "Address of the first seed" };
         seed.Validators.Add(result =>
         {

@@ -6,8 +6,7 @@ internal static class SeedCommand
     {
         var runner = new ProgramRunner(context, "Cluster monitor seed: collects metrics from agents and displays the dashboard");
         var root = runner.Root;
-        root.AddOption(
-            "--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionValidators.ValidatePort, recursive: true);
+        AddPortOption(root, recursive: true);
         AddRunOptions(root, "127.0.0.1");
         root.SetHandler(SeedRunCommand.RunAsync);
         JoinSeedCommand.AddTo(root, command => AddRunOptions(command, "0.0.0.0"), SeedRunCommand.RunAsync);
@@ -19,7 +18,7 @@ internal static class SeedCommand
         ChecksFileCommand.AddTo(root);
         ConfigCommand.AddTo(root);
         ReportCommand.AddTo(root);
-        DatabaseCommands.AddTo(root, JoinSeedCommand.ApplySavedSettings);
+        DatabaseCommands.AddTo(root);
         ListSeedsCommand.AddTo(root);
         AuditCommand.AddTo(root);
         DrainCommand.AddTo(root);
@@ -38,7 +37,10 @@ internal static class SeedCommand
         return runner;
     }
 
-    private static void AddRunOptions(ProgramCommand command, string defaultHost)
+    public static void AddPortOption(ProgramCommand command, bool recursive) => command.AddOption(
+        "--port", "monitor.seed.port", "PORT", "Port to listen on [default: 4053]", OptionValidators.ValidatePort, recursive);
+
+    public static void AddRunOptions(ProgramCommand command, string defaultHost)
     {
         command.AddOption(
             "--host",

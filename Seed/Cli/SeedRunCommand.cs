@@ -39,6 +39,7 @@ internal static class SeedRunCommand
             ? ProgramLog.CreateForFile(context, settings, folder.SeedLogFile)
             : ProgramLog.CreateForStandardError(context, settings);
         var options = SeedOptions.Load(context, settings, folder);
+        RecordLocations(context, settings, folder, log);
         var stopRequested = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Terminal hangups are handled by the dashboard process.
@@ -98,6 +99,26 @@ internal static class SeedRunCommand
             // Return a failure code after an unexpected shutdown so that Restart=on-failure restarts the seed.
             _ => signalReceived.Task.IsCompleted ? ExitCodes.Success : ExitCodes.Failure,
         };
+    }
+
+    /// <summary>Saves the paths that <see cref="SeedLocator"/> uses to find this seed. The seed can run without them.</summary>
+    private static void RecordLocations(ProgramContext context, MonitorSettings settings, DataFolder folder, ProgramLog log)
+    {
+        try
+        {
+            var configFile = settings.GetOptionalString(SettingsLoader.ConfigKey);
+            folder.RecordedConfig.Write(configFile);
+            if (context.IsUnifiedCli)
+            {
+                var configNote = configFile is null ? "" : $" and config file {Path.GetFullPath(configFile)}";
+                log.Info(LogSource, $"Using data directory {folder.Path}{configNote}");
+                UserStateFolder.Locate(context.Environment.GetValueOrDefault)?.LastSeed.Write(folder.Path);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            log.Warning(LogSource, $"Failed to record the location of this seed, so commands may need --data and --config: {e.Message}");
+        }
     }
 
     /// <summary>Stops the seed when the user quits the dashboard, but not when the terminal is closed.</summary>

@@ -1,3 +1,4 @@
+using ClusterMonitor.NodeAgent.Cli;
 using ClusterMonitor.Tui.Commands.Unified;
 
 namespace ClusterMonitor.Seed.Cli;
@@ -9,7 +10,23 @@ internal static class UnifiedCommand
     {
         var runner = UnifiedCli.CreateRunner(context);
         var root = runner.Root;
+        var seed = root.GetOrAddGroup("seed");
+        var run = seed.AddCommand(
+            "run",
+            "Start a seed, and show the dashboard if there is a terminal. Without --config, uses the config file of the previous run",
+            SeedLookup.RecordedConfig);
+        AddRunOptions(run, "127.0.0.1");
+        run.SetHandler(SeedRunCommand.RunAsync);
+        JoinSeedCommand.AddTo(seed, join => AddRunOptions(join, "0.0.0.0"), SeedRunCommand.RunAsync);
+        DatabaseCommands.AddUnifiedTo(root);
+        AgentCommand.AddAgentGroup(root);
         ClientCommands.AddTo(root);
         return runner;
+    }
+
+    private static void AddRunOptions(ProgramCommand command, string defaultHost)
+    {
+        SeedCommand.AddRunOptions(command, defaultHost);
+        SeedCommand.AddPortOption(command, recursive: false);
     }
 }

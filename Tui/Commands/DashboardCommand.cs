@@ -6,11 +6,18 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class DashboardCommand
 {
-    public static void Configure(ProgramCommand command)
+    public static void ConfigureRoot(ProgramCommand command)
     {
+        var isUnified = command.Context.IsUnifiedCli;
         command.AddOption(
-            "--seed", "monitor.dashboard.seed", "HOST:PORT",
-            "Seed to connect to [default: 127.0.0.1:4053]", OptionValidators.ValidateAddress, recursive: true);
+            "--seed", SeedLocator.AddressKey, "HOST:PORT",
+            $"Seed to connect to [default: {(isUnified ? "the login, or the local seed" : "127.0.0.1:4053")}]",
+            OptionValidators.ValidateAddress, recursive: !isUnified);
+        ConfigureDashboard(command);
+    }
+
+    public static void ConfigureDashboard(ProgramCommand command)
+    {
         command.AddOption(
             "--colors", "monitor.dashboard.colors", "DEPTH",
             "Color depth: auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(AppearanceSettings.ColorDepths));
@@ -38,6 +45,7 @@ internal static class DashboardCommand
         CommandInvocation run, HostPort seed, Func<DashboardOptions, DashboardOptions> configure, CancellationToken cancellationToken)
     {
         string? GetEnvironmentVariable(string name) => run.Context.Environment.GetValueOrDefault(name);
+        SeedLink.EnsureSeedFound(run);
         if (!run.Context.Terminals.IsInteractive)
         {
             throw new UserError(

@@ -17,7 +17,9 @@ internal static class HistoryCommand
         };
         var metrics = new Argument<string[]>("METRIC")
         {
-            Description = "Metric such as system.cpu.utilization or 'system.disk.io{device=sda}' (repeatable; not required for a check)",
+            Description = MetricArgument.Describe(
+                parent.Context,
+                "Metric such as system.cpu.utilization or 'system.disk.io{device=sda}' (repeatable; not required for a check)"),
             Arity = ArgumentArity.ZeroOrMore,
         };
         var attributes = new Option<string[]>("--attr")
@@ -47,7 +49,7 @@ internal static class HistoryCommand
             var query = new HistoryQuery { FromMs = from, ToMs = to, StepMs = (long)stepDuration.TotalMilliseconds };
             foreach (var metric in arguments.GetValue(metrics) ?? [])
             {
-                query.Selectors.Add(MetricSelectors.Parse(metric, arguments.GetValue(attributes) ?? []));
+                query.Selectors.Add(MetricArgument.Parse(run.Context, metric, arguments.GetValue(attributes)));
             }
 
             await using var link = SeedLink.Open(run);

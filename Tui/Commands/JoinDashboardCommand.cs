@@ -9,10 +9,13 @@ namespace ClusterMonitor.Tui.Commands;
 /// </summary>
 internal static class JoinDashboardCommand
 {
-    public static void Register(ProgramRunner runner)
+    public static void AddTo(ProgramCommand root) => Configure(
+        root.AddCommand(
+            "join", "Join a remote seed. To get a token, run `clustermonitor join-token create --role viewer` on the seed"),
+        JoinAsync);
+
+    public static void Configure(ProgramCommand command, Func<CommandInvocation, HostPort, JoinToken, Task<int>> join)
     {
-        var command = runner.Root.AddCommand(
-            "join", "Join a remote seed. To get the join command, run `Seed token create --role dashboard` on the seed");
         var seed = new Argument<string>("HOST:PORT") { Description = "Seed address" };
         seed.Validators.Add(result =>
         {
@@ -38,21 +41,22 @@ internal static class JoinDashboardCommand
         {
             HostPort.TryParse(run.Arguments.GetValue(seed)!, SeedAddressResolver.DefaultPort, out var seedAddress, out _);
             return JoinToken.TryParse(run.Arguments.GetValue(token)!, out var joinToken, out var error)
-                ? JoinAsync(run, seedAddress, joinToken)
+                ? join(run, seedAddress, joinToken)
                 : throw new UsageError(error);
         });
     }
 
-    private static async Task<int> JoinAsync(CommandInvocation run, HostPort seed, JoinToken token)
+    /// <summary>Obtains a certificate and saves it with the seed address. Returns the name and role in the certificate.</summary>
+    public static async Task<(string Name, string Role)> EnrollAsync(
+        CommandInvocation run, DataFolder dataFolder, HostPort seed, JoinToken token)
     {
         var context = run.Context;
-        var dataFolder = new DataFolder(run.Settings.GetString("monitor.data"));
         if (Directory.Exists(dataFolder.CaDirectory) || File.Exists(dataFolder.SeedCertificate.Certificate))
         {
             throw new UserError(
-                $"{dataFolder.Path} is a seed data directory and does not require a token; run `Tui {dataFolder.CommandLineOption}`. "
-                    + $"To join "
-                    + "another seed, specify a different directory with --data");
+                $"{dataFolder.Path} is a seed data directory and does not require a token; "
+                    + $"run `clustermonitor {dataFolder.CommandLineOption}`. "
+                    + "To join another seed, specify a different directory with --data");
         }
 
         dataFolder.CreateSubdirectory(dataFolder.DashboardDirectory);
@@ -65,12 +69,17 @@ internal static class JoinDashboardCommand
             .ConfigureAwait(false);
         LocalCertificateFile.Write(
             dataFolder.DashboardCertificate, enrollment.Certificate, enrollment.Key, enrollment.CaCertificate, FileModes.GroupFile);
-        FileModes.WriteAtomically(
-            SeedAddressResolver.GetJoinedFilePath(dataFolder), Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
-        context.WriteError(
-            $"joined as {name} ({ControlCharEscaper.Escape(enrollment.Role)}) and saved the key and certificate in "
-                + $"{dataFolder.DashboardDirectory}. To connect, run `Tui` "
-                + "with the same --data directory");
+        FileModes.WriteAtomically(dataFolder.JoinedDashboardFile, Encoding.UTF8.GetBytes($"{seed}\n"), FileModes.GroupFile);
+        return (name, ControlCharEscaper.Escape(enrollment.Role));
+    }
+
+    private static async Task<int> JoinAsync(CommandInvocation run, HostPort seed, JoinToken token)
+    {
+        var dataFolder = new DataFolder(run.Settings.GetString("monitor.data"));
+        var (name, role) = await EnrollAsync(run, dataFolder, seed, token).ConfigureAwait(false);
+        run.Context.WriteError(
+            $"joined as {name} ({role}) and saved the key and certificate in {dataFolder.DashboardDirectory}. "
+                + "To connect, run `Tui` with the same --data directory");
         return ExitCodes.Success;
     }
 }

@@ -7,7 +7,11 @@ internal static class SilenceCommand
     public static void AddTo(ProgramCommand parent)
     {
         var command = parent.AddCommand("silence", "Silence alerts that match all specified options");
-        var id = new Argument<string?>("ID") { Description = "Alert ID, or silence ID with --end", Arity = ArgumentArity.ZeroOrOne };
+        var id = new Argument<string?>("ID")
+        {
+            Description = parent.Context.IsUnifiedCli ? "Alert ID" : "Alert ID, or silence ID with --end",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         var rule = new Option<string>("--rule") { HelpName = "PATTERN", Description = "Rule name pattern, such as filesystem-*" };
         var node = new Option<string>("--node") { HelpName = "PATTERN", Description = "Node name pattern, such as web-*" };
         var labels = new Option<string[]>("--label")
@@ -23,19 +27,23 @@ internal static class SilenceCommand
             "--reason")
         { HelpName = "TEXT", Description = "Reason to show with the silence", DefaultValueFactory = _ => "" };
         var end = new Option<bool>("--end") { Description = "Expire the silence with the specified ID" };
-        command.Add(id, rule, node, labels, durationOption, reason, end);
+        command.Add(id, rule, node, labels, durationOption, reason);
+        if (parent.Context.IsUnifiedCli)
+        {
+            AddUnsilence(parent);
+        }
+        else
+        {
+            command.Add(end);
+        }
+
         command.SetHandler(run =>
         {
             var arguments = run.Arguments;
             var targetId = arguments.GetValue(id) ?? "";
             if (arguments.GetValue(end))
             {
-                return OperatorCommandRunner.RunAsync(
-                    run, userName => new EndSilence
-                    {
-                        Id = RequireNonEmpty(targetId, "a silence ID is required; run `Tui alerts` to list silences"),
-                        Who = userName,
-                    });
+                return EndAsync(run, targetId);
             }
 
             var silence = new SetSilence
@@ -66,6 +74,20 @@ internal static class SilenceCommand
             });
         });
     }
+
+    private static void AddUnsilence(ProgramCommand parent)
+    {
+        var command = parent.AddCommand("unsilence", "Expire a silence");
+        var id = new Argument<string>("ID") { Description = "Silence ID, as shown by `clustermonitor alert list`" };
+        command.Add(id);
+        command.SetHandler(run => EndAsync(run, run.Arguments.GetRequiredValue(id)));
+    }
+
+    private static Task<int> EndAsync(CommandInvocation run, string id) => OperatorCommandRunner.RunAsync(run, userName => new EndSilence
+    {
+        Id = RequireNonEmpty(id, "a silence ID is required; run `Tui alerts` to list silences"),
+        Who = userName,
+    });
 
     private static string RequireNonEmpty(string value, string errorMessage) =>
         value.Length > 0 ? value : throw new UsageError(errorMessage);

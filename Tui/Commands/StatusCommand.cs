@@ -9,9 +9,9 @@ internal static class StatusCommand
     public static void AddTo(ProgramCommand parent, string name)
     {
         var command = parent.AddCommand(name, "Show the current or past status of all nodes");
-        var json = new Option<bool>("--json") { Description = "Output a JSON object" };
+        var json = JsonLinesOutput.CreateListOption(parent.Context);
         var at = new Option<string>("--at") { Description = $"Point in time to show, such as {TimeParser.Examples}", HelpName = "TIME" };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Output one JSON object per second (requires --json)" };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Repeat the output every second (requires --json)" };
         command.Add(json, at, follow);
         command.SetHandler(async run =>
         {
@@ -70,8 +70,18 @@ internal static class StatusCommand
         });
     }
 
-    private static void WriteJson(CommandInvocation run, FleetState fleet) =>
-        run.Context.Out.WriteLine(Json.Serialize(new FleetDto(fleet)));
+    private static void WriteJson(CommandInvocation run, FleetState fleet)
+    {
+        var report = new FleetDto(fleet);
+        if (run.Context.IsUnifiedCli)
+        {
+            JsonLinesOutput.Write(run, report.Nodes);
+        }
+        else
+        {
+            run.Context.Out.WriteLine(Json.Serialize(report));
+        }
+    }
 
     private static async Task<FleetState> GetFleetAtAsync(SeedLink link, DateTimeOffset timestamp, Clock clock)
     {

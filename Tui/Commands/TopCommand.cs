@@ -12,7 +12,10 @@ internal static class TopCommand
     public static void AddTo(ProgramCommand parent)
     {
         var command = parent.AddCommand("top", "List the top nodes by a metric");
-        var metric = new Argument<string>("METRIC") { Description = "Metric name, such as system.cpu.utilization" };
+        var metric = new Argument<string>("METRIC")
+        {
+            Description = MetricArgument.Describe(parent.Context, "Metric name, such as system.cpu.utilization"),
+        };
         var attributes = new Option<string[]>("--attr")
         {
             HelpName = "KEY=VALUE",
@@ -41,7 +44,7 @@ internal static class TopCommand
             var (from, to) = rangeOptions.GetRange(arguments, run.Context.Time);
             var query = new TopQuery
             {
-                Selector = MetricSelectors.Parse(arguments.GetRequiredValue(metric), arguments.GetValue(attributes) ?? []),
+                Selector = MetricArgument.Parse(run.Context, arguments.GetRequiredValue(metric), arguments.GetValue(attributes)),
                 FromMs = from,
                 ToMs = to,
                 Count = arguments.GetValue(count),

@@ -6,7 +6,7 @@ internal static class TuiCommand
     {
         var runner = new ProgramRunner(context, "Terminal dashboard and command-line client for ClusterMonitor");
         var root = runner.Root;
-        DashboardCommand.Configure(root);
+        DashboardCommand.ConfigureRoot(root);
         StatusCommand.AddTo(root, "status");
         HistoryCommand.AddTo(root);
         TopCommand.AddTo(root);
@@ -14,12 +14,12 @@ internal static class TuiCommand
         AlertsCommand.AddTo(root, "alerts");
         ChecksCommand.AddTo(root, "checks");
         MeshCommand.AddTo(root);
-        WorkloadsCommand.Register(runner);
+        WorkloadsCommand.AddTo(root);
         AckCommand.AddTo(root);
         ActionCommand.AddTo(root);
         SilenceCommand.AddTo(root);
         FrameCommand.AddTo(root);
-        JoinDashboardCommand.Register(runner);
+        JoinDashboardCommand.AddTo(root);
 
         runner.AddExample("Tui", "Open the dashboard for the local seed");
         runner.AddExample("Tui --seed seed.example:4053", "Open the dashboard for a remote seed (requires `Tui join`)");

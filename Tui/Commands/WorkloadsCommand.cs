@@ -4,18 +4,28 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class WorkloadsCommand
 {
-    public static void Register(ProgramRunner runner)
+    private static readonly (WorkloadKind Kind, string Noun, string Description)[] Kinds =
+    [
+        (WorkloadKind.WorkloadContainers, "container", "List the current containers on all nodes, busiest first"),
+        (WorkloadKind.WorkloadUnits, "unit", "List the current systemd units on all nodes, busiest first"),
+        (WorkloadKind.WorkloadJobs, "job", "List the last run of each job, failing jobs first"),
+    ];
+
+    public static void AddTo(ProgramCommand root)
     {
-        Register(runner, WorkloadKind.WorkloadContainers, "containers", "List the current containers on all nodes, busiest first");
-        Register(runner, WorkloadKind.WorkloadUnits, "units", "List the current systemd units on all nodes, busiest first");
-        Register(runner, WorkloadKind.WorkloadJobs, "jobs", "List the last run of each job, failing jobs first");
+        foreach (var (kind, noun, description) in Kinds)
+        {
+            var command = root.Context.IsUnifiedCli
+                ? root.GetOrAddGroup(noun).AddCommand("list", description)
+                : root.AddCommand($"{noun}s", description);
+            Configure(command, kind, noun);
+        }
     }
 
-    private static void Register(ProgramRunner runner, WorkloadKind kind, string name, string description)
+    private static void Configure(ProgramCommand command, WorkloadKind kind, string noun)
     {
-        var command = runner.Root.AddCommand(name, description);
         var node = new Option<string>("--node") { HelpName = "NODE", Description = "Filter by node" };
-        var json = new Option<bool>("--json") { Description = "Output a JSON object" };
+        var json = JsonLinesOutput.CreateListOption(command.Context);
         command.Add(node, json);
         command.SetHandler(async run =>
         {
@@ -24,7 +34,7 @@ internal static class WorkloadsCommand
             var list = await link.AskAsync<WorkloadList>(query).ConfigureAwait(false);
             if (run.Arguments.GetValue(json))
             {
-                run.Context.Out.WriteLine(Json.Serialize(new WorkloadsDto(list)));
+                WriteJson(run, list, noun);
                 return ExitCodes.Success;
             }
 
@@ -40,12 +50,32 @@ internal static class WorkloadsCommand
                 }
             }
 
-            var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} {(list.Silent == 1 ? "node" : "nodes")} did not respond" : "";
-            var countText = list.Workloads.Count < list.Total ? $"{list.Workloads.Count} of {list.Total}" : $"{list.Total}";
-            run.Context.Out.WriteLine(
-                $"{(list.Total == 0 ? "no" : countText)} {(list.Total == 1 ? name.TrimEnd('s') : name)}{unresponsiveSuffix}");
+            run.Context.Out.WriteLine(FormatSummary(list, noun));
             return ExitCodes.Success;
         });
+    }
+
+    private static void WriteJson(CommandInvocation run, WorkloadList list, string noun)
+    {
+        var report = new WorkloadsDto(list);
+        if (!run.Context.IsUnifiedCli)
+        {
+            run.Context.Out.WriteLine(Json.Serialize(report));
+            return;
+        }
+
+        JsonLinesOutput.Write(run, report.Workloads);
+        if (list.Silent > 0 || list.Workloads.Count < list.Total)
+        {
+            run.Context.WriteError($"the list is incomplete: {FormatSummary(list, noun)}");
+        }
+    }
+
+    private static string FormatSummary(WorkloadList list, string noun)
+    {
+        var unresponsiveSuffix = list.Silent > 0 ? $"; {list.Silent} {(list.Silent == 1 ? "node" : "nodes")} did not respond" : "";
+        var countText = list.Workloads.Count < list.Total ? $"{list.Workloads.Count} of {list.Total}" : $"{list.Total}";
+        return $"{(list.Total == 0 ? "no" : countText)} {noun}{(list.Total == 1 ? "" : "s")}{unresponsiveSuffix}";
     }
 
     private static void WriteWorkloadTable(ProgramContext context, WorkloadList list)

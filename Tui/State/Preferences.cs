@@ -68,15 +68,10 @@ internal sealed class PreferencesFile(string path)
     /// <summary>
     /// Locates the file according to the XDG Base Directory Specification. Returns null if the user has no home directory.
     /// </summary>
-    public static PreferencesFile? Locate(Func<string, string?> getEnvironmentVariable)
-    {
-        var stateDirectory = getEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } xdgStateHome ? xdgStateHome
-            : getEnvironmentVariable("HOME") is { Length: > 0 } home ? Path.Combine(home, ".local", "state")
+    public static PreferencesFile? Locate(Func<string, string?> getEnvironmentVariable) =>
+        UserStateFolder.Locate(getEnvironmentVariable) is { } state
+            ? new PreferencesFile(Path.Combine(state.Path, "dashboard.conf"))
             : null;
-        return stateDirectory is null || !Path.IsPathRooted(stateDirectory)
-            ? null
-            : new PreferencesFile(Path.Combine(stateDirectory, "clustermonitor", "dashboard.conf"));
-    }
 
     /// <param name="errorMessage">The error message if the file cannot be read, or an empty string on success.</param>
     public Preferences Read(out string errorMessage)

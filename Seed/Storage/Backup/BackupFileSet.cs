@@ -22,6 +22,7 @@ internal sealed record BackupFileSet(IReadOnlyList<BackupEntry> Files, IReadOnly
         "lock", "*.lock", // Lock files held by running processes.
         "address", // The seed's last listen address.
         WebUrlFile.FileName,
+        DataFolder.RecordedConfigName, // Valid only on this host.
         "journal.db*", // The database, disk reserve and replaced databases.
         "config.db*", // Copied through SQLite by ControlDatabaseBackup.
         StoreUrlFile.FileName, AlertingConfigCache.FileName, // Rewritten by the seed.

@@ -18,8 +18,12 @@ internal static class ClientCommands
 
     public static void AddTo(ProgramCommand root)
     {
-        DashboardCommand.Configure(root);
-        FrameCommand.AddTo(root.GetOrAddGroup("dashboard"));
+        DashboardCommand.ConfigureRoot(root);
+        LoginCommand.AddTo(root);
+
+        var dashboard = root.GetOrAddGroup("dashboard");
+        DashboardCommand.ConfigureDashboard(dashboard);
+        FrameCommand.AddTo(dashboard);
 
         var node = root.GetOrAddGroup("node");
         StatusCommand.AddTo(node, "list");
@@ -38,5 +42,6 @@ internal static class ClientCommands
         SilenceCommand.AddTo(alert);
 
         EventsCommand.AddTo(root.GetOrAddGroup("event"), "list");
+        WorkloadsCommand.AddTo(root);
     }
 }

@@ -25,7 +25,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
     private static ProgramRunner CreateQueryRunner(ProgramContext context)
     {
         var runner = new ProgramRunner(context, "");
-        DashboardCommand.Configure(runner.Root);
+        DashboardCommand.ConfigureRoot(runner.Root);
         StatusCommand.AddTo(runner.Root, "status");
         EventsCommand.AddTo(runner.Root, "events");
         return runner;

@@ -1,0 +1,43 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Hosting.Manual;
+
+/// <summary>Writes the help of the <c>clustermonitor</c> root command, which lists the commands by section.</summary>
+internal static class RootHelpWriter
+{
+    public static void Write(TextWriter output, Command root)
+    {
+        output.WriteLine(root.Description);
+        output.WriteLine();
+        output.WriteLine("Usage:");
+        output.WriteLine($"  {root.Name} [COMMAND [SUBCOMMAND]] [options]");
+        foreach (var section in CommandCatalog.Entries.GroupBy(entry => entry.Section))
+        {
+            WriteSection(output, section.Key, section.Select(entry => (entry.Name, entry.Description)));
+        }
+
+        // The appearance options of the default command are listed in the help of `dashboard`.
+        var options = root.Options.Where(option => option.Recursive || option.Name is "--seed" or "--version");
+        WriteSection(output, "Options", options.Select(option => ($"{option.Name} {option.HelpName}", option.Description ?? "")));
+
+        output.WriteLine();
+        output.WriteLine("Examples:");
+        foreach (var example in UnifiedExamples.FirstSteps)
+        {
+            output.WriteLine($"  {example.CommandLine}");
+        }
+
+        output.WriteLine();
+        output.WriteLine($"Run `{root.Name} COMMAND --help` for details and more examples.");
+    }
+
+    private static void WriteSection(TextWriter output, string title, IEnumerable<(string Name, string Description)> rows)
+    {
+        output.WriteLine();
+        output.WriteLine($"{title}:");
+        foreach (var (name, description) in rows)
+        {
+            output.WriteLine($"  {name,-18} {description}");
+        }
+    }
+}

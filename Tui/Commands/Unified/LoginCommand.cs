@@ -1,0 +1,77 @@
+using ClusterMonitor.Hosting.Enrollment;
+using ClusterMonitor.Hosting.Links;
+
+namespace ClusterMonitor.Tui.Commands.Unified;
+
+/// <summary>Implements <c>clustermonitor login</c> and <c>logout</c>, which manage the user's certificate for a remote seed.</summary>
+internal static class LoginCommand
+{
+    public static void AddTo(ProgramCommand root)
+    {
+        var login = root.AddCommand(
+            "login",
+            "Log in to a remote seed. To get the login command, run `clustermonitor join-token create --role operator` on the seed",
+            SeedLookup.None);
+        JoinDashboardCommand.Configure(login, LogInAsync);
+        root.AddCommand("logout", "Remove the saved login", SeedLookup.None).SetHandler(run => Task.FromResult(LogOut(run)));
+    }
+
+    private static async Task<int> LogInAsync(CommandInvocation run, HostPort seed, JoinToken token)
+    {
+        var folder = GetFolder(run);
+        try
+        {
+            if (!HasDataOption(run))
+            {
+                FileModes.CreateFolder(Path.GetDirectoryName(folder.Path)!, FileModes.OwnerFolder);
+                FileModes.CreateFolder(folder.Path, FileModes.OwnerFolder);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(folder.Path, "create", e);
+        }
+
+        var (name, role) = await JoinDashboardCommand.EnrollAsync(run, folder, seed, token).ConfigureAwait(false);
+
+        // The failover addresses may belong to the cluster of an earlier login.
+        File.Delete(folder.DashboardSeedListFile);
+        run.Context.Out.WriteLine($"Logged in to {seed} as {name} ({(role == PeerRoles.Dashboard ? "viewer" : role)})");
+        if (!HasDataOption(run) && run.Context.Environment.ContainsKey("MONITOR_DATA"))
+        {
+            run.Context.WriteError("MONITOR_DATA takes precedence over this login; unset it to use the remote seed");
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static int LogOut(CommandInvocation run)
+    {
+        var folder = GetFolder(run);
+        if (!SeedAddressResolver.HasJoined(folder))
+        {
+            throw new UserError("not logged in");
+        }
+
+        using var certificate = LocalCertificateFile.TryRead(folder.DashboardCertificate);
+        try
+        {
+            Directory.Delete(folder.DashboardDirectory, recursive: true);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw DataFolder.CreateIOError(folder.DashboardDirectory, "delete", e);
+        }
+
+        var name = certificate is null ? "NAME" : CertificateNames.GetName(certificate);
+        run.Context.Out.WriteLine($"Logged out. To revoke the certificate, run `clustermonitor cert revoke {name}` on the seed");
+        return ExitCodes.Success;
+    }
+
+    private static bool HasDataOption(CommandInvocation run) => run.Arguments.GetResult("--data") is not null;
+
+    private static DataFolder GetFolder(CommandInvocation run) => HasDataOption(run)
+        ? new DataFolder(run.Settings.GetString(SeedLocator.DataKey))
+        : UserStateFolder.Locate(run.Context.Environment.GetValueOrDefault)?.Login
+            ?? throw new UserError("the home directory is unknown; set HOME or XDG_STATE_HOME, or specify a directory with --data");
+}
