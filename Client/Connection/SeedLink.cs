@@ -178,8 +178,9 @@ internal sealed class SeedLink : IAsyncDisposable
 
     /// <summary>Sends a request to the seed, waiting for the seed if it is still starting.</summary>
     /// <param name="timeout">The response timeout, or null to use the default for requests that do not read from storage.</param>
+    /// <param name="mapRejection">Returns the error to throw for a rejection, or null to throw the default error.</param>
     /// <exception cref="UserError">The request timed out or was rejected.</exception>
-    public async Task<T> AskAsync<T>(object request, TimeSpan? timeout = null)
+    public async Task<T> AskAsync<T>(object request, TimeSpan? timeout = null, Func<QueryRefused, UserError?>? mapRejection = null)
         where T : class
     {
         var effectiveTimeout = timeout ?? DefaultTimeout;
@@ -201,7 +202,7 @@ internal sealed class SeedLink : IAsyncDisposable
         return response switch
         {
             T expected => expected,
-            QueryRefused rejection => throw CreateRejectionError(rejection),
+            QueryRefused rejection => throw mapRejection?.Invoke(rejection) ?? CreateRejectionError(rejection),
             _ => throw new UserError(
                 $"unexpected response {response.GetType().Name} from seed {Seed}; check that the seed and client versions match"),
         };

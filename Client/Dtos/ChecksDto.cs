@@ -11,14 +11,16 @@ internal readonly struct ChecksDto(ChecksFrame frame)
 }
 
 /// <param name="includeHistory">Whether to include outages and state transitions.</param>
-internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false)
+internal readonly struct CheckDto(ServiceInfo check, bool includeHistory = false, bool isPaused = false)
 {
+    public const string PausedState = "paused";
+
     private readonly NodeStanding _status = check.Standing ?? new NodeStanding();
 
     public string Name => check.Name;
     public string Kind => check.Kind.Word();
     public string Target => check.Target;
-    public string State => _status.State.Word();
+    public string State => isPaused ? PausedState : _status.State.Word();
     public DateTimeOffset? Since => Json.ToTimestamp(_status.SinceMs);
     public string Reason => _status.Reason;
     public DateTimeOffset? MaintenanceUntil => Json.ToTimestamp(_status.MaintenanceUntilMs);

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Client.Fleet;
 
 namespace ClusterMonitor.Client.Tables;
@@ -5,7 +6,8 @@ namespace ClusterMonitor.Client.Tables;
 /// <summary>Writes checks as human-readable tables.</summary>
 internal static class CheckTableWriter
 {
-    public static void WriteTable(ProgramContext context, ChecksFrame frame, Clock clock)
+    /// <param name="paused">The paused checks to list after those in the frame.</param>
+    public static void WriteTable(ProgramContext context, ChecksFrame frame, Clock clock, params IEnumerable<ServiceInfo> paused)
     {
         var buffer = new char[Quantity.BufferSize];
         var rows = frame.Services
@@ -20,7 +22,9 @@ internal static class CheckTableWriter
                 FormatLatency(GetMaxLatencyUs(s), buffer).ToString(),
                 FormatTarget(s),
                 s.Standing.Reason,
-            }).ToList();
+            })
+            .Concat(paused.Select(s => new[] { s.Name, CheckDto.PausedState, "", "", "", FormatTarget(s), "" }))
+            .ToList();
         if (rows.Count > 0)
         {
             ReportTableWriter.Write(
@@ -32,7 +36,7 @@ internal static class CheckTableWriter
         }
         else if (frame.Problem.Length == 0)
         {
-            context.Out.WriteLine("no checks configured; run `Seed checks add https://shop.example/` on the seed host to add one");
+            context.Out.WriteLine("no checks configured; run `clustermonitor check add https://shop.example/` to add one");
         }
 
         if (frame.Problem.Length > 0)

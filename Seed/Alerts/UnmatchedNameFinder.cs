@@ -57,15 +57,6 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
     private static IEnumerable<string> PrefixWithPath(string path, IEnumerable<string?> warnings) =>
         warnings.OfType<string>().Select(warning => $"{path}: {warning}");
 
-    private static string? GetUnmatchedWarning(
-        string warning, string pattern, IEnumerable<string> values, Func<string, string, bool> matches) =>
-            values.Any(value => matches(pattern, value))
-                ? null
-                : warning + SpellingSuggester.FormatHint(pattern, values.Where(v => v.Length > 0).Distinct());
-
-    private static string? ValidateLabel(string subjectKind, string key, string pattern, IEnumerable<string> values) =>
-        GetUnmatchedWarning($"no {subjectKind} has the label {key}={pattern}", pattern, values, NamePattern.Matches);
-
     private IEnumerable<string> FindIn(Rule rule)
     {
         var path = $"rules.{HoconPath.Render([rule.Name])}";
@@ -88,7 +79,7 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
         if (key == "rule")
         {
             var names = rules.Rules.Select(r => r.Name).Append(Rule.ReceiverFailureRuleName);
-            return GetUnmatchedWarning($"no rule matches \"{pattern}\"", pattern, names, NamePattern.Matches);
+            return UnmatchedNameWarnings.ForRule(pattern, names);
         }
 
         var labels = _combinedScope.Subjects.Select(s => s.Labels).Concat(rules.Rules.Select(r => r.Labels)).ToList();
@@ -98,19 +89,20 @@ internal sealed class UnmatchedNameFinder(RuleSet rules, IReadOnlyList<AlertSubj
             || KnownMetric.All.Values.Any(m => m.Attributes.Contains(key))
             || (!labels.Exists(l => l.ContainsKey(key))
                 && rules.Rules.Any(r => r.Metric.Length > 0 && !KnownMetric.All.ContainsKey(r.Metric)));
-        return mayBeAttribute ? null : ValidateLabel("node, check or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
+        return mayBeAttribute
+            ? null
+            : UnmatchedNameWarnings.ForLabel("node, check or rule", key, pattern, labels.Select(l => l.GetValueOrDefault(key, "")));
     }
 
     private sealed record Scope(string SubjectKind, IReadOnlyList<AlertSubject> Subjects)
     {
-        public string? ValidateName(string pattern) =>
-            GetUnmatchedWarning($"no {SubjectKind} matches \"{pattern}\"", pattern, Subjects.Select(s => s.Name), NamePattern.MatchesHost);
+        public string? ValidateName(string pattern) => UnmatchedNameWarnings.ForName(SubjectKind, pattern, Subjects.Select(s => s.Name));
 
         public IEnumerable<string> ValidateSelector(NodeSelector selector) => selector.Name.Included.Select(ValidateName)
             .Concat(
                 from key in selector.Labels.Keys
                 from pattern in selector.Labels.Find(key)!.Included
-                select ValidateLabel(SubjectKind, key, pattern, Subjects.Select(s => s.Labels.GetValueOrDefault(key, ""))))
+                select UnmatchedNameWarnings.ForLabel(SubjectKind, key, pattern, Subjects.Select(s => s.Labels.GetValueOrDefault(key, ""))))
             .OfType<string>();
     }
 }

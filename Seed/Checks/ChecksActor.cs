@@ -127,7 +127,11 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     {
         Receive<ChecksPull>(
             pull => pull.Check.Length == 0,
-            pull => _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _engine.Version));
+            pull =>
+            {
+                ApplyStoredChanges();
+                _subscribers.HandlePoll(Sender, pull.SeedIncarnation, pull.KnownVersion, pull.MaxWaitMs, _engine.Version);
+            });
         Receive<ChecksPull>(pull => WithService(pull.Check, service => Sender.Tell(new ChecksFrame
         {
             SeedIncarnation = _settings.SeedIncarnation,
@@ -207,6 +211,15 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         {
             _publishedVersion = _engine.Version;
             _subscribers.RespondToAll();
+        }
+    }
+
+    /// <summary>Lets a request see a change that its sender has just stored, without waiting for the next tick.</summary>
+    private void ApplyStoredChanges()
+    {
+        if (_dependencies.File.HasStoredChanges)
+        {
+            ReloadConfig();
         }
     }
 
@@ -326,6 +339,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private void WithService(
         string name, Action<MonitoredService> action, string subject = "check", string hint = "run `Tui checks` to list checks")
     {
+        ApplyStoredChanges();
         if (_engine.Services.TryGetValue(name, out var service))
         {
             action(service);

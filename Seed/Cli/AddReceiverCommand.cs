@@ -1,9 +1,8 @@
-using System.CommandLine;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration;
 using ClusterMonitor.Seed.Notifications;
-using ClusterMonitor.Seed.Notifications.Channels;
 using ClusterMonitor.Seed.Outbound;
+using ClusterMonitor.Tui.Commands.Entries;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -33,62 +32,24 @@ internal sealed class AddReceiverCommand
     public static void AddTo(ProgramCommand notify)
     {
         var add = notify.AddCommand("add", "Add a receiver to the rules file after sending a test notification");
-        foreach (var (type, channel) in ChannelCatalog.Types.OrderBy(t => t.Key, StringComparer.Ordinal))
+        foreach (var type in ChannelCatalog.Types.Keys.Order(StringComparer.Ordinal))
         {
-            var command = add.AddCommand(type, channel.Description);
-            var name = new Option<string>("--name")
-            {
-                HelpName = "NAME",
-                Description = "Receiver name",
-                DefaultValueFactory = _ => type,
-            }.WithValidator(text => NodeName.IsValid(text) ? null : $"must be {NodeName.ExpectedFormat}");
-            var options = GetFields(channel).ToDictionary(
-                channelField => channelField, channelField => new Option<string?>($"--{channelField.Key}")
-                {
-                    HelpName = channelField.IsSecret ? "SECRET" : "TEXT",
-                    Description = channelField.IsSecret
-                        ? $"{channelField.Description}, or a secret reference: env:NAME or file:/PATH"
-                        : channelField.Description,
-                });
-            command.Add([name, .. options.Values]);
-            command.SetHandler(run => new AddReceiverCommand(run, type, run.Arguments.GetValue(name)!)
-                .RunAsync(field => run.Arguments.GetValue(options[field])));
+            var options = new ReceiverOptions(add, type, isStored: false);
+            options.Command.SetHandler(run => RunAsync(run, options));
         }
     }
 
-    /// <summary>Returns the fields that can be set on the command line. Map fields cannot be passed as option values.</summary>
-    private static IEnumerable<ChannelField> GetFields(ChannelType channel) => channel.Fields.Where(f => f.Type != ChannelFieldType.Map);
+    public static Task<int> RunAsync(CommandInvocation run, ReceiverOptions options) =>
+        new AddReceiverCommand(run, options.Type, options.GetName(run)).AddAsync(options);
 
-    private async Task<int> RunAsync(Func<ChannelField, string?> getOption)
+    private async Task<int> AddAsync(ReceiverOptions options)
     {
         var writer = new RulesFileWriter(_run.GetRulesFilePath(), GetEnvironmentVariable, _dependencies, _run.ReadStoredConfig());
         writer.EnsureNameAvailable("receivers", _name);
-        foreach (var field in GetFields(ChannelCatalog.Types[_type]))
+        _fieldValues.AddRange(await options.ReadAsync(_run, TelegramChat.DiscoverIdAsync).ConfigureAwait(false));
+        foreach (var (field, value) in _fieldValues.Where(entry => entry.Field.IsSecret && Secret.TryParse(entry.Value) is null))
         {
-            var value = getOption(field) ?? (_type == "telegram" && field.Key == "chat"
-                ? await FindChatAsync(field).ConfigureAwait(false)
-                : Prompt(field));
-            if (value.Length == 0)
-            {
-                continue;
-            }
-
-            if (field.IsSecret && Secret.TryParse(value) is null)
-            {
-                _secrets.Add(field.Key, value);
-                value = GetSecretLabel(field.Key);
-            }
-
-            _fieldValues.Add((field, value));
-        }
-
-        if (_type == "email" && _fieldValues.Exists(entry => entry is ({ Key: "tls" }, "none")))
-        {
-            var index = _fieldValues.FindIndex(entry => entry.Field.Key == "server");
-            if (index >= 0)
-            {
-                _fieldValues[index] = (_fieldValues[index].Field, SmtpRelay.AddDefaultPort(_fieldValues[index].Value));
-            }
+            _secrets.Add(field.Key, value);
         }
 
         var existingFile = _secrets.Keys.Select(GetSecretPath).FirstOrDefault(File.Exists);
@@ -126,55 +87,6 @@ internal sealed class AddReceiverCommand
             select KeyValuePair.Create<string, HoconValue>(key, new HoconScalar(text, quoted: true, CreateOrigin(key))),
         ],
         CreateOrigin("type"));
-
-    /// <returns>The entered value, or an empty string if an optional field was skipped.</returns>
-    private string Prompt(ChannelField field)
-    {
-        if (!field.IsAdvanced && _run.Context.Terminals.IsInputTerminal)
-        {
-            _run.Context.Error.Write($"{field.Description}{(field.IsOptional ? " (optional)" : "")}: ");
-            var input = _run.Context.ReadLine(field.IsSecret)?.Trim() ?? "";
-            if (input.Length > 0 || field.IsOptional)
-            {
-                return input;
-            }
-        }
-
-        // Omit a description such as "Webhook URL", which only repeats the receiver type and the option name.
-        var isRedundant = field.Description.Split(' ').All(word => word.Equals(field.Key, StringComparison.OrdinalIgnoreCase)
-            || word.Equals(_type, StringComparison.OrdinalIgnoreCase));
-        var details = isRedundant ? "" : $": {field.Description}";
-        return field.IsOptional ? "" : throw new UsageError($"--{field.Key} is required for receiver type {_type}{details}");
-    }
-
-    private async Task<string> FindChatAsync(ChannelField field)
-    {
-        var values = _fieldValues.ToDictionary(a => a.Field.Key, a => a.Value, StringComparer.Ordinal);
-        var server = EndpointUrl.TryParse(values.GetValueOrDefault("url", TelegramChannel.DefaultApiUrl))
-            ?? throw new UsageError($"--url must be {EndpointUrl.FormatHint}");
-        var redactor = new SecretRedactor(_dependencies.GetEnvironmentVariable);
-        var botUrl = new EndpointUrl(server, null).Resolve(redactor, $"bot{redactor.Resolve(new Secret(values["token"]))}/");
-        var error = _run.Context.Error;
-        var chats = await TelegramChat
-            .FindAsync(botUrl, redactor, GetEnvironmentVariable, () =>
-                error.WriteLineAsync("Send /start to the bot from the chat that should receive alerts."))
-            .ConfigureAwait(false);
-        if (chats is [var singleChat])
-        {
-            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using chat \"{singleChat.Name}\" ({singleChat.Id})."))
-                .ConfigureAwait(false);
-            return singleChat.Id;
-        }
-
-        await error.WriteLineAsync(chats.Count == 0 ? "The bot received no messages." : "The bot received messages from multiple chats:")
-            .ConfigureAwait(false);
-        foreach (var chat in chats)
-        {
-            await error.WriteLineAsync(ControlCharEscaper.Escape($"{chat.Id}  {chat.Name}")).ConfigureAwait(false);
-        }
-
-        return Prompt(field);
-    }
 
     /// <summary>Returns the placeholder used in messages for a secret that has not been saved yet.</summary>
     private static string GetSecretLabel(string key) => $"the provided {key}";

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Tui.Commands.Entries;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -12,7 +13,6 @@ internal static class ChecksFileCommand
 {
     private const string FileHeader =
         "# Check definitions. See docs/CHECKS.md for the syntax. Changes are reloaded automatically.\n";
-    private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(3);
 
     public static void AddTo(ProgramCommand root)
     {
@@ -41,7 +41,7 @@ internal static class ChecksFileCommand
     {
         var (parsedTarget, error) = CheckTarget.ParseAddress(address);
         var target = parsedTarget ?? throw new UsageError($"invalid address \"{address}\": {error}");
-        var name = requestedName ?? GetDefaultName(target.Host);
+        var name = requestedName ?? target.GetDefaultName();
         if (!CheckReader.IsValidName(name))
         {
             throw new UsageError($"invalid check name \"{name}\"; use --name to set a name of up to 64 letters, digits, '-', '_' or '.'");
@@ -71,7 +71,7 @@ internal static class ChecksFileCommand
             run, folder, $"{HoconPath.Render([name])} = {new HoconScalar(address, quoted: true, new HoconOrigin("", 0, 0)).ToHocon()}\n");
         await run.PrintAsync($"Added check {name} to {path}. Run `Tui checks` to view its state or `Seed checks test {name}` to test it")
             .ConfigureAwait(false);
-        if (GetTargetHint(target) is { } hint)
+        if (target.GetHint("set `from = NAME` in the check's block") is { } hint)
         {
             await run.PrintAsync(hint).ConfigureAwait(false);
         }
@@ -84,15 +84,6 @@ internal static class ChecksFileCommand
         }
 
         return ExitCodes.Success;
-    }
-
-    private static string GetDefaultName(string host)
-    {
-        // A name that starts with a hyphen would be parsed as an option.
-        var name = host.StartsWith(':') ? "ipv6" + host
-            : host.StartsWith("www.", StringComparison.OrdinalIgnoreCase) ? host[4..]
-            : host;
-        return name.Replace(':', '-').Trim('-');
     }
 
     private static async Task<int> RemoveAsync(CommandInvocation run, string name)
@@ -125,13 +116,6 @@ internal static class ChecksFileCommand
             ? message
             : $"check {name} is defined in the store, not in {path}; run `Seed config delete checks {name}`");
     }
-
-    /// <summary>Returns a hint if the target may not behave as the user expects; otherwise, null.</summary>
-    private static string? GetTargetHint(CheckTarget target) =>
-        target.Host == "localhost" || (IPAddress.TryParse(target.Host, out var address) && IPAddress.IsLoopback(address))
-            ? $"On each agent, {target.Host} refers to the agent's own host. To select an agent, set `from = NAME` in the check's block"
-        : target.Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{target.Host}/; for TCP, use {target.Host}:PORT"
-        : null;
 
     private static void Append(CommandInvocation run, DataFolder folder, string line)
     {
@@ -190,9 +174,7 @@ internal static class ChecksFileCommand
     private static async Task<int> TestAsync(CommandInvocation run, string name)
     {
         await using var link = run.OpenLink();
-        var response = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, TestTimeout).ConfigureAwait(false);
-        CheckTableWriter.WriteLocations(run.Context, response.Places);
-        return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
+        return await CheckCommands.TestAsync(run, link, name).ConfigureAwait(false);
     }
 
     private static IReadOnlyList<Check> LoadChecks(ChecksFile file)

@@ -20,11 +20,10 @@ internal static class NotifyCommand
         testCommand.Command.Add(name);
         testCommand.SetHandler(async run =>
         {
-            var dependencies = new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault)
-                .WithSettings(run.Settings);
+            var dependencies = CreateDependencies(run);
             if (IsHeartbeat(run, run.Arguments.GetValue(name)!))
             {
-                return await SendHeartbeatAsync(run, dependencies).ConfigureAwait(false);
+                return await SendHeartbeatAsync(run).ConfigureAwait(false);
             }
 
             await SendAsync(run, GetReceiver(run, run.Arguments.GetValue(name)!, dependencies), dependencies).ConfigureAwait(false);
@@ -71,10 +70,13 @@ internal static class NotifyCommand
         ? LegacyKeyMap.RulesFile.Upgrade(HoconFile.Read(path, run.Context.Environment.GetValueOrDefault))
         : HoconObject.Empty;
 
-    private static async Task<int> SendHeartbeatAsync(CommandInvocation run, ChannelDependencies dependencies)
+    private static ChannelDependencies CreateDependencies(CommandInvocation run) =>
+        new ChannelDependencies(run.Context.Time, run.Context.Environment.GetValueOrDefault).WithSettings(run.Settings);
+
+    public static async Task<int> SendHeartbeatAsync(CommandInvocation run)
     {
         var file = run.GetRulesFilePath();
-        var config = DeadMansSwitchConfig.Read(ReadRulesFile(run).Find([DeadMansSwitchConfig.Key]), dependencies);
+        var config = DeadMansSwitchConfig.Read(ReadRulesFile(run).Find([DeadMansSwitchConfig.Key]), CreateDependencies(run));
         if (config is null)
         {
             throw new UserError($"{DeadMansSwitchConfig.Key} is not configured in {file}; see docs/ALERTS.md");

@@ -4,6 +4,7 @@ using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Tui.Commands.Entries;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -12,27 +13,14 @@ namespace ClusterMonitor.Seed.Cli;
 /// </summary>
 internal static class RulesCommand
 {
-    private const string TimeFormat = "yyyy-MM-dd HH:mm:ss'Z'";
-    private static readonly TimeSpan ReplayTimeout = TimeSpan.FromMinutes(5);
-
     public static void AddTo(ProgramCommand root)
     {
         var rules = root.AddCommand("rules", "Manage alert rules");
-        var check = rules.AddCommand("check", "Validate a rules file together with the stored entries");
-        var file = new Argument<string>(
-            "FILE")
-        { Description = "Path to the rules file [default: the seed's rules file]", Arity = ArgumentArity.ZeroOrOne };
-        check.Command.Add(file);
-        check.SetHandler(run => CheckAsync(run, run.Arguments.GetValue(file)));
+        AddValidateCommand(rules, "check");
 
         var test = rules.AddCommand("test", "Show when a rule would have fired, based on stored history (requires a running seed)");
         var rule = new Argument<string>("RULE") { Description = "Name of the rule" };
-        var since = new Option<string>("--since")
-        {
-            HelpName = "TIME",
-            Description = "Time range to replay, such as 1h, 24h or 7d",
-            DefaultValueFactory = _ => "24h",
-        }.WithValidator(OptionValidators.ValidateDuration);
+        var since = RuleBacktestRunner.CreateSinceOption();
         var fileOption = new Option<string?>("--file")
         {
             HelpName = "FILE",
@@ -40,10 +28,19 @@ internal static class RulesCommand
         };
         test.Add(rule, since, fileOption);
         test.SetHandler(run =>
+            TestAsync(run, run.Arguments.GetValue(rule)!, run.Arguments.GetValue(since)!, run.Arguments.GetValue(fileOption)));
+    }
+
+    public static void AddValidateCommand(ProgramCommand parent, string commandName, SeedLookup? lookup = null)
+    {
+        var command = parent.AddCommand(commandName, "Validate a rules file together with the stored entries", lookup);
+        var file = new Argument<string>("FILE")
         {
-            HoconUnits.TryDuration(run.Arguments.GetValue(since)!, out var lookback);
-            return TestAsync(run, run.Arguments.GetValue(rule)!, lookback, run.Arguments.GetValue(fileOption));
-        });
+            Description = "Path to the rules file [default: the seed's rules file]",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        command.Add(file);
+        command.SetHandler(run => CheckAsync(run, run.Arguments.GetValue(file)));
     }
 
     private static async Task<int> CheckAsync(CommandInvocation run, string? path)
@@ -111,48 +108,15 @@ internal static class RulesCommand
         return path is null ? file.ReadOrDefault() : file.Read();
     }
 
-    private static async Task<int> TestAsync(CommandInvocation run, string name, TimeSpan since, string? path)
+    private static async Task<int> TestAsync(CommandInvocation run, string name, string since, string? path)
     {
         var rules = LoadRules(run, path, out var resolvedPath);
         var rule = rules.Find(name)
             ?? throw new UserError(
                 $"rule {name} not found in {resolvedPath}{SpellingSuggester.FormatHint(name, rules.Rules.Select(r => r.Name))}");
         await using var link = run.OpenLink();
-        var now = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var fromMs = Math.Max(0, now - (long)since.TotalMilliseconds);
-        var query = new ReplayQuery { Name = name, Rule = rule.Definition, FromMs = fromMs, ToMs = now };
-        var response = await link.AskAsync<ReplayAnswer>(query, ReplayTimeout).ConfigureAwait(false);
-        foreach (var firing in response.Firings.OrderBy(f => f.FromMs))
-        {
-            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(FormatFiring(firing))).ConfigureAwait(false);
-        }
-
-        var targetKind = rule.Condition is StateCondition { AppliesToChecks: true } ? "check" : "node";
-        var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
-        var times = response.Total == 1 ? "once" : $"{response.Total} times";
-        var targets = response.Nodes == 1 ? $"1 {targetKind}" : $"{firedCount} of {response.Nodes} {targetKind}s";
-        var summary = $"{name} would have fired {times} on {targets} since {FormatTime(response.FromMs)}";
-        await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
-        if (response.Total > response.Firings.Count)
-        {
-            run.Context.WriteError($"output truncated to the first {response.Firings.Count} results");
-        }
-
-        if (response.NodesFailed > 0)
-        {
-            run.Context.WriteError($"failed to read the history of {Reports.ReportFormatter.FormatCount(response.NodesFailed, "node")}");
-        }
-
-        return ExitCodes.Success;
+        var query = new ReplayQuery { Name = name, Rule = rule.Definition };
+        return await RuleBacktestRunner.RunAsync(run, link, query, since, rule.Condition is StateCondition { AppliesToChecks: true })
+            .ConfigureAwait(false);
     }
-
-    private static string FormatFiring(ReplayedFiring firing)
-    {
-        var until = firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still firing        ";
-        var value = double.IsNaN(firing.Value) ? "" : Quantity.Say(firing.Value, firing.Unit);
-        return $"{FormatTime(firing.FromMs)}  {until}  {firing.Node}  {firing.Instance}  {value}".TrimEnd();
-    }
-
-    private static string FormatTime(long unixMs) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString(TimeFormat, CultureInfo.InvariantCulture);
 }

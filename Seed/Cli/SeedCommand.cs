@@ -1,3 +1,5 @@
+using ClusterMonitor.Tui.Commands.Entries;
+
 namespace ClusterMonitor.Seed.Cli;
 
 internal static class SeedCommand
@@ -16,7 +18,8 @@ internal static class SeedCommand
         AddReceiverCommand.AddTo(NotifyCommand.AddTo(root));
         RulesCommand.AddTo(root);
         ChecksFileCommand.AddTo(root);
-        ConfigCommand.AddTo(root);
+        new ConfigCommand(SeedCommandExtensions.OpenLink)
+            .AddTo(root.AddCommand("config", "Manage checks, rules, receivers and other settings (requires a running seed)"));
         ReportCommand.AddTo(root);
         DatabaseCommands.AddTo(root);
         ListSeedsCommand.AddTo(root);

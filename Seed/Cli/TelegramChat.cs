@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Notifications.Channels;
 using ClusterMonitor.Seed.Outbound;
 
@@ -9,11 +10,43 @@ internal sealed record TelegramChat(string Id, string Name)
 {
     private const int LongPollTimeoutSeconds = 50;
 
+    /// <summary>Asks the user to send a message to the bot. Returns the chat ID, or null unless exactly one chat sent a message.</summary>
+    /// <param name="token">The bot token or a secret reference.</param>
+    /// <param name="url">The URL of a self-hosted Bot API server, or null.</param>
+    public static async Task<string?> DiscoverIdAsync(CommandInvocation run, string token, string? url)
+    {
+        var server = EndpointUrl.TryParse(url ?? TelegramChannel.DefaultApiUrl)
+            ?? throw new UsageError($"--url must be {EndpointUrl.FormatHint}");
+        Func<string, string?> environment = run.Context.Environment.GetValueOrDefault;
+        var redactor = new SecretRedactor(environment);
+        var botUrl = new EndpointUrl(server, null)
+            .Resolve(redactor, $"bot{redactor.Resolve(Secret.TryParse(token) ?? Secret.FromValue("token", token))}/");
+        var error = run.Context.Error;
+        var chats = await FindAsync(
+            botUrl, redactor, environment, () => error.WriteLineAsync("Send /start to the bot from the chat that should receive alerts."))
+            .ConfigureAwait(false);
+        if (chats is [var singleChat])
+        {
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"Using chat \"{singleChat.Name}\" ({singleChat.Id})."))
+                .ConfigureAwait(false);
+            return singleChat.Id;
+        }
+
+        await error.WriteLineAsync(chats.Count == 0 ? "The bot received no messages." : "The bot received messages from multiple chats:")
+            .ConfigureAwait(false);
+        foreach (var chat in chats)
+        {
+            await error.WriteLineAsync(ControlCharEscaper.Escape($"{chat.Id}  {chat.Name}")).ConfigureAwait(false);
+        }
+
+        return null;
+    }
+
     /// <summary>Waits for a message to the bot (core.telegram.org/bots/api#getupdates). Returns an empty list on timeout.</summary>
     /// <param name="botUrl">The base URL of the bot API methods.</param>
     /// <param name="prompt">Prompts the user to send a message. Earlier messages are ignored because their senders are untrusted.</param>
     /// <exception cref="UserError">Telegram rejected the token or is unreachable.</exception>
-    public static async Task<IReadOnlyList<TelegramChat>> FindAsync(
+    private static async Task<IReadOnlyList<TelegramChat>> FindAsync(
         Uri botUrl, SecretRedactor redactor, Func<string, string?> environment, Func<Task> prompt)
     {
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, Proxy = new EnvironmentWebProxy(environment) };

@@ -20,7 +20,8 @@ internal static class UnifiedCommand
         JoinSeedCommand.AddTo(seed, join => AddRunOptions(join, "0.0.0.0"), SeedRunCommand.RunAsync);
         DatabaseCommands.AddUnifiedTo(root);
         AgentCommand.AddAgentGroup(root);
-        ClientCommands.AddTo(root);
+        ClientCommands.AddTo(root, new SeedEntryCommands());
+        SeedEntryCommands.AddTo(root);
         return runner;
     }
 

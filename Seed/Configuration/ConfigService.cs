@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Configuration;
 /// </summary>
 internal sealed partial class ConfigService(IEnumerable<IConfigKind> kinds, ConfigStore store, TimeProvider time)
 {
-    public const int MaxBodyBytes = 64 << 10;
+    public const int MaxBodyBytes = ConfigBody.MaxBytes;
     public const int MaxEntriesPerKind = 10_000;
     public const int MaxNameLength = 128;
 

@@ -1,13 +1,8 @@
-using ClusterMonitor.Seed.Notifications;
-
 namespace ClusterMonitor.Seed.Configuration;
 
 /// <summary>Describes the receiver types and settings that the configuration store accepts.</summary>
 internal static class StorableReceiverTypes
 {
-    /// <summary>This key refers to a file on the seed host, so it is only allowed in configuration files.</summary>
-    private const string CaFileKey = "tls-ca";
-
     public static ReceiverTypeList List() => new()
     {
         Items =
@@ -20,7 +15,7 @@ internal static class StorableReceiverTypes
                     Name = type.Key,
                     Description = type.Value.Description,
                     SupportsReports = type.Value.SupportsReports,
-                    Fields = { type.Value.Fields.Where(field => field.Key != CaFileKey).Select(Describe) },
+                    Fields = { type.Value.Fields.Where(field => field.Key != ChannelCatalog.CaFileKey).Select(Describe) },
                 }),
         },
     };

@@ -75,8 +75,8 @@ internal sealed record ReceiverSet(ImmutableSortedDictionary<string, Receiver> B
         var timeout = fields.GetDuration("timeout", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(10));
         _ = fields.GetBoolean(EnabledKey, defaultValue: true); // Only validated here. RuleSet omits paused receivers.
         var isRestricted = fields.GetBoolean(RestrictedKey, defaultValue: false);
-        var channel = channelType.Read(
-            fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
+        var channel = ChannelFactory.Create(
+            type, fields, isRestricted ? dependencies with { ActiveEgressPolicy = dependencies.RestrictedEgressPolicy } : dependencies);
         _ = fields.Contains(QuietHoursKey) | fields.Contains(TimeZoneKey); // Mark these keys as used. They are parsed by RuleSetReader.
         if (fields.Contains(ReportKey) && !channelType.SupportsReports)
         {

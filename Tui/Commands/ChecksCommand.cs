@@ -4,9 +4,9 @@ namespace ClusterMonitor.Tui.Commands;
 
 internal static class ChecksCommand
 {
-    public static void AddTo(ProgramCommand parent, string commandName)
+    public static void AddTo(ProgramCommand parent)
     {
-        var command = parent.AddCommand(commandName, "List checks, or show the details of one check");
+        var command = parent.AddCommand("checks", "List checks, or show the details of one check");
         var name = new Argument<string>("NAME") { Description = "Check name", Arity = ArgumentArity.ZeroOrOne };
         var json = JsonLinesOutput.CreateOption();
         command.Add(name, json);

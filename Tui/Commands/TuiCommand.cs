@@ -12,7 +12,7 @@ internal static class TuiCommand
         TopCommand.AddTo(root);
         EventsCommand.AddTo(root, "events");
         AlertsCommand.AddTo(root, "alerts");
-        ChecksCommand.AddTo(root, "checks");
+        ChecksCommand.AddTo(root);
         MeshCommand.AddTo(root);
         WorkloadsCommand.AddTo(root);
         AckCommand.AddTo(root);

@@ -39,18 +39,7 @@ internal sealed record RuleDraft
 
     public string ToHocon()
     {
-        var fields = new List<KeyValuePair<string, HoconValue>> { new("metric", CreateScalar(Metric.GetSelector().Metric)) };
-        var (attributes, isSum) = GetSeriesFilter();
-        if (attributes.Count > 0)
-        {
-            fields.Add(new("attributes", new HoconObject(attributes, Origin)));
-        }
-
-        if (isSum)
-        {
-            fields.Add(new("sum", CreateScalar("on")));
-        }
-
+        var fields = GetMetricFields();
         fields.Add(new(FiresAboveThreshold ? "above" : "below", CreateScalar(Threshold)));
         fields.Add(new("for", CreateScalar(Duration)));
         fields.Add(new("severity", CreateScalar(Severity)));
@@ -64,6 +53,24 @@ internal sealed record RuleDraft
         fields.Add(
             new("text", CreateScalar($"{{node}}: {Metric.Title} is {{value}}, {(FiresAboveThreshold ? "above" : "below")} {{limit}}")));
         return new HoconObject(fields, Origin).ToHocon();
+    }
+
+    /// <summary>Returns the keys that select the metric: <c>metric</c>, and <c>attributes</c> and <c>sum</c> if they are needed.</summary>
+    public List<KeyValuePair<string, HoconValue>> GetMetricFields()
+    {
+        var fields = new List<KeyValuePair<string, HoconValue>> { new("metric", CreateScalar(Metric.GetSelector().Metric)) };
+        var (attributes, isSum) = GetSeriesFilter();
+        if (attributes.Count > 0)
+        {
+            fields.Add(new("attributes", new HoconObject(attributes, Origin)));
+        }
+
+        if (isSum)
+        {
+            fields.Add(new("sum", CreateScalar("on")));
+        }
+
+        return fields;
     }
 
     /// <summary>Suggests a round threshold slightly above the current value.</summary>

@@ -26,7 +26,7 @@ public sealed class LayeringTests
         ("Seed.Outbound", ""),
         ("Seed.Storage", ""),
         ("Seed.Storage.Legacy", ""),
-        ("Seed.Auth", "Common"),
+        ("Seed.Auth", ""),
         ("Seed.Audit", "Common Storage Auth"),
         ("Seed.Configuration.Store", "Common Storage Auth"),
         ("Seed.Configuration.Shared", "Common Storage Auth Configuration.Store"),
@@ -65,7 +65,7 @@ public sealed class LayeringTests
         ("Tui.TimeTravel", "Rendering Widgets State"),
         ("Tui.Views", "Rendering Widgets Fleet State Forms TimeTravel"),
         ("Tui.Terminal", "Rendering Widgets State Connection Forms Views"),
-        ("Tui.Commands", "Rendering State Connection Views Terminal"),
+        ("Tui.Commands", "Rendering Fleet State Connection Forms Views Terminal"),
     ];
 
     private static readonly ArchUnitNET.Domain.Architecture Assemblies = new ArchLoader()

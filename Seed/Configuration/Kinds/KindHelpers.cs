@@ -9,10 +9,6 @@ internal static class KindHelpers
     public static PreparedChange CreateChange(string kind, string name, HoconObject? body, params IEnumerable<string> warnings) =>
         new([new ConfigChange(kind, name, body is null ? null : ConfigJson.Serialize(body))]) { Warnings = [.. warnings] };
 
-    /// <summary>Treats an invalid value as enabled, because the entries of an invalid file are also listed.</summary>
-    public static bool IsEnabled(this HoconObject body) =>
-        !(body.Find(["enabled"]) is HoconScalar flag && HoconUnits.TryBoolean(flag.Text, out var isSet) && !isSet);
-
     /// <summary>
     /// Removes the <c>enabled</c> key so that a disabled entry, which the parsers would otherwise skip, can be validated.
     /// </summary>

@@ -96,7 +96,7 @@ internal sealed partial class SmtpSession : SmtpClient
             // Suggest tls = none only in this case. The setting is not valid with authentication or on an implicit TLS port.
             return DeliveryResult.Retry(
                 $"{_certificateError}; for a local relay with a self-signed certificate, "
-                    + $"set tls = none or pass --tls none to `Seed notify add`");
+                    + "set tls = none or pass --tls none to `clustermonitor receiver add`");
         }
         catch (SslHandshakeException e)
         {

@@ -1,7 +1,47 @@
+using Hocon;
+
 namespace ClusterMonitor.Tui.Commands.Entries;
 
 /// <summary>The <c>clustermonitor</c> commands that manage configuration entries.</summary>
 internal static class EntryCommands
 {
-    public static void AddTo(ProgramCommand root) => ChecksCommand.AddTo(root.GetOrAddGroup("check"), "list");
+    private static readonly EntryKind Routes = new(
+        "routes",
+        "route",
+        "match.severity=critical receivers=ops",
+        new("STATE", entry => entry.IsEnabled ? "enabled" : "paused"),
+        new("ORDER", entry => entry.Format("order")),
+        new("MATCH", entry => entry.Settings.Find(["match"]) is HoconObject { Fields.Count: > 0 } ? entry.Format("match") : "all alerts"),
+        new("RECEIVERS", entry => entry.Format("receivers")));
+
+    private static readonly EntryKind StatusPages = new(
+        "status-pages",
+        "status-page",
+        "title=Shop groups.Shop.Website.check=shop.example",
+        new("STATE", entry => entry.IsEnabled ? "published" : "paused"),
+        new("TITLE", entry => entry.Format("title")),
+        new("PATH", entry => GetStatusPagePath(entry.Item.Name)))
+    {
+        GetNextStep = name => $"The web UI serves it at {GetStatusPagePath(name)}",
+    };
+
+    public static void AddTo(ProgramCommand root, ISeedHostReceivers? seedHost)
+    {
+        CheckCommands.AddTo(root);
+        RuleCommands.AddTo(root);
+        ReceiverCommands.AddTo(root, seedHost);
+        foreach (var kind in new[] { Routes, StatusPages })
+        {
+            var verbs = new EntryVerbs(root, kind);
+            verbs.AddList();
+            verbs.AddShow();
+            verbs.AddAdd();
+            verbs.AddEdit();
+            verbs.AddRemove();
+        }
+
+        new ConfigCommand(SeedLink.Open).AddTo(root.GetOrAddGroup("config"));
+    }
+
+    private static string GetStatusPagePath(string name) => name == "default" ? "/status" : $"/status/{name}";
 }

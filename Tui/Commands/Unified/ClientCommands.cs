@@ -16,7 +16,8 @@ internal static class ClientCommands
         return runner;
     }
 
-    public static void AddTo(ProgramCommand root)
+    /// <param name="seedHost">The receiver features of the seed program, or null if this program does not contain them.</param>
+    public static void AddTo(ProgramCommand root, ISeedHostReceivers? seedHost = null)
     {
         DashboardCommand.ConfigureRoot(root);
         LoginCommand.AddTo(root);
@@ -27,7 +28,7 @@ internal static class ClientCommands
 
         var node = root.GetOrAddGroup("node");
         StatusCommand.AddTo(node, "list");
-        EntryCommands.AddTo(root);
+        EntryCommands.AddTo(root, seedHost);
         AccessCommands.AddTo(root);
         MeshCommand.AddTo(node);
         ActionCommand.AddTo(node);

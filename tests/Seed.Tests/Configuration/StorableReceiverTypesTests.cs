@@ -1,5 +1,5 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Configuration;
-using ClusterMonitor.Seed.Notifications;
 
 namespace ClusterMonitor.Seed.Tests.Configuration;
 

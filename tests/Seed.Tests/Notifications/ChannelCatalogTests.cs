@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Tests.Configuration;
 

@@ -1,3 +1,4 @@
+using ClusterMonitor.Client.Configuration;
 using ClusterMonitor.Seed.Alerts.Conditions;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Configuration;

@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Hocon;
 
-namespace ClusterMonitor.Seed.Configuration;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>
 /// Converts between JSON and HOCON values. Entries are stored as JSON, which is valid HOCON and preserves the type of each scalar.

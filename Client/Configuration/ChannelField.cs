@@ -1,4 +1,6 @@
-namespace ClusterMonitor.Seed.Notifications;
+using System.Collections.Immutable;
+
+namespace ClusterMonitor.Client.Configuration;
 
 internal enum ChannelFieldType
 {
@@ -14,7 +16,7 @@ internal enum ChannelFieldType
     Map,
 }
 
-/// <summary>Describes a channel setting. Used to generate the <c>Seed notify add</c> options and the receiver forms.</summary>
+/// <summary>Describes a channel setting. Used to generate the command-line options and the receiver forms.</summary>
 /// <param name="Hint">A sentence fragment that explains the value, or an empty string.</param>
 internal sealed record ChannelField(string Key, string Label, string Hint = "")
 {
@@ -22,11 +24,11 @@ internal sealed record ChannelField(string Key, string Label, string Hint = "")
 
     public bool IsOptional { get; init; }
 
-    /// <summary>Whether the value is write-only. <c>Seed notify add</c> stores it in a separate file.</summary>
+    /// <summary>Whether the value is write-only.</summary>
     public bool IsSecret { get; init; }
 
     /// <summary>
-    /// Whether this is an advanced setting. Advanced settings are collapsed in forms, and <c>Seed notify add</c> does not prompt for them.
+    /// Whether this is an advanced setting. Advanced settings are collapsed in forms, and commands do not prompt for them.
     /// </summary>
     public bool IsAdvanced { get; init; }
 

@@ -1,6 +1,8 @@
+using System.Net;
 using System.Text.RegularExpressions;
+using Hocon;
 
-namespace ClusterMonitor.Seed.Checks.Definitions;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <param name="Host">The host in the target, or empty if the target has no host.</param>
 internal readonly partial record struct CheckTarget(CheckKind Kind, string Text, string Host)
@@ -8,7 +10,7 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
     private const int MaxLength = 2_000;
 
     /// <summary>Maps each target configuration key to its check kind.</summary>
-    private static readonly (string Key, CheckKind Kind)[] Kinds =
+    public static readonly (string Key, CheckKind Kind)[] Kinds =
         [.. Enum.GetValues<CheckKind>().Where(k => k != CheckKind.Unspecified).Select(k => (k.Word(), k))];
 
     /// <summary>Parses an address and infers the check kind from its format.</summary>
@@ -63,7 +65,8 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
         };
     }
 
-    private static (CheckTarget? Target, string Error) Parse(CheckKind kind, string text)
+    /// <returns>The target, or null and an error message that starts with "must".</returns>
+    public static (CheckTarget? Target, string Error) Parse(CheckKind kind, string text)
     {
         if (text.Length is 0 or > MaxLength || text.Any(char.IsControl))
         {
@@ -91,6 +94,24 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
                 return (new CheckTarget(kind, text, ""), "");
         }
     }
+
+    public string GetDefaultName()
+    {
+        // A name that starts with a hyphen would be parsed as an option.
+        var name = Host.Length == 0 ? Text
+            : Host.StartsWith(':') ? "ipv6" + Host
+            : Host.StartsWith("www.", StringComparison.OrdinalIgnoreCase) ? Host[4..]
+            : Host;
+        return name.Replace(':', '-').Trim('-');
+    }
+
+    /// <summary>Returns a hint if a target from <see cref="ParseAddress"/> may not behave as the user expects; otherwise, null.</summary>
+    /// <param name="howToSelectAgent">An instruction that explains how to set <c>from</c>.</param>
+    public string? GetHint(string howToSelectAgent) =>
+        Host == "localhost" || (IPAddress.TryParse(Host, out var address) && IPAddress.IsLoopback(address))
+            ? $"On each agent, {Host} refers to the agent's own host. To select an agent, {howToSelectAgent}"
+        : Kind == CheckKind.Ping ? $"Added a ping check. For HTTP, use https://{Host}/; for TCP, use {Host}:PORT"
+        : null;
 
     [GeneratedRegex("(?<name>[?&][^=&?]*(token|key|secret|pass|pwd|auth|sig|credential)[^=&?]*=)[^&]+", RegexOptions.IgnoreCase)]
     private static partial Regex TokenParameterRegex();

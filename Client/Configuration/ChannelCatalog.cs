@@ -1,13 +1,11 @@
 using System.Collections.Frozen;
-using ClusterMonitor.Seed.Notifications.Channels;
+using System.Collections.Immutable;
 
-namespace ClusterMonitor.Seed.Notifications;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>Describes a type of notification channel.</summary>
-/// <param name="Read">Creates the channel from the receiver's configuration block.</param>
-/// <param name="Fields">The keys that <paramref name="Read"/> accepts, excluding those common to all receivers.</param>
-internal sealed record ChannelType(
-    string Description, Func<ReceiverConfigReader, ChannelDependencies, IChannel> Read, params ImmutableArray<ChannelField> Fields)
+/// <param name="Fields">The keys that the channel accepts, excluding those common to all receivers.</param>
+internal sealed record ChannelType(string Description, params ImmutableArray<ChannelField> Fields)
 {
     /// <summary>Whether the channel runs programs or writes files, in which case it cannot be configured remotely.</summary>
     public bool AccessesSeedHost { get; init; }
@@ -18,7 +16,10 @@ internal sealed record ChannelType(
 /// <summary>The supported notification channels, keyed by the receiver's <c>type</c> value.</summary>
 internal static class ChannelCatalog
 {
-    private static readonly ChannelField CaFile = Advanced("tls-ca", "CA certificate file", "PEM file for a private CA");
+    /// <summary>This key refers to a file on the seed host, so it is only allowed in configuration files.</summary>
+    public const string CaFileKey = "tls-ca";
+
+    private static readonly ChannelField CaFile = Advanced(CaFileKey, "CA certificate file", "PEM file for a private CA");
 
     private static readonly ChannelField Authorization =
         Advanced("authorization", "Authorization header", "complete value, such as Bearer TOKEN") with { IsSecret = true };
@@ -27,7 +28,6 @@ internal static class ChannelCatalog
     {
         ["email"] = new(
             "Email",
-            EmailChannel.Read,
             new("server", "SMTP server", "HOST or HOST:PORT"),
             new("from", "Sender address"),
             new("to", "Recipient address") { Type = ChannelFieldType.List },
@@ -45,16 +45,14 @@ internal static class ChannelCatalog
         },
         ["webhook"] = new(
             "Webhook (JSON, Slack, Mattermost)",
-            WebhookChannel.Read,
             Secret("url", "Webhook URL"),
             Choice("format", "Payload format", ("json", "JSON"), ("slack", "Slack"), ("mattermost", "Mattermost")),
             Authorization,
             CaFile),
-        [WebhookChannel.SlackFormat] = CreateChatWebhook("Slack", WebhookChannel.SlackFormat),
-        [WebhookChannel.MattermostFormat] = CreateChatWebhook("Mattermost", WebhookChannel.MattermostFormat),
+        ["slack"] = CreateChatWebhook("Slack"),
+        ["mattermost"] = CreateChatWebhook("Mattermost"),
         ["twilio"] = new(
             "Twilio SMS",
-            TwilioChannel.Read,
             Advanced("url", "Custom API URL"),
             new("account", "Account SID"),
             Secret("token", "Auth token"),
@@ -65,33 +63,29 @@ internal static class ChannelCatalog
             CaFile),
         ["ntfy"] = new(
             "ntfy push notifications",
-            NtfyChannel.Read,
             new("topic", "Topic"),
             Advanced("url", "Self-hosted server URL"),
             Secret("token", "Access token") with { IsOptional = true },
             CaFile),
         ["telegram"] = new(
             "Telegram",
-            TelegramChannel.Read,
             Advanced("url", "Self-hosted Bot API server URL"),
             Secret("token", "Bot token", "from @BotFather"),
             new("chat", "Chat ID"),
             Number("topic", "Topic ID", ""),
             CaFile),
-        ["discord"] = new("Discord", DiscordChannel.Read, Secret("url", "Webhook URL"), CaFile),
-        ["teams"] = new("Microsoft Teams", TeamsChannel.Read, Secret("url", "Workflow URL"), CaFile),
+        ["discord"] = new("Discord", Secret("url", "Webhook URL"), CaFile),
+        ["teams"] = new("Microsoft Teams", Secret("url", "Workflow URL"), CaFile),
         ["matrix"] = new(
             "Matrix",
-            MatrixChannel.Read,
             new("url", "Homeserver URL", "such as https://matrix.example.org"),
             Secret("token", "Access token", "for the account that sends notifications"),
             new("room", "Room ID", "such as !abc:example.org"),
             CaFile),
         ["gotify"] = new(
-            "Gotify push notifications", GotifyChannel.Read, new("url", "Server URL"), Secret("token", "Application token"), CaFile),
+            "Gotify push notifications", new("url", "Server URL"), Secret("token", "Application token"), CaFile),
         ["pushover"] = new(
             "Pushover push notifications",
-            PushoverChannel.Read,
             Secret("token", "Application API token"),
             Secret("user", "User or group key"),
             Advanced("url", "Custom API URL"),
@@ -100,19 +94,16 @@ internal static class ChannelCatalog
             CaFile),
         ["pagerduty"] = new(
             "PagerDuty",
-            PagerDutyChannel.Read,
             Secret("key", "Events API v2 integration key"),
             Advanced("url", "API URL", "use https://events.eu.pagerduty.com for EU accounts"),
             CaFile),
         ["opsgenie"] = new(
             "Opsgenie or Jira Service Management",
-            OpsgenieChannel.Read,
             Secret("key", "API integration key"),
             Advanced("url", "API URL", "use https://api.eu.opsgenie.com for EU accounts"),
             CaFile),
         ["irc"] = new(
             "IRC",
-            IrcChannel.Read,
             new("server", "IRC server", "HOST or HOST:PORT"),
             new("to", "Channel or nickname"),
             Advanced("nick", "Bot nickname") with { Default = "monitor" },
@@ -127,7 +118,6 @@ internal static class ChannelCatalog
             CaFile),
         ["atom"] = new(
             "Atom feed file",
-            AtomChannel.Read,
             new("file", "Absolute path of the feed file"),
             Advanced("title", "Feed title") with { Default = "ClusterMonitor" },
             Number("entries", "Maximum entries", "100"))
@@ -136,7 +126,6 @@ internal static class ChannelCatalog
         },
         ["command"] = new(
             "Custom command",
-            CommandChannel.Read,
             new("command", "Absolute path of the executable") { Type = ChannelFieldType.List },
             Advanced("environment", "Environment variables") with { Type = ChannelFieldType.Map })
         {
@@ -144,12 +133,8 @@ internal static class ChannelCatalog
         },
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    private static ChannelType CreateChatWebhook(string description, string format) => new(
-        description,
-        (fields, dependencies) => WebhookChannel.Read(fields, dependencies, format),
-        Secret("url", "Incoming webhook URL"),
-        Authorization,
-        CaFile);
+    private static ChannelType CreateChatWebhook(string description) =>
+        new(description, Secret("url", "Incoming webhook URL"), Authorization, CaFile);
 
     private static ChannelField Secret(string key, string label, string hint = "") => new(key, label, hint) { IsSecret = true };
 

@@ -1,17 +1,13 @@
 using System.CommandLine;
-using ClusterMonitor.Seed.Configuration;
+using Hocon;
 
-namespace ClusterMonitor.Seed.Cli;
+namespace ClusterMonitor.Tui.Commands.Entries;
 
-/// <summary>Implements the <c>Seed config</c> subcommands, which send the same requests as the API and require a running seed.</summary>
-internal static class ConfigCommand
+/// <summary>Implements <c>clustermonitor config</c> and <c>Seed config</c>, which read and replace whole entries of any kind.</summary>
+internal sealed class ConfigCommand(Func<CommandInvocation, SeedLink> openLink)
 {
-    /// <summary>Must exceed the database timeout so that database errors are reported instead of a request timeout.</summary>
-    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
-
-    public static void AddTo(ProgramCommand root)
+    public void AddTo(ProgramCommand config)
     {
-        var config = root.AddCommand("config", "Manage checks, rules, receivers and other settings (requires a running seed)");
         var kind = new Argument<string>("KIND") { Description = "Kind of entry, such as checks, rules, receivers, routes or maintenance" };
         var name = new Argument<string>("NAME") { Description = "Name of the entry" };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
@@ -75,30 +71,48 @@ internal static class ConfigCommand
     private static string ReadStandardInput(CommandInvocation run)
     {
         var text = new StringBuilder();
-        while (text.Length <= ConfigService.MaxBodyBytes && run.Context.ReadLine(false) is { } line)
+        while (text.Length <= ConfigBody.MaxBytes && run.Context.ReadLine(false) is { } line)
         {
             text.Append(line).Append('\n');
         }
 
-        return text.Length <= ConfigService.MaxBodyBytes
+        return text.Length <= ConfigBody.MaxBytes
             ? text.ToString()
-            : throw new UsageError($"the entry exceeds the maximum size of {ConfigService.MaxBodyBytes >> 10} KiB");
+            : throw new UsageError($"the entry exceeds the maximum size of {ConfigBody.MaxBytes >> 10} KiB");
     }
 
-    private static async Task<int> ListKindsAsync(CommandInvocation run, bool asJson)
+    /// <summary>For compatibility, <c>Seed config</c> prints one JSON array instead of one object per line.</summary>
+    private static void WriteJson<T>(CommandInvocation run, IEnumerable<T> items)
+    {
+        if (run.Context.IsUnifiedCli)
+        {
+            JsonLinesOutput.Write(run, items);
+        }
+        else
+        {
+            run.Context.Out.WriteLine(Json.Serialize(items));
+        }
+    }
+
+    private async Task<int> ListKindsAsync(CommandInvocation run, bool asJson)
     {
         var kinds = (await AskAsync<ConfigKindList>(run, new ListConfigKinds()).ConfigureAwait(false)).Kinds;
-        return await PrintLinesAsync(run, asJson
-            ? Json.Serialize(kinds.Select(kind => new ConfigKindDto(kind.Name, kind.Writable)))
-            : string.Join('\n', kinds.Select(kind => kind.Name))).ConfigureAwait(false);
+        if (!asJson)
+        {
+            return await PrintLinesAsync(run, string.Join('\n', kinds.Select(kind => kind.Name))).ConfigureAwait(false);
+        }
+
+        WriteJson(run, kinds.Select(kind => new ConfigKindDto(kind.Name, kind.Writable)));
+        return ExitCodes.Success;
     }
 
-    private static async Task<int> ListAsync(CommandInvocation run, string kind, bool asJson)
+    private async Task<int> ListAsync(CommandInvocation run, string kind, bool asJson)
     {
         var items = (await AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items;
         if (asJson)
         {
-            return await PrintLinesAsync(run, Json.Serialize(items.Select(ConfigItemDto.From))).ConfigureAwait(false);
+            WriteJson(run, items.Select(ConfigItemDto.From));
+            return ExitCodes.Success;
         }
 
         ReportTableWriter.Write(
@@ -118,13 +132,13 @@ internal static class ConfigCommand
         return ExitCodes.Success;
     }
 
-    private static async Task<int> GetAsync(CommandInvocation run, GetConfig request, bool asJson)
+    private async Task<int> GetAsync(CommandInvocation run, GetConfig request, bool asJson)
     {
         var item = await AskAsync<ConfigItem>(run, request).ConfigureAwait(false);
         return await PrintLinesAsync(run, asJson ? item.Body : HoconReader.Read(item.Body, item.Name).ToHocon()).ConfigureAwait(false);
     }
 
-    private static async Task<int> SetAsync(CommandInvocation run, PutConfig request)
+    private async Task<int> SetAsync(CommandInvocation run, PutConfig request)
     {
         var result = await ChangeAsync(run, request).ConfigureAwait(false);
         var entry = $"{request.Kind}/{request.Name}";
@@ -133,21 +147,16 @@ internal static class ConfigCommand
         return await PrintLinesAsync(run, result.GeneratedSecret).ConfigureAwait(false);
     }
 
-    private static async Task<int> DeleteAsync(CommandInvocation run, DeleteConfig request)
+    private async Task<int> DeleteAsync(CommandInvocation run, DeleteConfig request)
     {
         var result = await ChangeAsync(run, request).ConfigureAwait(false);
-        var entry = $"{request.Kind}/{request.Name}";
-        return await run.PrintAsync(request.DryRun ? $"{entry} can be deleted (dry run)" : result.Item?.Source switch
-        {
-            ConfigItemSource.Default => $"Reset {entry} to its default",
-            ConfigItemSource.File => $"Deleted the stored copy of {entry}; it is still defined in {result.Item.File}",
-            _ => $"Deleted {entry}",
-        }).ConfigureAwait(false);
+        return await run.PrintAsync(EntrySession.DescribeDeletion($"{request.Kind}/{request.Name}", result, request.DryRun, "Deleted"))
+            .ConfigureAwait(false);
     }
 
-    private static async Task<int> ExportAsync(CommandInvocation run, IReadOnlyList<string> kinds)
+    private async Task<int> ExportAsync(CommandInvocation run, IReadOnlyList<string> kinds)
     {
-        await using var link = run.OpenLink();
+        await using var link = openLink(run);
         if (kinds.Count == 0)
         {
             kinds = [.. (await link.AskAsync<ConfigKindList>(new ListConfigKinds()).ConfigureAwait(false)).Kinds.Select(kind => kind.Name)];
@@ -166,22 +175,17 @@ internal static class ConfigCommand
         return await PrintLinesAsync(run, string.Join('\n', sections)).ConfigureAwait(false);
     }
 
-    private static async Task<ConfigResult> ChangeAsync(CommandInvocation run, IMessage request)
+    private async Task<ConfigResult> ChangeAsync(CommandInvocation run, object request)
     {
-        var result = await AskAsync<ConfigResult>(run, request, ChangeTimeout).ConfigureAwait(false);
-        foreach (var warning in result.Warnings)
-        {
-            run.Context.WriteError($"warning: {warning}");
-        }
-
-        return result;
+        await using var link = openLink(run);
+        return await EntrySession.ChangeAsync(run, link, request).ConfigureAwait(false);
     }
 
-    private static async Task<T> AskAsync<T>(CommandInvocation run, IMessage request, TimeSpan? timeout = null)
+    private async Task<T> AskAsync<T>(CommandInvocation run, object request)
         where T : class
     {
-        await using var link = run.OpenLink();
-        return await link.AskAsync<T>(request, timeout).ConfigureAwait(false);
+        await using var link = openLink(run);
+        return await link.AskAsync<T>(request).ConfigureAwait(false);
     }
 
     // Rendered HOCON and JSON contain no control characters other than line breaks, so they need no escaping.

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using Hocon;
 
-namespace ClusterMonitor.Seed.Configuration;
+namespace ClusterMonitor.Client.Configuration;
 
 /// <summary>Provides access to the values in an entry body by key path. List items are keyed by index.</summary>
 internal static partial class ConfigFields

@@ -1,0 +1,135 @@
+using System.CommandLine;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Commands.Entries;
+
+/// <summary>Implements <c>clustermonitor check</c>.</summary>
+internal static class CheckCommands
+{
+    private static readonly TimeSpan TestTimeout = TimeSpan.FromMinutes(3);
+
+    private static readonly EntryKind Kind = new("checks", "check", "every=30s timeout=10s")
+    {
+        GetNextStep = name => $"Run `{UnifiedCli.Name} check show {name}` to see its state",
+    };
+
+    public static void AddTo(ProgramCommand root)
+    {
+        var verbs = new EntryVerbs(root, Kind);
+        verbs.Add(
+            "list",
+            "List checks and their states",
+            [verbs.Json],
+            session => ListAsync(session, session.Run.Arguments.GetValue(verbs.Json)));
+        verbs.Add(
+            "show",
+            "Show the results, outages and settings of a check",
+            [verbs.Name, verbs.Json],
+            session => ShowAsync(session, verbs.GetName(session), session.Run.Arguments.GetValue(verbs.Json)));
+        AddAddCommand(verbs);
+        verbs.AddEdit();
+        verbs.AddSwitch("pause", "Stop running a check and keep its history", enable: false);
+        verbs.AddSwitch("resume", "Resume a paused check", enable: true);
+        verbs.Add("test", "Run a check once from each location and show the timing of each phase", [verbs.Name], async session =>
+        {
+            var name = verbs.GetName(session);
+            return (await session.GetAsync(name).ConfigureAwait(false)).IsEnabled
+                ? await TestAsync(session.Run, session.Link, name).ConfigureAwait(false)
+                : throw new UserError($"check {name} is paused; run `{UnifiedCli.Name} check resume {name}` first");
+        });
+        verbs.AddRemove();
+    }
+
+    /// <returns>The success exit code if the check passed from at least one location.</returns>
+    public static async Task<int> TestAsync(CommandInvocation run, SeedLink link, string name)
+    {
+        var response = await link.AskAsync<CheckTried>(new TryCheck { Check = name }, TestTimeout).ConfigureAwait(false);
+        CheckTableWriter.WriteLocations(run.Context, response.Places);
+        return response.Places.Any(p => p.Says == PlaceSays.Good) ? ExitCodes.Success : ExitCodes.Failure;
+    }
+
+    private static void AddAddCommand(EntryVerbs verbs)
+    {
+        string[] types = [.. CheckTarget.Kinds.Select(kind => kind.Key)];
+        var target = new Argument<string>("TARGET") { Description = "Target to check: a URL, HOST:PORT (TCP) or HOST (ping)" };
+        var name = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: the host name]" };
+        var type = new Option<string?>("--type")
+        {
+            HelpName = "TYPE",
+            Description = $"Type of the check: {string.Join(", ", types)} [default: inferred from TARGET]",
+            Validators = { OptionValidators.CreateValidator("--type", OptionValidators.OneOf(types)) },
+        };
+        verbs.Add("add", "Add a check", [target, verbs.Settings, name, type, verbs.DryRun], session =>
+        {
+            var arguments = session.Run.Arguments;
+            var changes = verbs.ParseSettings(session);
+            return AddAsync(session, arguments.GetRequiredValue(target), arguments.GetValue(type), arguments.GetValue(name), changes);
+        });
+    }
+
+    private static async Task<int> AddAsync(EntrySession session, string address, string? type, string? name, List<EntryChange> changes)
+    {
+        var (parsed, error) = type is null
+            ? CheckTarget.ParseAddress(address)
+            : CheckTarget.Parse(CheckTarget.Kinds.Single(kind => kind.Key == type).Kind, address);
+        var target = parsed ?? throw new UsageError($"invalid target \"{CheckTarget.RedactInvalid(address)}\": {error}");
+        var body = EntryChange.ApplyAll([EntryChange.Set(target.Kind.Word(), address), .. changes], HoconObject.Empty);
+        name ??= target.GetDefaultName();
+        await session.AddAsync(name, body).ConfigureAwait(false);
+        return !session.IsDryRun && type is null && !body.TryGet("from", out _)
+            && target.GetHint($"run `{UnifiedCli.Name} check edit {name} from=NODE`") is { } hint
+            ? session.Print(hint)
+            : ExitCodes.Success;
+    }
+
+    private static async Task<int> ListAsync(EntrySession session, bool asJson)
+    {
+        var frame = await session.Link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        var paused = (await session.ListAsync().ConfigureAwait(false)).Where(entry => !entry.IsEnabled).Select(DescribePaused);
+        if (asJson)
+        {
+            JsonLinesOutput.Write(session.Run, frame.Services.Select(check => new CheckDto(check)));
+            JsonLinesOutput.Write(session.Run, paused.Select(check => new CheckDto(check, isPaused: true)));
+        }
+        else
+        {
+            CheckTableWriter.WriteTable(session.Run.Context, frame, new Clock(session.Run.Context.Time), paused);
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static async Task<int> ShowAsync(EntrySession session, string name, bool asJson)
+    {
+        var context = session.Run.Context;
+        var entry = await session.GetAsync(name).ConfigureAwait(false);
+        var check = entry.IsEnabled
+            ? (await session.Link.AskAsync<ChecksFrame>(new ChecksPull { Check = name }).ConfigureAwait(false)).Services[0]
+            : DescribePaused(entry);
+        if (asJson)
+        {
+            JsonLinesOutput.Write(session.Run, [new CheckDto(check, includeHistory: true, isPaused: !entry.IsEnabled)]);
+            return ExitCodes.Success;
+        }
+
+        if (entry.IsEnabled)
+        {
+            CheckTableWriter.WriteDetails(context, check, new Clock(context.Time));
+        }
+        else
+        {
+            session.Print($"{name} ({CheckTableWriter.FormatTarget(check)}) is paused");
+        }
+
+        session.Print("");
+        session.PrintSettings(entry);
+        return ExitCodes.Success;
+    }
+
+    /// <summary>The seed reports no status for a paused check, so its target is read from the entry.</summary>
+    private static ServiceInfo DescribePaused(LoadedEntry entry)
+    {
+        var (key, kind) = CheckTarget.Kinds.FirstOrDefault(kind => entry.Settings.TryGet(kind.Key, out _), CheckTarget.Kinds[0]);
+        return new ServiceInfo { Name = entry.Item.Name, Kind = kind, Target = entry.Format(key) };
+    }
+}

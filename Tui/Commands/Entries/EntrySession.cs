@@ -1,0 +1,150 @@
+using Hocon;
+
+namespace ClusterMonitor.Tui.Commands.Entries;
+
+/// <summary>Reads and changes the entries of one kind during a command, and reports the outcome of each change.</summary>
+internal sealed class EntrySession(CommandInvocation run, EntryKind kind, bool isDryRun) : IAsyncDisposable
+{
+    /// <summary>Must exceed the database timeout so that database errors are reported instead of a request timeout.</summary>
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
+
+    private SeedLink? _link;
+
+    public CommandInvocation Run => run;
+
+    public bool IsDryRun => isDryRun;
+
+    /// <summary>Gets the link. It is opened on first use, so that invalid arguments are reported before connection errors.</summary>
+    public SeedLink Link => _link ??= SeedLink.Open(run);
+
+    public string UserName => CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
+
+    /// <summary>Sends a <see cref="PutConfig"/> or <see cref="DeleteConfig"/> request and prints the seed's warnings.</summary>
+    /// <param name="conflictText">The error to report if the precondition fails, or null to report the seed's error.</param>
+    public static async Task<ConfigResult> ChangeAsync(CommandInvocation run, SeedLink link, object request, string? conflictText = null)
+    {
+        var result = await SendAsync(run, link, request, conflictText).ConfigureAwait(false);
+        foreach (var warning in result.Warnings)
+        {
+            run.Context.WriteError($"warning: {warning}");
+        }
+
+        return result;
+    }
+
+    /// <param name="verb">The past participle to use, such as "Deleted".</param>
+    public static string DescribeDeletion(string entry, ConfigResult result, bool isDryRun, string verb) =>
+        isDryRun ? $"{entry} can be {verb.ToLowerInvariant()} (dry run)" : result.Item?.Source switch
+        {
+            ConfigItemSource.Default => $"Reset {entry} to its default",
+            ConfigItemSource.File => $"{verb} the stored copy of {entry}; it is still defined in {result.Item.File}",
+            _ => $"{verb} {entry}",
+        };
+
+    public async Task<List<LoadedEntry>> ListAsync()
+    {
+        var list = await Link.AskAsync<ConfigList>(new ListConfig { Kind = kind.Name }).ConfigureAwait(false);
+        return [.. list.Items.Select(item => new LoadedEntry(item))];
+    }
+
+    /// <exception cref="UserError">The entry does not exist. The message suggests the closest name.</exception>
+    public async Task<LoadedEntry> GetAsync(string name) =>
+        new(await Link.AskAsync<ConfigItem>(new GetConfig { Kind = kind.Name, Name = name }).ConfigureAwait(false));
+
+    /// <summary>Throws the error that <see cref="AddAsync"/> would throw, without storing the entry or printing warnings.</summary>
+    public Task ValidateAddAsync(string name, HoconObject body) =>
+        SendAsync(run, Link, CreatePut(name, body, new() { IfNoneMatch = { "*" } }, dryRun: true), FormatAlreadyExists(name));
+
+    public async Task<int> AddAsync(string name, HoconObject body)
+    {
+        var request = CreatePut(name, body, new() { IfNoneMatch = { "*" } }, isDryRun);
+        await ChangeAsync(run, Link, request, FormatAlreadyExists(name)).ConfigureAwait(false);
+        return PrintOutcome($"Added {kind.Noun} {name}{(kind.GetNextStep is null ? "" : $". {kind.GetNextStep(name)}")}");
+    }
+
+    /// <summary>Replaces an entry unless it has changed since it was read. The seed restores the secrets behind placeholders.</summary>
+    public async Task<int> ReplaceAsync(LoadedEntry entry, HoconObject body, string confirmation)
+    {
+        var name = entry.Item.Name;
+        var precondition = new ConfigPrecondition { IfMatch = { entry.Item.Revision } };
+
+        // A default entry without changes is not stored, so that it is not listed as modified.
+        var isDefault = body.Fields.Count == 0 && entry.Defaults.Fields.Count > 0;
+        if (!isDefault || entry.Item.Source != ConfigItemSource.Default)
+        {
+            object request = isDefault && entry.Item.Source == ConfigItemSource.Store
+                ? new DeleteConfig { Kind = kind.Name, Name = name, Precondition = precondition, DryRun = isDryRun, Who = UserName }
+                : CreatePut(name, body, precondition, isDryRun);
+            await ChangeAsync(run, Link, request, $"someone else has just changed {kind.Noun} {name}; review it and retry")
+                .ConfigureAwait(false);
+        }
+
+        return PrintOutcome(confirmation);
+    }
+
+    public async Task<int> RemoveAsync(string name)
+    {
+        if ((await GetAsync(name).ConfigureAwait(false)).Item.Source == ConfigItemSource.Default)
+        {
+            throw new UserError(
+                $"{name} is a default {kind.Noun} and cannot be removed; run `{UnifiedCli.Name} {kind.Command} disable {name}` instead");
+        }
+
+        var request = new DeleteConfig { Kind = kind.Name, Name = name, DryRun = isDryRun, Who = UserName };
+        var result = await ChangeAsync(run, Link, request).ConfigureAwait(false);
+        return Print(DescribeDeletion($"{kind.Noun} {name}", result, isDryRun, "Removed"));
+    }
+
+    /// <summary>Prints the effective settings as HOCON, with their origin in a comment.</summary>
+    public void PrintSettings(LoadedEntry entry)
+    {
+        var item = entry.Item;
+        var change = item.UpdatedMs > 0 ? $", changed by {item.Author} at {TimestampFormat.Format(item.UpdatedMs)} UTC" : "";
+        Print($"# {kind.Noun} {item.Name} (source: {entry.Source}{change})");
+        if (item.Problem.Length > 0)
+        {
+            Print($"# problem: {item.Problem}");
+        }
+
+        // Rendered HOCON contains no control characters other than line breaks.
+        run.Context.Out.WriteLine(entry.Settings.ToHocon().TrimEnd('\n'));
+    }
+
+    /// <returns>The success exit code.</returns>
+    public int Print(string line)
+    {
+        run.Context.Out.WriteLine(ControlCharEscaper.Escape(line));
+        return ExitCodes.Success;
+    }
+
+    public ValueTask DisposeAsync() => _link?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private static async Task<ConfigResult> SendAsync(CommandInvocation run, SeedLink link, object request, string? conflictText) =>
+        await link.AskAsync<ConfigResult>(request, ChangeTimeout, rejection => rejection.Reason switch
+        {
+            QueryRefusal.PreconditionFailed when conflictText is not null => new UserError(conflictText),
+
+            // For compatibility, `Seed config` exits with code 1 for an invalid entry.
+            QueryRefusal.Unspecified when run.Context.IsUnifiedCli => new UsageError(
+                rejection.Text.Contains(rejection.Field, StringComparison.Ordinal)
+                    ? rejection.Text
+                    : $"{rejection.Field}: {rejection.Text}"),
+            _ => null,
+        }).ConfigureAwait(false);
+
+    private PutConfig CreatePut(string name, HoconObject body, ConfigPrecondition precondition, bool dryRun) => new()
+    {
+        Kind = kind.Name,
+        Name = name,
+        Body = ConfigJson.Serialize(body),
+        Precondition = precondition,
+        DryRun = dryRun,
+        Who = UserName,
+    };
+
+    private string FormatAlreadyExists(string name) =>
+        $"{kind.Noun} {name} already exists; run `{UnifiedCli.Name} {kind.Command} edit {name} KEY=VALUE` to change it, "
+            + "or choose a different name";
+
+    private int PrintOutcome(string text) => Print(isDryRun ? "The change is valid (dry run)" : text);
+}

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Commands.Entries;
+
+/// <summary>Prints when a rule would have fired, based on the stored history.</summary>
+internal static class RuleBacktestRunner
+{
+    private const string TimeFormat = "yyyy-MM-dd HH:mm:ss'Z'";
+    private static readonly TimeSpan ReplayTimeout = TimeSpan.FromMinutes(5);
+
+    public static Option<string> CreateSinceOption() => new("--since")
+    {
+        HelpName = "TIME",
+        Description = "Time range to replay, such as 1h, 24h or 7d",
+        DefaultValueFactory = _ => "24h",
+        Validators = { OptionValidators.CreateValidator("--since", OptionValidators.ValidateDuration) },
+    };
+
+    /// <param name="query">The query, without a time range.</param>
+    /// <param name="since">The value of the option from <see cref="CreateSinceOption"/>.</param>
+    public static async Task<int> RunAsync(CommandInvocation run, SeedLink link, ReplayQuery query, string since, bool appliesToChecks)
+    {
+        HoconUnits.TryDuration(since, out var lookback);
+        query.ToMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        query.FromMs = Math.Max(0, query.ToMs - (long)lookback.TotalMilliseconds);
+        var response = await link.AskAsync<ReplayAnswer>(query, ReplayTimeout).ConfigureAwait(false);
+        foreach (var firing in response.Firings.OrderBy(f => f.FromMs))
+        {
+            await run.Context.Out.WriteLineAsync(ControlCharEscaper.Escape(FormatFiring(firing))).ConfigureAwait(false);
+        }
+
+        var targetKind = appliesToChecks ? "check" : "node";
+        var firedCount = response.Firings.Select(f => f.NodeId).Distinct().Count();
+        var times = response.Total == 1 ? "once" : $"{response.Total} times";
+        var targets = response.Nodes == 1 ? $"1 {targetKind}" : $"{firedCount} of {response.Nodes} {targetKind}s";
+        var summary = $"{query.Name} would have fired {times} on {targets} since {FormatTime(response.FromMs)}";
+        await run.Context.Out.WriteLineAsync(summary).ConfigureAwait(false);
+        if (response.Total > response.Firings.Count)
+        {
+            run.Context.WriteError($"output truncated to the first {response.Firings.Count} results");
+        }
+
+        if (response.NodesFailed > 0)
+        {
+            run.Context.WriteError($"failed to read the history of {Quantity.FormatCount(response.NodesFailed, "node")}");
+        }
+
+        return ExitCodes.Success;
+    }
+
+    private static string FormatFiring(ReplayedFiring firing)
+    {
+        var until = firing.ToMs > 0 ? FormatTime(firing.ToMs) : "still firing        ";
+        var value = double.IsNaN(firing.Value) ? "" : Quantity.Say(firing.Value, firing.Unit);
+        return $"{FormatTime(firing.FromMs)}  {until}  {firing.Node}  {firing.Instance}  {value}".TrimEnd();
+    }
+
+    private static string FormatTime(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToString(TimeFormat, CultureInfo.InvariantCulture);
+}
