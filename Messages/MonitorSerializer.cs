@@ -198,6 +198,20 @@ public sealed class MonitorSerializer : SerializerWithStringManifest
         ("j38", typeof(ReportsTold), ReportsTold.Parser),
         ("j39", typeof(PageHeld), PageHeld.Parser),
 
+        // Access management, outputs and rendered reports
+        ("d300", typeof(ListJoinTokens), ListJoinTokens.Parser),
+        ("d301", typeof(JoinTokenList), JoinTokenList.Parser),
+        ("d302", typeof(RevokeJoinToken), RevokeJoinToken.Parser),
+        ("d303", typeof(ListCertificates), ListCertificates.Parser),
+        ("d304", typeof(CertificateList), CertificateList.Parser),
+        ("d305", typeof(RevokeCertificate), RevokeCertificate.Parser),
+        ("d306", typeof(InviteUser), InviteUser.Parser),
+        ("d307", typeof(SignInLink), SignInLink.Parser),
+        ("d308", typeof(ListOutputs), ListOutputs.Parser),
+        ("d309", typeof(OutputList), OutputList.Parser),
+        ("d310", typeof(RenderReport), RenderReport.Parser),
+        ("d311", typeof(ReportOutput), ReportOutput.Parser),
+
         // Certificate renewal
         ("e1", typeof(CertificateWanted), CertificateWanted.Parser),
         ("e2", typeof(CertificateIssued), CertificateIssued.Parser),

@@ -14,7 +14,30 @@ internal sealed record IncidentDto(
     IEnumerable<string> Services,
     DateTimeOffset From,
     DateTimeOffset? To,
-    IEnumerable<IncidentUpdateDto> Updates);
+    IEnumerable<IncidentUpdateDto> Updates)
+{
+    public static IncidentDto Create(StatusIncident incident, DateTimeOffset now)
+    {
+        var start = DateTimeOffset.FromUnixTimeMilliseconds(incident.FromMs);
+        DateTimeOffset? end = incident.HasEndedMs ? DateTimeOffset.FromUnixTimeMilliseconds(incident.EndedMs)
+            : incident.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(incident.UntilMs)
+            : null;
+        return new IncidentDto(
+            incident.Id,
+            incident.Title,
+            incident.HasUntilMs ? "maintenance" : "incident",
+            IncidentTimes.GetPhase(start, end, now) switch
+            {
+                IncidentPhase.Scheduled => "announced",
+                IncidentPhase.Open => "open",
+                _ => "over",
+            },
+            incident.Components,
+            start,
+            end,
+            incident.Updates.Select(u => new IncidentUpdateDto(DateTimeOffset.FromUnixTimeMilliseconds(u.TimeMs), u.Text)));
+    }
+}
 
 internal sealed record IncidentUpdateDto(DateTimeOffset Time, string Text);
 

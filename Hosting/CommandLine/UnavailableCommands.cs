@@ -6,7 +6,7 @@ namespace ClusterMonitor.Hosting.CommandLine;
 internal static class UnavailableCommands
 {
     /// <summary>The verbs that require the seed, although the client provides the other verbs of their noun.</summary>
-    private static readonly string[] SeedVerbs = ["seed run", "seed join", "rule validate"];
+    private static readonly string[] SeedVerbs = ["seed run", "seed join", "seed drain", "rule validate", "output test"];
 
     public static void AddTo(Command root)
     {

@@ -18,11 +18,14 @@ public static class PeerRoles
     /// <summary>The role of a client that may also start maintenance, acknowledge alerts and remove nodes.</summary>
     public const string Operator = AkkaConfig.OperatorRole;
 
-    public static IReadOnlyList<string> All { get; } = [Seed, Agent, Dashboard, Operator];
+    /// <summary>The role of a client that may also manage users, tokens, certificates and settings.</summary>
+    public const string Admin = "admin";
+
+    public static IReadOnlyList<string> All { get; } = [Seed, Agent, Dashboard, Operator, Admin];
 
     /// <summary>Formats a role with its indefinite article, such as "an agent".</summary>
     public static string FormatWithArticle(string role) =>
-        !All.Contains(role) ? "a peer with an unknown role" : role is Agent or Operator ? $"an {role}" : $"a {role}";
+        !All.Contains(role) ? "a peer with an unknown role" : role is Agent or Operator or Admin ? $"an {role}" : $"a {role}";
 
     public static void Validate(string role)
     {

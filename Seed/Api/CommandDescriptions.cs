@@ -41,7 +41,18 @@ internal static class CommandDescriptions
     public static AuditEvent Describe(MakeToken request) => new(
         "join-token.create",
         request.Role.Length > 0 ? request.Role : PeerRoles.Agent,
-        Join(", ", FormatDuration(request.ForMs), request.Names.Length > 0 ? $"names {request.Names}" : ""));
+        Join(
+            ", ",
+            FormatDuration(request.ForMs),
+            request.Names.Length > 0 ? $"names {request.Names}" : "",
+            request.Uses > 1 ? $"uses {request.Uses}" : ""));
+
+    public static AuditEvent Describe(InviteUser request)
+    {
+        var role = request.Role.Length > 0 ? $"role {request.Role}" : "";
+        var scope = new Auth.Scope([.. request.Nodes], [.. request.Checks]).Describe();
+        return new("invitation.create", request.Name, Join(", ", role, scope, FormatDuration(request.ForMs))) { IsAdminOnly = true };
+    }
 
     /// <summary>Describes a request that is audited only if it is denied.</summary>
     public static AuditEvent DescribeQuery(IMessage request) => request switch
@@ -62,9 +73,12 @@ internal static class CommandDescriptions
         AlertsPull or AlertsQuery => new("alert.list", ""),
         MaintenanceQuery => new("maintenance.list", ""),
         ChecksPull or MeshPull => new("check.list", ""),
-        ReportQuery or ServicesQuery => new("report.read", ""),
+        ReportQuery or RenderReport or ServicesQuery => new("report.read", ""),
         ListIncidents => new("incident.list", ""),
         ListReceiverTypes => new("receiver.list", ""),
+        ListJoinTokens => new("join-token.list", ""),
+        ListCertificates => new("certificate.list", ""),
+        ListOutputs => new("output.list", ""),
         AuditQuery => new("audit.read", ""),
         ActionsQuery or ActionNext or ActionStop => new("action.read", ""),
         _ => new("request.send", request.Descriptor.Name),

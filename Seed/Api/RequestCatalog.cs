@@ -62,6 +62,14 @@ internal static class RequestCatalog
         Query<ListReceiverTypes>(Read, RequestTarget.Local),
         Command<MakeToken>(ManageNodes, RequestTarget.Local, CommandDescriptions.Describe),
         Command<ForgetNode>(ManageNodes, RequestTarget.Local, r => new("node.remove", r.Node) { Node = r.Node }),
+        Query<ListJoinTokens>(ManageNodes, RequestTarget.Local),
+        Command<RevokeJoinToken>(ManageNodes, RequestTarget.Local, r => new("join-token.revoke", r.Id)),
+        Query<ListCertificates>(ManageNodes, RequestTarget.Local),
+        Command<RevokeCertificate>(Administer, RequestTarget.Local, r => new("certificate.revoke", r.NameOrSerial)),
+        Command<InviteUser>(Administer, RequestTarget.Local, CommandDescriptions.Describe),
+        Query<ListOutputs>(Administer, RequestTarget.Local),
+        Command<RenderReport>(
+            r => r.HasReceiver ? Configure : Read, RequestTarget.Local, r => r.HasReceiver ? new("report.send", r.Receiver) : null),
 
         // These permissions are defaults that each config kind overrides. See RequestDefinition.ApplyConfigKind.
         Query<ListConfigKinds>(Read, RequestTarget.Local, ConfigScopeRules.ApplyAsync),

@@ -11,6 +11,9 @@ internal sealed record Caller(string Name, Role Role, string Credential)
     /// <summary>Gets the nodes and checks that the caller is limited to, or null if there is no limit.</summary>
     public Scope? Scope { get; init; }
 
+    /// <summary>Gets a value indicating whether the caller is a dashboard or command rather than a client of the web server.</summary>
+    public bool HasCertificate => Credential is "certificate" or "local";
+
     public bool Has(Permission permission) => (Permissions & permission) == permission;
 }
 

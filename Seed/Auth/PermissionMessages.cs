@@ -6,12 +6,11 @@ internal static class PermissionMessages
     public static string FormatDenial(Caller caller, Permission permission)
     {
         var role = Role.All.First(r => r.Permissions.HasFlag(permission));
-        if (caller.Credential is "certificate" or "local")
+        if (caller.HasCertificate)
         {
-            return role == Role.Admin
-                ? "permission denied: the admin role is required; use the Seed commands on the seed host, or the API as an admin"
-                : "permission denied: an operator certificate is required; use the embedded dashboard or the Seed commands on the "
-                    + "seed host, or rejoin with a token from `Seed token create --role operator`";
+            var requirement = role == Role.Admin ? "the admin role" : "an operator certificate";
+            return $"permission denied: {requirement} is required; run the command on the seed host, or log in with a token from "
+                + $"`clustermonitor join-token create --role {role.Name}`";
         }
 
         var createToken = $"create a token with `Seed web token NAME --role {role.Name}`";

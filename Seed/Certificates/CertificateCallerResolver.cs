@@ -20,6 +20,7 @@ internal sealed class CertificateCallerResolver(DataFolder folder)
         PeerRoles.Dashboard => new Caller(peer.Name, Role.Viewer, "certificate"),
         PeerRoles.Operator when IsLocalOperator(peer) => new Caller(peer.Name, Role.Admin, "local"),
         PeerRoles.Operator or PeerRoles.Seed => new Caller(peer.Name, Role.Operator, "certificate"),
+        PeerRoles.Admin => new Caller(peer.Name, Role.Admin, "certificate"),
         _ => null,
     };
 

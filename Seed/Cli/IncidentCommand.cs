@@ -1,6 +1,6 @@
-using System.CommandLine;
 using ClusterMonitor.Seed.Api;
 using ClusterMonitor.Seed.Web.StatusPage;
+using ClusterMonitor.Tui.Commands.Access;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -13,83 +13,38 @@ internal static class IncidentCommand
     public static void AddTo(ProgramCommand web)
     {
         var command = web.AddCommand("incident", "Manage status page incidents and maintenance");
-        ConfigureOpenCommand(command.AddCommand("open", "Create an incident and print its ID"));
-        ConfigureUpdateCommand(command.AddCommand("update", "Add an update to an incident"), resolves: false);
-        ConfigureUpdateCommand(command.AddCommand("end", "Resolve an incident"), resolves: true);
+        IncidentCommands.AddOpen(
+            command,
+            run => new StatusPageTimeProvider(run.Context.Time, GetTimeZone(run)),
+            (run, request) => Task.FromResult(Open(run, request)));
+        IncidentCommands.AddUpdates(command, "end", UpdateAsync);
         command.AddCommand("list", "List incidents from the last three months").SetHandler(ListAsync);
     }
 
-    private static void ConfigureOpenCommand(ProgramCommand command)
+    private static int Open(CommandInvocation run, OpenIncident request)
     {
-        var title = new Argument<string>("TITLE") { Description = "Single-line public title" };
-        var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public description", Required = true };
-        var components = new Option<string[]>("--component")
-        {
-            HelpName = "NAME",
-            Description = "Affected status page component (repeatable)",
-        };
-        var from = new Option<string>("--from")
-        {
-            HelpName = "TIME",
-            Description = "Start time, such as now, 20:15 (most recent), 1h (ago), or 2030-01-15 22:00 for planned maintenance",
-            DefaultValueFactory = _ => "now",
-        };
-        var durationOption = new Option<string?>(
-            "--for")
-        { HelpName = "TIME", Description = "Maintenance duration, for example 30m or 2h" };
-        var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Resolve the incident when this alert resolves" };
-        command.Add(title, text, components, from, durationOption, alert);
-        command.SetHandler(async run =>
-        {
-            var arguments = run.Arguments;
-            var time = run.Context.Time;
-            var pageTime = new StatusPageTimeProvider(time, GetTimeZone(run));
-            if (!TimeParser.TryParse(arguments.GetValue(from)!, pageTime, out var start))
-            {
-                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.ExpectedFormat}");
-            }
-
-            if (!Incident.IsValidStart(start))
-            {
-                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {Incident.ExpectedStart}");
-            }
-
-            var duration = TimeSpan.Zero;
-            if (arguments.GetValue(durationOption) is { } durationText && !Incident.TryParseDuration(durationText, out duration))
-            {
-                throw new UsageError($"invalid value \"{durationText}\" for --for: must be {Incident.ExpectedDuration}");
-            }
-
-            var now = time.GetUtcNow();
-            var affected = StatusPageSettings.ValidateComponentNames(arguments.GetValue(components) ?? [], GetComponentNames(run));
-            DateTimeOffset? until = duration > TimeSpan.Zero ? start + duration : null;
-            var initialUpdate = new IncidentUpdate(now, arguments.GetRequiredValue(text), GetUserName(run));
-            var incident = new Incident(
-                0, arguments.GetRequiredValue(title), affected, arguments.GetValue(alert) ?? "", start, until, null, [initialUpdate]);
-            var opened = OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, now));
-            run.Audit(CommandDescriptions.Describe(new OpenIncident { Title = opened.Title, Text = initialUpdate.Text }));
-            return await run.PrintAsync($"{opened.Id}").ConfigureAwait(false);
-        });
+        var now = run.Context.Time.GetUtcNow();
+        var incident = new Incident(
+            0,
+            request.Title,
+            StatusPageSettings.ValidateComponentNames(request.Components, GetComponentNames(run)),
+            request.Alert,
+            DateTimeOffset.FromUnixTimeMilliseconds(request.FromMs),
+            request.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(request.UntilMs) : null,
+            null,
+            [new IncidentUpdate(now, request.Text, GetUserName(run))]);
+        var opened = OpenStore(run).Update(GetUserName(run), incidents => incidents.Open(incident, now));
+        run.Audit(CommandDescriptions.Describe(new OpenIncident(request) { Title = opened.Title }));
+        return opened.Id;
     }
 
-    private static void ConfigureUpdateCommand(ProgramCommand command, bool resolves)
+    private static Task<string> UpdateAsync(CommandInvocation run, UpdateIncident request)
     {
-        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by `Seed web incident list`" };
-        var text = new Argument<string>("TEXT")
-        {
-            Description = resolves ? "Public resolution message" : "Public update text",
-            Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
-        };
-        command.Add(id, text);
-        command.SetHandler(async run =>
-        {
-            var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), run.Arguments.GetValue(text) ?? "", GetUserName(run));
-            var number = run.Arguments.GetValue(id);
-            var incident = OpenStore(run)
-                .Update(update.Who, incidents => resolves ? incidents.Resolve(number, update) : incidents.AddUpdate(number, update));
-            run.Audit(CommandDescriptions.Describe(new UpdateIncident { Id = number, Text = update.Text, Resolve = resolves }));
-            return await run.PrintAsync($"{incident.Id}  {incident.Title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
-        });
+        var update = new IncidentUpdate(run.Context.Time.GetUtcNow(), request.Text, GetUserName(run));
+        var incident = OpenStore(run).Update(
+            update.Who, incidents => request.Resolve ? incidents.Resolve(request.Id, update) : incidents.AddUpdate(request.Id, update));
+        run.Audit(CommandDescriptions.Describe(request));
+        return Task.FromResult(incident.Title);
     }
 
     private static async Task<int> ListAsync(CommandInvocation run)
@@ -97,7 +52,7 @@ internal static class IncidentCommand
         var now = run.Context.Time.GetUtcNow();
         foreach (var incident in OpenStore(run).Current.Incidents)
         {
-            var state = PublicStateNames.GetName(incident.GetPhase(now));
+            var state = IncidentDto.Create(StatusPageMapper.ToMessage(incident), now).State;
             await run.PrintAsync($"{incident.Id}  {state}  {incident.From.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z  {incident.Title}")
                 .ConfigureAwait(false);
         }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ClusterMonitor.Tui.Commands.Access;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -24,19 +25,7 @@ internal static class ListSeedsCommand
             return await run.PrintAsync(Json.Serialize(seeds)).ConfigureAwait(false);
         }
 
-        await run.PrintTableAsync(
-            ["NAME", "ADDRESS", "VERSION", "ROLE", "STATE", "NODES", "SETTINGS"],
-            seeds.Select(seed => new[]
-            {
-                seed.Name,
-                seed.Address,
-                seed.Version ?? Unknown,
-                seed.Role,
-                seed.State,
-                seed.Nodes?.ToString(CultureInfo.InvariantCulture) ?? Unknown,
-                seed.FileError is not null ? "file error"
-                    : seed.SettingsCurrent switch { true => "current", false => "out of sync", null => Unknown },
-            })).ConfigureAwait(false);
+        await run.PrintTableAsync(StatusListCommands.SeedHeader, seeds.Select(StatusListCommands.FormatRow)).ConfigureAwait(false);
         return ExitCodes.Success;
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ClusterMonitor.Seed.Alerts;
 using ClusterMonitor.Seed.Alerts.Rules;
+using ClusterMonitor.Tui.Commands.Access;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -17,28 +18,10 @@ internal static class MaintenanceCommand
             Description = "Node name or ID; with --every, also a pattern (web-*) or label (role=db). Omit to list maintenance windows",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var duration = new Option<string?>(
-            "--for")
-        { HelpName = "TIME", Description = "Duration, such as 30m, 2h or 1d; 0s ends the maintenance window" };
-        duration.Validators.Add(result =>
-        {
-            if (result.Tokens is [var token]
-                && (OptionValidators.ValidateDuration(token.Value) ?? OptionValidators.ValidateDurationUnit(token.Value)) is { } error)
-            {
-                result.AddError($"invalid value \"{token.Value}\" for {duration.Name}: {error}");
-            }
-        });
-        var reason = CreateStringOption("--reason", "TEXT", "Reason to display with the node");
-        var every = CreateStringOption(
-            "--every",
-            "DAYS",
-            "Days on which the window recurs, such as day (daily), sunday, \"first sunday\", \"monday to friday\", 15 or 12-24");
-        var at = CreateStringOption("--at", "TIME", "Start time of a recurring window, such as 02:00");
-        var zone = CreateStringOption("--zone", "ZONE", "Time zone for --at, such as Europe/Berlin [default: local time zone]");
-        var name = CreateStringOption("--name", "NAME", "Schedule name, used with --end [default: derived from the node and days]");
-        var publicMessage = CreateStringOption("--public", "TEXT", "Message to publish on the status page");
-        var end = CreateStringOption("--end", "NAME", "Remove a recurring schedule; an active window is not interrupted");
-        command.Add(node, duration, reason, every, at, zone, name, publicMessage, end);
+        var options = new MaintenanceOptions("Duration, such as 30m, 2h or 1d; 0s ends the maintenance window");
+        var end = MaintenanceOptions.CreateOption("--end", "NAME", "Remove a recurring schedule; an active window is not interrupted");
+        var (duration, reason, every, at) = (options.Duration, options.Reason, options.Every, options.At);
+        command.Add([node, .. options.All, end]);
         command.SetHandler(run =>
         {
             string GetValue(Option<string> option) => run.Arguments.GetValue(option) ?? "";
@@ -74,17 +57,9 @@ internal static class MaintenanceCommand
                 throw new UsageError("--every requires a start time, such as --at 02:00");
             }
 
-            var timeZoneId = GetValue(zone) is { Length: > 0 } requestedZone ? requestedZone : run.Context.Time.LocalTimeZone.Id;
-            var draft = new MaintenanceDraft(
-                nodes, GetValue(every), GetValue(at), time, timeZoneId, GetValue(reason))
-            { Announcement = GetValue(publicMessage) };
-            var saveCommand = draft.ToCommand(GetValue(name), "", out var error) ?? throw new UsageError(error!);
-            return ScheduleAsync(run, saveCommand);
+            return ScheduleAsync(run, options.CreateSchedule(run, nodes));
         });
     }
-
-    private static Option<string> CreateStringOption(string name, string helpName, string description) =>
-        new(name) { HelpName = helpName, Description = description, DefaultValueFactory = _ => "" };
 
     private static Task<int> StartMaintenanceAsync(CommandInvocation run, string node, string duration, string reason)
     {
@@ -102,7 +77,6 @@ internal static class MaintenanceCommand
     {
         await using var link = run.OpenLink();
         var names = await UnmatchedNameFinder.ReadAsync(link, RuleSet.Empty).ConfigureAwait(false);
-        saveCommand.Who = CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
         var result = await link.AskAsync<OperatorDone>(saveCommand).ConfigureAwait(false);
         foreach (var warning in names.FindIn(
             RuleReader.ReadNodes(new ConfigBlock(HoconReader.Read(saveCommand.Maintenance, saveCommand.Name), saveCommand.Name))))
@@ -128,7 +102,9 @@ internal static class MaintenanceCommand
                 .ConfigureAwait(false);
         }
 
-        var active = await ReadActiveAsync(link, nowMs).ConfigureAwait(false);
+        var active = (await MaintenanceCommands.ReadSubjectsAsync(link).ConfigureAwait(false))
+            .Where(subject => subject.UntilMs > nowMs)
+            .ToLookup(subject => subject.UntilMs, subject => subject.Name);
         foreach (var window in active.OrderBy(w => w.Key))
         {
             var names = string.Join(", ", window.Order(StringComparer.Ordinal));
@@ -140,20 +116,5 @@ internal static class MaintenanceCommand
             ? await run.PrintAsync("To end maintenance early, run `Seed maintenance NODE --for 0s`").ConfigureAwait(false)
             : response.Plans.Count > 0 ? ExitCodes.Success
             : await run.PrintAsync("No active or scheduled maintenance; see `Seed maintenance --help`").ConfigureAwait(false);
-    }
-
-    /// <summary>
-    /// Returns the names of the nodes and checks in maintenance, grouped by end time. Includes one-time windows and windows of removed
-    /// schedules.
-    /// </summary>
-    private static async Task<ILookup<long, string>> ReadActiveAsync(SeedLink link, long nowMs)
-    {
-        var fleet = new FleetState();
-        await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
-        var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
-        return fleet.Rows.Select(n => (n.Name, UntilMs: n.Status.MaintenanceUntilMs))
-            .Concat(checks.Services.Select(s => (s.Name, UntilMs: s.Standing.MaintenanceUntilMs)))
-            .Where(subject => subject.UntilMs > nowMs)
-            .ToLookup(subject => subject.UntilMs, subject => subject.Name);
     }
 }

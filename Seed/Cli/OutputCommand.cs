@@ -4,7 +4,7 @@ using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Notifications;
 using ClusterMonitor.Seed.Outbound;
 using ClusterMonitor.Seed.Outputs;
-using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Tui.Commands.Access;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -17,8 +17,13 @@ internal static class OutputCommand
     {
         var output = root.AddCommand("output", "Manage outputs that export samples, state changes and alerts");
         output.AddCommand("list", "List outputs and their status").SetHandler(ListAsync);
+        AddTestCommand(output);
+    }
+
+    public static void AddTestCommand(ProgramCommand output)
+    {
         var test = output.AddCommand("test", "Test the connection to an output from this host");
-        var name = new Argument<string>("OUTPUT") { Description = "Output name, as shown by `Seed output list`" };
+        var name = new Argument<string>("OUTPUT") { Description = "Output name, as shown by `clustermonitor output list`" };
         test.Command.Add(name);
         test.SetHandler(run => TestAsync(run, run.Arguments.GetValue(name)!));
     }
@@ -27,33 +32,16 @@ internal static class OutputCommand
     {
         var snapshot = run.ReadConfig();
         var outputs = GetOutputs(run, snapshot);
-        var storage = SeedStorageOptions.FromSettings(JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings));
-        var checkpoints = storage is { IsShared: true, ConnectionString: { } connectionString }
-            ? OutputCheckpoints.CreateStore(HistoryDatabase.CreatePostgres(connectionString).Open).Read()
-            : OutputCheckpoints.CreateStore(run.GetDataFolder()).Read();
-        foreach (var entry in outputs)
+        var settings = JoinSeedCommand.ApplySavedSettings(run.GetDataFolder(), run.Settings);
+        var list = new OutputListReader(run.GetDataFolder(), settings, CreateDependencies(run)).Read(outputs, snapshot);
+        foreach (var output in list.Items.Select(OutputStatusDto.From))
         {
-            var status = !storage.IsShared && !entry.IsLocal && OutputStatus.Find(snapshot, entry.Name) is var (reported, seed)
-                ? $"{FormatStatus(reported)} (on seed {seed})"
-                : checkpoints.Outputs.GetValueOrDefault(entry.Name) is { } progress
-                    ? FormatStatus(new OutputStatus(progress.Error, progress.ErrorChangedMs, progress.Dropped))
-                    : "never started";
-            try
-            {
-                await run.PrintAsync($"{entry.Name}  {Load(run, entry).Destination.Description}  {status}").ConfigureAwait(false);
-            }
-            catch (UserError e) when (!entry.IsLocal)
-            {
-                await run.PrintAsync($"{entry.Name}  invalid: {e.Message}").ConfigureAwait(false);
-            }
+            string?[] fields = [output.Name, output.Destination, StatusListCommands.FormatStatus(output)];
+            await run.PrintAsync(string.Join("  ", fields.OfType<string>())).ConfigureAwait(false);
         }
 
         return ExitCodes.Success;
     }
-
-    private static string FormatStatus(OutputStatus status) =>
-        (status.Error.Length > 0 ? $"failing since {TimestampFormat.Format(status.ErrorChangedMs)} UTC: {status.Error}" : "OK")
-        + (status.Dropped > 0 ? $"; {status.Dropped} {(status.Dropped == 1 ? "sample" : "samples")} dropped since the seed started" : "");
 
     private static async Task<int> TestAsync(CommandInvocation run, string name)
     {

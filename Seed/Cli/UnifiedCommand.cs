@@ -22,6 +22,8 @@ internal static class UnifiedCommand
         AgentCommand.AddAgentGroup(root);
         ClientCommands.AddTo(root, new SeedEntryCommands());
         SeedEntryCommands.AddTo(root);
+        DrainCommand.AddTo(seed);
+        OutputCommand.AddTestCommand(root.GetOrAddGroup("output"));
         return runner;
     }
 

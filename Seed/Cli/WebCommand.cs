@@ -6,6 +6,7 @@ using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Configuration.Store;
 using ClusterMonitor.Seed.Storage;
 using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Tui.Commands.Access;
 
 namespace ClusterMonitor.Seed.Cli;
 
@@ -38,13 +39,7 @@ internal static class WebCommand
             "Lifetime of the link, for example 12h (default: 30d). If specified, access also expires at that time");
         command.SetHandler(async run =>
         {
-            var request = new InvitationOptions(options.GetName(run))
-            {
-                Role = options.GetRole(run),
-                Nodes = options.GetNodes(run),
-                Checks = options.GetChecks(run),
-                Lifetime = options.GetLifetime(run),
-            };
+            var request = InvitationHandler.ToOptions(options.CreateInvitation(run));
             var accounts = OpenAccounts(run);
             var baseUrl = GetBaseUrl(run, new SharedSettings(run.LoadLocalSettings(), accounts.Store.Refresh()));
             var invitation = accounts.Invite(request, GetAuthor(run));
@@ -81,17 +76,15 @@ internal static class WebCommand
             command,
             "viewer, operator or admin (default: viewer, or the role that --purpose requires)",
             "Lifetime, for example 12h (default: 30d)");
-        var purposes = string.Join(", ", TokenPurpose.All.Select(p => p.Name));
-        var purposeOption = new Option<string>("--purpose") { HelpName = "PURPOSE", Description = $"Restrict the token's use: {purposes}" }
-            .WithValidator(text => TokenPurpose.All.Any(p => p.Name == text) ? null : $"must be one of {purposes}");
+        var purposeOption = CredentialOptions.CreatePurposeOption();
         command.Add(purposeOption);
         command.SetHandler(async run =>
         {
             var name = options.GetName(run);
             var purpose = TokenPurpose.All.FirstOrDefault(p => p.Name == run.Arguments.GetValue(purposeOption));
             var rights = new AccessRights(
-                options.GetRole(run) ?? purpose?.MinRole ?? Role.Viewer,
-                AccessRights.CreateScope(options.GetNodes(run), options.GetChecks(run)),
+                Role.All.FirstOrDefault(role => role.Name == options.GetRole(run)) ?? purpose?.MinRole ?? Role.Viewer,
+                AccessRights.CreateScope([.. options.GetNodes(run)], [.. options.GetChecks(run)]),
                 purpose);
             if (rights.Validate() is { } error)
             {

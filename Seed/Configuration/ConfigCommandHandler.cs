@@ -108,7 +108,7 @@ internal sealed class ConfigCommandHandler(
         return new OperatorDone
         {
             Text = $"Removed recurring maintenance {request.Name}. An active window suppresses alerts until it ends. "
-                + "Run `Seed maintenance` to list the affected nodes, or `Seed maintenance NODE --for 0s` to end the window for a node",
+                + "Run `clustermonitor maintenance list` to list the affected nodes, or `clustermonitor maintenance end NODES` to end it",
         };
     }
 

@@ -32,11 +32,11 @@ internal static class RequestServiceCollectionExtensions
             options.Time).HandleAsync(request))
         .AddRequestHandler<SeedListQuery>((provider, query, _) =>
             provider.GetRequiredService<ActorSystem>().SelectTopLevelActor(SeedPaths.Peers).Ask<IMessage>(query, SeedListTimeout))
-        .AddRequestHandler<MakeToken>((provider, request, _) =>
+        .AddRequestHandler<MakeToken>((provider, request, caller) =>
         {
             // Apply any pending change to the remote agent setting first so that the join command uses the current address.
             provider.GetRequiredService<RemoteAgentsService>().Apply();
-            return new MakeTokenHandler(options.Folder, options.Settings, options.Time).CreateAsync(request);
+            return new MakeTokenHandler(options.Folder, options.Settings, options.Time).CreateAsync(request, caller);
         });
 
     public static IServiceCollection AddAuditLog(this IServiceCollection services, SeedOptions options) => services

@@ -62,6 +62,7 @@ internal sealed class SeedHost : IAsyncDisposable
             .AddConfigRequests(options)
             .AddAuditLog(options)
             .AddRequestHandlers(options)
+            .AddAccessRequests(options)
             .AddMonitoring()
             .AddTopology(options);
 

@@ -70,7 +70,7 @@ internal static class DashboardCommand
     private static bool IsOperatorCertificate(CertificateFiles files)
     {
         using var certificate = LocalCertificateFile.TryRead(files);
-        return certificate is null || CertificateNames.GetRole(certificate) == PeerRoles.Operator;
+        return certificate is null || CertificateNames.GetRole(certificate) is PeerRoles.Operator or PeerRoles.Admin;
     }
 
     public static DashboardOptions CreateOptions(CommandInvocation run, HostPort seed)

@@ -32,12 +32,6 @@ internal sealed record AccessRights(Role Role, Scope? Scope = null, TokenPurpose
     public static Scope? CreateScope(ImmutableArray<string> nodes, ImmutableArray<string> checks) =>
         (nodes, checks) is ([], []) or (["*"], ["*"]) ? null : new Scope(nodes, checks);
 
-    /// <summary>Validates a scope term. Returns an error message, or null if the term is valid.</summary>
-    public static string? ValidateScopeTerm(string term) =>
-        term.Length is 0 or > 256 || term.Any(char.IsControl) || term.Split('=', 2).Any(string.IsNullOrWhiteSpace)
-            ? "must be a name pattern such as \"web-*\" or a label such as \"team=shop\""
-            : null;
-
     /// <exception cref="HoconException">A value is invalid.</exception>
     public static AccessRights Read(ConfigBlock block, bool allowPurpose)
     {
@@ -88,7 +82,7 @@ internal sealed record AccessRights(Role Role, Scope? Scope = null, TokenPurpose
         var terms = block.GetStrings(key);
         foreach (var term in terms)
         {
-            if (ValidateScopeTerm(term) is { } error)
+            if (AccountValidators.ValidateScopeTerm(term) is { } error)
             {
                 throw block.CreateError(key, $"{error}, got \"{ControlCharEscaper.Escape(term)}\"");
             }

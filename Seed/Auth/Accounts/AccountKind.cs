@@ -22,7 +22,7 @@ internal abstract class AccountKind : IConfigKind
 
     protected static void ValidateName(string name)
     {
-        if (User.ValidateName(name) is { } error)
+        if (AccountValidators.ValidateName(name) is { } error)
         {
             throw new ConfigError(QueryRefusal.Unspecified, $"the name {error}");
         }

@@ -202,7 +202,7 @@ internal sealed class SessionManager(AccountStore accounts, TimeProvider time)
 
         // Many identity providers let users choose a name, so ensure that the name is valid in an API path and unambiguous in the audit
         // log.
-        bool IsAvailable(string text) => User.ValidateName(text) is null && !text.Contains('/') && text.Any(c => c != '.')
+        bool IsAvailable(string text) => AccountValidators.ValidateName(text) is null && !text.Contains('/') && text.Any(c => c != '.')
             && snapshot.Users.Find(text) is null
             && !snapshot.Tokens.Values.Any(token => token.Name.Equals(text, StringComparison.OrdinalIgnoreCase));
     }

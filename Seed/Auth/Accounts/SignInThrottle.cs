@@ -88,7 +88,7 @@ internal sealed class SignInThrottle(TimeProvider time) : IDisposable
 
     public void Dispose() => _verifier.Dispose();
 
-    private static string GetKey(string name) => $"name:{name[..Math.Min(name.Length, User.MaxNameLength)]}";
+    private static string GetKey(string name) => $"name:{name[..Math.Min(name.Length, AccountValidators.MaxNameLength)]}";
 
     /// <summary>IPv6 addresses are grouped by their /64 prefix, which typically belongs to a single customer.</summary>
     private static string GetKey(IPAddress address) => address is { AddressFamily: AddressFamily.InterNetworkV6, IsIPv4MappedToIPv6: false }

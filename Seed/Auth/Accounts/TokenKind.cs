@@ -19,7 +19,12 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         var existing = stored?.ExpiresAt > now ? stored : null;
         if (body is null)
         {
-            EnsureAdminRemains(current, existing, updated: null, now);
+            // A certificate keeps its admin rights without any token, so its holder can always create another one.
+            if (!caller.HasCertificate)
+            {
+                EnsureAdminRemains(current, existing, updated: null, now);
+            }
+
             return new PreparedChange(stored?.ToDeletions() ?? [new ConfigChange(Name, name, null)]);
         }
 
@@ -27,7 +32,7 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         var block = new ConfigBlock(body, "");
         var rights = AccessRights.Read(block, allowPurpose: true);
         var displayName = block.GetOptionalString("name") ?? existing?.Name ?? name;
-        if (User.ValidateName(displayName) is { } error)
+        if (AccountValidators.ValidateName(displayName) is { } error)
         {
             throw block.CreateError("name", error);
         }

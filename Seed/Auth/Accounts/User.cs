@@ -12,7 +12,6 @@ internal sealed record User(string Name, string Id, AccessRights Rights)
 {
     public const string Kind = "users";
     public const string PasswordHashKey = "password-hash";
-    public const int MaxNameLength = 64;
 
     public string? PasswordHash { get; init; }
 
@@ -25,12 +24,6 @@ internal sealed record User(string Name, string Id, AccessRights Rights)
     public bool CanSignIn => PasswordHash is not null || External is not null;
 
     public static User Create(string name, AccessRights rights) => new(name, Secrets.Hash(Secrets.Generate())[..16], rights);
-
-    /// <summary>Validates a user or token name. Returns an error message, or null if the name is valid.</summary>
-    public static string? ValidateName(string name) =>
-        name.Length is 0 or > MaxNameLength || name.Any(char.IsControl) || name != name.Trim()
-            ? $"must be 1 to {MaxNameLength} printable characters"
-            : null;
 
     /// <exception cref="HoconException">The entry is invalid.</exception>
     public static User Read(string name, ConfigBlock block) =>

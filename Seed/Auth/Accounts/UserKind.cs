@@ -39,7 +39,12 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
         var existing = current.Users.Values.FirstOrDefault(user => user.Name == name);
         if (body is null)
         {
-            EnsureAdminRemains(current, existing, updated: null, now);
+            // A certificate keeps its admin rights without any user, so its holder can always invite another admin.
+            if (!caller.HasCertificate)
+            {
+                EnsureAdminRemains(current, existing, updated: null, now);
+            }
+
             var deletions = existing is null ? [new ConfigChange(Name, name, null)] : current.GetDeletions(existing, now);
             return new PreparedChange([.. deletions, .. current.GetGuestDeletions(name)])
             {

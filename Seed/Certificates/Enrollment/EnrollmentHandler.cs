@@ -198,7 +198,7 @@ internal sealed class EnrollmentHandler(
     }
 
     private static bool IsRoleAllowed(string tokenRole, string requestedRole) =>
-        tokenRole == requestedRole || (tokenRole == PeerRoles.Operator && requestedRole == PeerRoles.Dashboard);
+        tokenRole == requestedRole || (tokenRole is PeerRoles.Operator or PeerRoles.Admin && requestedRole == PeerRoles.Dashboard);
 
     private static string GetNodeId(EnrolmentRequest request) => request.Role == PeerRoles.Agent ? request.NodeId : "";
 

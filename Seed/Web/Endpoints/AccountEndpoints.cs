@@ -34,7 +34,7 @@ internal sealed class AccountEndpoints(WebSettings settings, AccountService acco
     public static ScopeDto? ToDto(Auth.Scope? scope) => scope is null ? null : new ScopeDto(scope.Nodes, scope.Checks);
 
     private static string ParseName(string? name) =>
-        User.ValidateName(name ?? "") is { } error ? throw new UserError($"\"name\" {error}") : name!;
+        AccountValidators.ValidateName(name ?? "") is { } error ? throw new UserError($"\"name\" {error}") : name!;
 
     private static InvitationOptions ParseInvitation(InvitationRequest body)
     {
@@ -57,7 +57,7 @@ internal sealed class AccountEndpoints(WebSettings settings, AccountService acco
 
     /// <summary>Rejects an empty list, which would otherwise grant access to everything.</summary>
     private static ImmutableArray<string> ParseTerms(string field, IReadOnlyList<string?>? terms) => terms is null ? []
-        : terms.DefaultIfEmpty().Select(t => AccessRights.ValidateScopeTerm(t ?? "")).FirstOrDefault(e => e is not null) is { } error
+        : terms.DefaultIfEmpty().Select(t => AccountValidators.ValidateScopeTerm(t ?? "")).FirstOrDefault(e => e is not null) is { } error
             ? throw new UserError($"\"{field}\" must be omitted or have at least one item, and each item {error}")
         : [.. terms.OfType<string>()];
 

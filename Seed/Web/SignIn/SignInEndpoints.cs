@@ -48,7 +48,7 @@ internal sealed class SignInEndpoints(
     }
 
     private static string? ValidateInvitationForm(Invitation invitation, string name, string password, IFormCollection form) =>
-        invitation is SetupInvitation && User.ValidateName(name) is { } nameError ? $"The name {nameError}."
+        invitation is SetupInvitation && AccountValidators.ValidateName(name) is { } nameError ? $"The name {nameError}."
         : invitation is GuestInvitation && password.Length > 0 ? "This link cannot set a password. Ask an admin for a new link."
         : (invitation is SetupInvitation || password.Length > 0) && Passwords.Validate(password) is { } error ? $"The password {error}."
         : form.TryGetValue("confirm", out var confirmation) && confirmation != password ? "The passwords do not match."

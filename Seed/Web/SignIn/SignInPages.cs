@@ -116,7 +116,7 @@ internal static class SignInPages
         $"""<input type="hidden" name="{name}" value="{Encode(value)}">""";
 
     public static string CreateNameField(string value, string attributes) => $"""
-        <label class="field">Name <input type="text" name="name" value="{Encode(value)}" maxlength="{User.MaxNameLength}"
+        <label class="field">Name <input type="text" name="name" value="{Encode(value)}" maxlength="{AccountValidators.MaxNameLength}"
           autocomplete="username" autocapitalize="none" spellcheck="false" {attributes}></label>
         """;
 

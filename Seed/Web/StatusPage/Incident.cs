@@ -24,14 +24,6 @@ internal sealed record Incident(
     DateTimeOffset? Ended,
     ImmutableArray<IncidentUpdate> Updates)
 {
-    /// <summary>A description of the accepted start times, for use in error messages.</summary>
-    public const string ExpectedStart = "a time in the years 1970 to 9000";
-
-    /// <summary>A description of the accepted maintenance durations, for use in error messages.</summary>
-    public const string ExpectedDuration = "a duration of at most 36500d, such as 30m or 2h";
-
-    public static readonly TimeSpan MaxDuration = TimeSpan.FromDays(36_500);
-
     /// <summary>Gets the Atom entry ID of an imported incident. The ID is preserved even if the incident is renumbered on import.</summary>
     [JsonIgnore]
     public string? FeedEntryId { get; init; }
@@ -40,21 +32,7 @@ internal sealed record Incident(
     [JsonIgnore]
     public DateTimeOffset? EndTime => Ended ?? Until;
 
-    /// <summary>Returns true if the longest maintenance from this time ends within the range of <see cref="DateTimeOffset"/>.</summary>
-    public static bool IsValidStart(DateTimeOffset start) => start.UtcDateTime.Year is >= 1970 and <= 9000;
-
-    public static bool TryParseDuration(string text, out TimeSpan duration) =>
-        HoconUnits.TryDuration(text, out duration) && duration >= TimeSpan.Zero && duration <= MaxDuration;
-
-    public IncidentPhase GetPhase(DateTimeOffset now) =>
-        EndTime <= now ? IncidentPhase.Resolved : From > now ? IncidentPhase.Scheduled : IncidentPhase.Open;
-}
-
-internal enum IncidentPhase
-{
-    Scheduled,
-    Open,
-    Resolved,
+    public IncidentPhase GetPhase(DateTimeOffset now) => IncidentTimes.GetPhase(From, EndTime, now);
 }
 
 /// <summary>Uniquely identifies the Atom feed of this installation (RFC 4287, section 4.2.6).</summary>

@@ -20,9 +20,9 @@ internal sealed class IncidentEndpoints(TimeProvider time)
             throw new UserError($"\"from\" must be {TimeParser.ExpectedFormat}");
         }
 
-        if (!Incident.IsValidStart(start))
+        if (!IncidentTimes.IsValidStart(start))
         {
-            throw new UserError($"\"from\" must be {Incident.ExpectedStart}");
+            throw new UserError($"\"from\" must be {IncidentTimes.ExpectedStart}");
         }
 
         var command = new OpenIncident
@@ -36,9 +36,9 @@ internal sealed class IncidentEndpoints(TimeProvider time)
         if (body.For is { Length: > 0 } durationText)
         {
             ApiRequest.ThrowIfUnitIsMissing(durationText);
-            command.UntilMs = Incident.TryParseDuration(durationText, out var duration)
+            command.UntilMs = IncidentTimes.TryParseDuration(durationText, out var duration)
                 ? (start + duration).ToUnixTimeMilliseconds()
-                : throw new UserError($"\"for\" must be {Incident.ExpectedDuration}");
+                : throw new UserError($"\"for\" must be {IncidentTimes.ExpectedDuration}");
         }
 
         return SendCommandAsync(request, command);
@@ -61,6 +61,6 @@ internal sealed class IncidentEndpoints(TimeProvider time)
     private async Task<IEnumerable<IncidentDto>> SendAsync(ApiRequest request, IMessage message)
     {
         var response = await request.AskAsync<IncidentList>(message).ConfigureAwait(false);
-        return response.Incidents.Select(incident => StatusPageMapper.ToDto(incident, time.GetUtcNow()));
+        return response.Incidents.Select(incident => IncidentDto.Create(incident, time.GetUtcNow()));
     }
 }

@@ -31,15 +31,16 @@ internal sealed class IncidentRequestHandler(SharedSettingsSource settings, Inci
     private static DateTimeOffset ToTime(long unixMs) =>
         unixMs >= 0 && unixMs <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
-            : throw new UserError($"the start and end must be {Incident.ExpectedStart}");
+            : throw new UserError($"the start and end must be {IncidentTimes.ExpectedStart}");
 
     private Incident Open(OpenIncident request, ImmutableArray<StatusPageSettings> pages, Caller caller)
     {
         var from = ToTime(request.FromMs);
         DateTimeOffset? until = request.HasUntilMs ? ToTime(request.UntilMs) : null;
-        if (!Incident.IsValidStart(from) || until - from > Incident.MaxDuration)
+        if (!IncidentTimes.IsValidStart(from) || until - from > IncidentTimes.MaxDuration)
         {
-            throw new UserError($"the start must be {Incident.ExpectedStart}, and the duration must be {Incident.ExpectedDuration}");
+            throw new UserError(
+                $"the start must be {IncidentTimes.ExpectedStart}, and the duration must be {IncidentTimes.ExpectedDuration}");
         }
 
         var now = time.GetUtcNow();

@@ -30,9 +30,10 @@ internal sealed class IncidentsKind(SharedSettingsSource settings, TimeProvider 
         var incident = IncidentSerializer.Parse(name, body, time.GetUtcNow());
         var previous = FindValid(name, snapshot);
         var times = incident.Updates.Select(u => (DateTimeOffset?)u.Time).Concat([incident.From, incident.Until, incident.Ended]);
-        if (times.Any(value => value is { } start && !Incident.IsValidStart(start)))
+        if (times.Any(value => value is { } start && !IncidentTimes.IsValidStart(start)))
         {
-            throw new HoconException(body.Origin, $"\"from\", \"until\", \"ended\" and all update times must be {Incident.ExpectedStart}");
+            throw new HoconException(
+                body.Origin, $"\"from\", \"until\", \"ended\" and all update times must be {IncidentTimes.ExpectedStart}");
         }
 
         if (incident.Until <= incident.From)

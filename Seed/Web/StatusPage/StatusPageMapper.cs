@@ -13,29 +13,7 @@ internal static class StatusPageMapper
         state.Now,
         state.GetHeadline().Text,
         state.Settings.Groups.Select(g => new StatusPageGroupDto(g.Name, g.Components.Select(s => ToDto(state, s)))),
-        state.Incidents.Incidents.Reverse().Select(i => ToDto(i, state.Now)));
-
-    public static IncidentDto ToDto(Incident incident, DateTimeOffset now) => new(
-        incident.Id,
-        incident.Title,
-        incident.Until is null ? "incident" : "maintenance",
-        PublicStateNames.GetName(incident.GetPhase(now)),
-        incident.Services,
-        incident.From,
-        incident.EndTime,
-        incident.Updates.Select(u => new IncidentUpdateDto(u.Time, u.Text)));
-
-    public static IncidentDto ToDto(StatusIncident message, DateTimeOffset now) => ToDto(
-        new Incident(
-            message.Id,
-            message.Title,
-            [.. message.Components],
-            "",
-            DateTimeOffset.FromUnixTimeMilliseconds(message.FromMs),
-            message.HasUntilMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.UntilMs) : null,
-            message.HasEndedMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.EndedMs) : null,
-            [.. message.Updates.Select(u => new IncidentUpdate(DateTimeOffset.FromUnixTimeMilliseconds(u.TimeMs), u.Text, ""))]),
-        now);
+        state.Incidents.Incidents.Reverse().Select(i => IncidentDto.Create(ToMessage(i), state.Now)));
 
     public static StatusIncident ToMessage(Incident incident)
     {

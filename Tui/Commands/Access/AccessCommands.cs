@@ -5,12 +5,79 @@ namespace ClusterMonitor.Tui.Commands.Access;
 /// <summary>The <c>clustermonitor</c> commands that manage nodes, users, tokens and certificates.</summary>
 internal static class AccessCommands
 {
+    /// <summary>Must exceed the database timeout so that database errors are reported instead of a request timeout.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+
     public static void AddTo(ProgramCommand root)
     {
-        var remove = root.GetOrAddGroup("node").AddCommand("remove", "Remove a node, revoke its certificate and delete its history");
-        var node = new Argument<string>("NAME") { Description = "Node name or ID" };
-        remove.Add(node);
-        remove.SetHandler(run =>
-            OperatorCommandRunner.RunAsync(run, user => new ForgetNode { Node = run.Arguments.GetRequiredValue(node), Who = user }));
+        NodeCommands.AddTo(root.GetOrAddGroup("node"));
+        MaintenanceCommands.AddTo(root.GetOrAddGroup("maintenance"));
+        AccountCommands.AddTo(root);
+        EnrollmentCommands.AddTo(root);
+        IncidentCommands.AddTo(root.GetOrAddGroup("incident"));
+        StatusListCommands.AddTo(root);
+        AuditCommands.AddTo(root.GetOrAddGroup("audit"));
+        ReportOptions.ConfigureCommand(root.GetOrAddGroup("report"));
     }
+
+    public static string GetUserName(CommandInvocation run) => CurrentUser.GetName(run.Context.Environment.GetValueOrDefault);
+
+    public static async Task<T> AskAsync<T>(CommandInvocation run, object request, TimeSpan? timeout = null)
+        where T : class
+    {
+        await using var link = SeedLink.Open(run);
+        return await link.AskAsync<T>(request, timeout ?? RequestTimeout).ConfigureAwait(false);
+    }
+
+    public static async Task<ConfigResult> ChangeAsync(CommandInvocation run, object request)
+    {
+        var result = await AskAsync<ConfigResult>(run, request).ConfigureAwait(false);
+        foreach (var warning in result.Warnings)
+        {
+            run.Context.WriteError($"warning: {warning}");
+        }
+
+        return result;
+    }
+
+    /// <summary>Writes to stderr, so that scripts can capture a link, token or command from stdout.</summary>
+    public static void PrintNote(CommandInvocation run, string text) => run.Context.Error.WriteLine(ControlCharEscaper.Escape(text));
+
+    /// <summary>Adds a <c>list</c> command that prints a table or, with <c>--json</c>, one object per line.</summary>
+    public static void AddList<T>(
+        ProgramCommand group,
+        string description,
+        Func<CommandInvocation, Task<IEnumerable<T>>> read,
+        string[] header,
+        Func<T, string[]> formatRow)
+    {
+        var command = group.AddCommand("list", description);
+        var json = JsonLinesOutput.CreateOption();
+        command.Add(json);
+        command.SetHandler(async run =>
+        {
+            var items = await read(run).ConfigureAwait(false);
+            if (run.Arguments.GetValue(json))
+            {
+                JsonLinesOutput.Write(run, items);
+            }
+            else
+            {
+                await run.PrintTableAsync(header, items.Select(formatRow)).ConfigureAwait(false);
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    public static void AddWithArgument(
+        ProgramCommand command, string name, string description, Func<CommandInvocation, string, Task<int>> handler)
+    {
+        var argument = new Argument<string>(name) { Description = description };
+        command.Add(argument);
+        command.SetHandler(run => handler(run, run.Arguments.GetRequiredValue(argument)));
+    }
+
+    public static string FormatTime(DateTimeOffset? time) =>
+        time is { } value ? $"{TimestampFormat.Format(value.ToUnixTimeMilliseconds())}Z" : "-";
 }

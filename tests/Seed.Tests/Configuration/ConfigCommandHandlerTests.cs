@@ -9,6 +9,8 @@ namespace ClusterMonitor.Seed.Tests.Configuration;
 
 public sealed class ConfigCommandHandlerTests : ConfigTestBase
 {
+    private static readonly Caller ApiAdmin = new("ann", Role.Admin, "token");
+
     [Fact]
     public void Stores_a_rule_and_rejects_a_duplicate()
     {
@@ -119,14 +121,15 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
     }
 
     [Theory]
-    [InlineData("operator", 1000, "Seed token create")]
+    [InlineData("operator", 1000, "join-token create")]
     [InlineData("", long.MaxValue / 100_000_000, "at most 30 days")]
     [InlineData("", 1000, "not a seed data directory")]
     public async Task Rejects_token_requests_with_an_operator_role_an_excessive_lifetime_or_no_CA(string role, long lifetimeMs, string text)
     {
         var settings = SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty);
         var error = await Assert.ThrowsAsync<UserError>(() =>
-            new MakeTokenHandler(Folder, settings, TimeProvider.System).CreateAsync(new MakeToken { Role = role, ForMs = lifetimeMs }));
+            new MakeTokenHandler(Folder, settings, TimeProvider.System)
+                .CreateAsync(new MakeToken { Role = role, ForMs = lifetimeMs }, ApiAdmin));
         Assert.Contains(text, error.Message, StringComparison.Ordinal);
     }
 
@@ -142,7 +145,7 @@ public sealed class ConfigCommandHandlerTests : ConfigTestBase
         var handler = new MakeTokenHandler(
             Folder, SettingsLoader.Load(new Dictionary<string, string>(), HoconObject.Empty), TimeProvider.System);
 
-        var error = await Assert.ThrowsAsync<ConfigError>(() => handler.CreateAsync(new MakeToken { ForMs = 1000 }));
+        var error = await Assert.ThrowsAsync<ConfigError>(() => handler.CreateAsync(new MakeToken { ForMs = 1000 }, ApiAdmin));
 
         Assert.Equal(QueryRefusal.Conflict, error.Reason);
         Assert.StartsWith("only seed alpha ", error.Message, StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using ClusterMonitor.Client.Dtos;
 using ClusterMonitor.Seed.Configuration.Shared;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Past = System.Collections.Immutable.ImmutableDictionary<string, ClusterMonitor.Messages.ServicePast>;

@@ -1,4 +1,4 @@
-namespace ClusterMonitor.Seed.Audit;
+namespace ClusterMonitor.Client.Dtos;
 
 internal static class AuditActions
 {

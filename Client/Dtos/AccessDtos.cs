@@ -1,0 +1,35 @@
+namespace ClusterMonitor.Client.Dtos;
+
+internal sealed record JoinTokenInfoDto(string Id, string Role, string State, int Used, int Uses, string Names, DateTimeOffset? Expires)
+{
+    public static JoinTokenInfoDto From(JoinTokenInfo token) =>
+        new(token.Id, token.Role, token.State, token.Used, token.MaxUses, token.NamePattern, Json.ToTimestamp(token.ExpiresMs));
+}
+
+internal sealed record CertificateInfoDto(string Name, string Role, string State, DateTimeOffset? Expires, string Source, string Serial)
+{
+    public static CertificateInfoDto From(CertificateInfo c) =>
+        new(c.Name, c.Role, c.State, Json.ToTimestamp(c.ExpiresMs), c.Source, c.Serial);
+}
+
+/// <summary>A user or API token.</summary>
+/// <param name="SignIn">The sign-in method of a user: <c>password</c>, <c>sso</c> or <c>invitation</c>. Null for a token.</param>
+internal sealed record AccountDto(string Name, string Role, string? SignIn, string? Purpose, ScopeDto? Scope, DateTimeOffset? Expires);
+
+/// <summary>A recurring schedule with its current or next window, or a node or check that is in maintenance.</summary>
+/// <param name="Name">The name of the schedule, or null for a node or check.</param>
+internal sealed record MaintenanceWindowDto(
+    string? Name, string Nodes, string? Schedule, bool Active, DateTimeOffset? From, DateTimeOffset? To, string? Reason);
+
+internal sealed record OutputStatusDto(
+    string Name, string? Destination, string State, string? Error, DateTimeOffset? FailingSince, long DroppedSamples, string? Seed)
+{
+    public static OutputStatusDto From(OutputInfo output) => new(
+        output.Name,
+        Json.NullIfEmpty(output.Destination),
+        output.State,
+        Json.NullIfEmpty(output.Error),
+        Json.ToTimestamp(output.FailingSinceMs),
+        output.DroppedSamples,
+        Json.NullIfEmpty(output.Seed));
+}

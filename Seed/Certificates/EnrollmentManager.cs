@@ -1,0 +1,71 @@
+using ClusterMonitor.Seed.Certificates.Enrollment;
+
+namespace ClusterMonitor.Seed.Certificates;
+
+/// <summary>Lists and revokes the join tokens and certificates in a data directory. Changes apply within a second.</summary>
+internal sealed class EnrollmentManager(DataFolder folder, MonitorSettings settings, TimeProvider time)
+{
+    private readonly EnrollmentStore _store = new(folder, time);
+
+    public JoinTokenList ListTokens()
+    {
+        var now = time.GetUtcNow();
+        var items = _store.Read().Tokens.Values.OrderBy(t => t.Created).Select(t => new JoinTokenInfo
+        {
+            Id = t.Id,
+            Role = t.Role,
+            State = t.Revoked is not null ? "revoked" : now >= t.Expires ? "expired" : t.Used >= t.Uses ? "exhausted" : "active",
+            Used = t.Used,
+            MaxUses = t.Uses,
+            NamePattern = t.Pattern,
+            ExpiresMs = t.Expires.ToUnixTimeMilliseconds(),
+        });
+        return new JoinTokenList { Items = { items } };
+    }
+
+    public CertificateList ListCertificates()
+    {
+        var now = time.GetUtcNow();
+        var items = _store.Read().Certificates.Values.OrderBy(c => c.Name, StringComparer.Ordinal).ThenBy(c => c.Issued)
+            .Select(c => new CertificateInfo
+            {
+                Name = c.Name,
+                Role = c.Role,
+                State = c.Revoked is not null ? "revoked" : now >= c.Expires ? "expired" : "valid",
+                ExpiresMs = c.Expires.ToUnixTimeMilliseconds(),
+                Source = c.Token.Length > 0 ? c.Token : "local",
+                Serial = c.Serial,
+            });
+        return new CertificateList { Items = { items } };
+    }
+
+    /// <returns>The confirmation message.</returns>
+    /// <exception cref="UserError">The token does not exist.</exception>
+    public async Task<string> RevokeTokenAsync(string id) =>
+        await _store.UpdateAsync(registry => registry.RevokeToken(id, time.GetUtcNow())).ConfigureAwait(false)
+            ? $"revoked token {id}; certificates already issued with it remain valid (see `clustermonitor cert list`)"
+            : throw new UserError($"token {id} not found; see `clustermonitor join-token list`");
+
+    /// <exception cref="UserError">No active certificate matches.</exception>
+    public async Task<IReadOnlyList<CertificateEntry>> RevokeCertificatesAsync(string nameOrSerial) =>
+        await _store.UpdateAsync(registry => registry.RevokeCertificates(nameOrSerial, time.GetUtcNow())).ConfigureAwait(false)
+            is { Count: > 0 } revoked
+            ? revoked
+            : throw new UserError($"no active certificate matches name or serial number {nameOrSerial}; see `clustermonitor cert list`");
+
+    public IEnumerable<string> DescribeRevocation(IReadOnlyList<CertificateEntry> revoked)
+    {
+        foreach (var c in revoked)
+        {
+            var hint = c.Token.Length == 0 ? "; local certificates are reissued when the seed restarts" : "";
+            yield return $"revoked {c.Name} ({c.Role}, {c.Serial}){hint}";
+        }
+
+        var usesSharedDatabase = File.Exists(folder.StoreMarkerFile) || settings.GetOptionalString(SeedStorageOptions.StoreKey) is not null;
+        if (usesSharedDatabase && revoked.Any(c => c.Role == PeerRoles.Seed))
+        {
+            yield return $"A revoked seed still has the database password. Change it in PostgreSQL and update "
+                + $"{SeedStorageOptions.StoreKey} on each remaining seed (in DATA/seed/joined on joined seeds).";
+        }
+    }
+}

@@ -1,0 +1,188 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Hocon;
+using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>Implements <c>user</c> and <c>token</c>.</summary>
+internal static class AccountCommands
+{
+    private const string UsersKind = "users";
+    private const string TokensKind = "tokens";
+
+    public static void AddTo(ProgramCommand root)
+    {
+        var user = root.GetOrAddGroup("user");
+        ConfigureInvite(user.AddCommand("invite", "Print a single-use link that adds a user or resets a forgotten password"));
+        AddList(
+            user,
+            "List users",
+            run => ReadAsync(run, UsersKind),
+            ["NAME", "ROLE", "SIGN-IN", "EXPIRES", "SCOPE"],
+            u => [u.Name, u.Role, u.SignIn!, FormatTime(u.Expires), FormatScope(u.Scope)]);
+        ConfigureEdit(user.AddCommand("edit", "Change the role, scope or expiration date of a user"));
+        AddWithArgument(
+            user.AddCommand("remove", "Remove a user and end their sessions"),
+            "NAME",
+            "User name",
+            (run, name) => DeleteAsync(run, UsersKind, name, $"Removed user {name}"));
+
+        var token = root.GetOrAddGroup("token");
+        ConfigureCreateToken(token.AddCommand("create", "Create an API token for use as Authorization: Bearer TOKEN"));
+        AddList(
+            token,
+            "List API tokens",
+            run => ReadAsync(run, TokensKind),
+            ["NAME", "ROLE", "PURPOSE", "EXPIRES", "SCOPE"],
+            t => [t.Name, t.Role, t.Purpose ?? "-", FormatTime(t.Expires), FormatScope(t.Scope)]);
+        AddWithArgument(
+            token.AddCommand("revoke", "Revoke an API token immediately"),
+            "NAME",
+            "Name, as shown by `clustermonitor token list`",
+            (run, name) => DeleteAsync(run, TokensKind, name, $"Revoked token {name}"));
+    }
+
+    private static void ConfigureInvite(ProgramCommand command)
+    {
+        var options = new CredentialOptions(
+            command,
+            "viewer, operator or admin [default: viewer, or the role of an existing user]",
+            "Limit the link and the access to this time, for example 12h. For an existing user, creates a guest link");
+        command.SetHandler(async run =>
+        {
+            var link = await AskAsync<SignInLink>(run, options.CreateInvitation(run)).ConfigureAwait(false);
+            await run.PrintAsync(link.Url).ConfigureAwait(false);
+            var effect = link.IsGuest ? $"signs in one browser as a guest with the {link.Role} role"
+                : link.IsExistingUser ? $"lets {link.Name} set a new password and sign in with the {link.Role} role"
+                : $"lets {link.Name} set a password and sign in with the {link.Role} role";
+            PrintNote(run, $"This link {effect}. It works once and expires at {FormatTime(Json.ToTimestamp(link.ExpiresMs))}.");
+            if (link.UserExpiresMs > 0)
+            {
+                PrintNote(run, $"Access for {link.Name} expires at {FormatTime(Json.ToTimestamp(link.UserExpiresMs))}.");
+            }
+
+            if (!link.IsExistingUser && options.GetRole(run) is null)
+            {
+                var edit = $"clustermonitor user edit {ShellQuoting.QuoteIfNeeded(link.Name)} --role operator";
+                PrintNote(run, $"A viewer has read-only access. To change the role, run `{edit}`.");
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static void ConfigureEdit(ProgramCommand command)
+    {
+        var options = new CredentialOptions(command, "viewer, operator or admin", "End the user's access after this time, for example 30d");
+        var unset = new Option<string[]>("--unset") { HelpName = "KEY", Description = "Remove a limit: nodes, checks or expires" };
+        unset.Validators.Add(OptionValidators.CreateValidator(unset.Name, OptionValidators.OneOf("nodes", "checks", "expires")));
+        command.Add(unset);
+        command.SetHandler(async run =>
+        {
+            var name = options.GetName(run);
+            var changes = CreateBody(run, options);
+            var removedKeys = run.Arguments.GetValue(unset) ?? [];
+            if (changes.Count + removedKeys.Length == 0)
+            {
+                throw new UsageError("specify --role, --for, --nodes, --checks or --unset");
+            }
+
+            var entry = await AskAsync<ConfigItem>(run, new GetConfig { Kind = UsersKind, Name = name }).ConfigureAwait(false);
+            var body = JsonNode.Parse(entry.Body)!.AsObject();
+            foreach (var key in removedKeys)
+            {
+                body.Remove(key);
+            }
+
+            foreach (var (key, value) in changes)
+            {
+                body[key] = value!.DeepClone();
+            }
+
+            await PutAsync(run, UsersKind, name, body, new ConfigPrecondition { IfMatch = { entry.Revision } }).ConfigureAwait(false);
+            return await run.PrintAsync($"Updated user {name} (role {body["role"]})").ConfigureAwait(false);
+        });
+    }
+
+    private static void ConfigureCreateToken(ProgramCommand command)
+    {
+        var options = new CredentialOptions(
+            command,
+            "viewer, operator or admin [default: viewer, or the role that --purpose requires]",
+            "Lifetime, for example 12h [default: 30d]");
+        var purpose = CredentialOptions.CreatePurposeOption();
+        command.Add(purpose);
+        command.SetHandler(async run =>
+        {
+            var body = CreateBody(run, options);
+            if (run.Arguments.GetValue(purpose) is { } value)
+            {
+                body["purpose"] = value;
+            }
+
+            var result = await PutAsync(run, TokensKind, options.GetName(run), body, new ConfigPrecondition { IfNoneMatch = { "*" } })
+                .ConfigureAwait(false);
+            await run.PrintAsync(result.GeneratedSecret).ConfigureAwait(false);
+            var token = ToDto(TokensKind, result.Item);
+            PrintNote(run, $"The token has the {token.Role} role and expires at {FormatTime(token.Expires)}. It cannot be shown again.");
+            return ExitCodes.Success;
+        });
+    }
+
+    private static JsonObject CreateBody(CommandInvocation run, CredentialOptions options)
+    {
+        var body = new JsonObject();
+        if (options.GetRole(run) is { } role)
+        {
+            body["role"] = role;
+        }
+
+        if (options.GetLifetime(run) is { } lifetime)
+        {
+            body["expires"] = (run.Context.Time.GetUtcNow() + lifetime).ToString("O", CultureInfo.InvariantCulture);
+        }
+
+        foreach (var (key, terms) in new[] { ("nodes", options.GetNodes(run)), ("checks", options.GetChecks(run)) })
+        {
+            if (terms.Length > 0)
+            {
+                body[key] = new JsonArray([.. terms.Select(term => (JsonNode?)term)]);
+            }
+        }
+
+        return body;
+    }
+
+    private static Task<ConfigResult> PutAsync(CommandInvocation run, string kind, string name, JsonObject body, ConfigPrecondition when) =>
+        ChangeAsync(
+            run, new PutConfig { Kind = kind, Name = name, Body = body.ToJsonString(), Precondition = when, Who = GetUserName(run) });
+
+    private static async Task<int> DeleteAsync(CommandInvocation run, string kind, string name, string message)
+    {
+        await ChangeAsync(run, new DeleteConfig { Kind = kind, Name = name, Who = GetUserName(run) }).ConfigureAwait(false);
+        return await run.PrintAsync(message).ConfigureAwait(false);
+    }
+
+    private static async Task<IEnumerable<AccountDto>> ReadAsync(CommandInvocation run, string kind) =>
+        (await AskAsync<ConfigList>(run, new ListConfig { Kind = kind }).ConfigureAwait(false)).Items.Select(item => ToDto(kind, item));
+
+    private static AccountDto ToDto(string kind, ConfigItem item)
+    {
+        var block = new ConfigBlock(HoconReader.Read(item.Body, item.Name), "");
+        return new AccountDto(
+            item.Name,
+            block.GetOptionalString("role") ?? "viewer",
+            kind == TokensKind ? null : block.Contains("issuer") ? "sso" : block.Contains("password-hash") ? "password" : "invitation",
+            block.GetOptionalString("purpose"),
+            block.Contains("nodes") || block.Contains("checks")
+                ? new ScopeDto(block.GetStrings("nodes"), block.GetStrings("checks"))
+                : null,
+            block.GetOptionalString("expires") is { } expires ? DateTimeOffset.Parse(expires, CultureInfo.InvariantCulture) : null);
+    }
+
+    private static string FormatScope(ScopeDto? scope) =>
+        scope is null ? "all" : $"nodes {FormatTerms(scope.Nodes)}, checks {FormatTerms(scope.Checks)}";
+
+    private static string FormatTerms(IReadOnlyList<string> terms) => terms.Count == 0 ? "none" : string.Join(',', terms);
+}

@@ -1,0 +1,128 @@
+using System.CommandLine;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>Implements <c>audit list</c>.</summary>
+internal static class AuditCommands
+{
+    private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(30);
+
+    public static void AddTo(ProgramCommand group)
+    {
+        var command = group.AddCommand("list", "List changes, actions and denied requests");
+        var json = JsonLinesOutput.CreateOption();
+        Configure(command, async (run, query) =>
+        {
+            await using var link = SeedLink.Open(run);
+            var entries = await ReadAllAsync(query, () => link.AskAsync<AuditPage>(query, PageTimeout)).ConfigureAwait(false);
+            if (!run.Arguments.GetValue(json))
+            {
+                return await PrintAsync(run, entries).ConfigureAwait(false);
+            }
+
+            JsonLinesOutput.Write(run, entries);
+            return ExitCodes.Success;
+        });
+        command.Add(json);
+    }
+
+    /// <summary>Advances the cursor of the query through all pages and returns the entries in chronological order.</summary>
+    public static async Task<IEnumerable<AuditEntryDto>> ReadAllAsync(AuditQuery query, Func<Task<AuditPage>> readPage)
+    {
+        var pages = new Stack<AuditPage>();
+        do
+        {
+            pages.Push(await readPage().ConfigureAwait(false));
+            query.Cursor = pages.Peek().Next;
+        }
+        while (query.Cursor.Length > 0);
+        return pages.SelectMany(page => page.Entries).Select(entry => new AuditEntryDto(entry));
+    }
+
+    public static void Configure(ProgramCommand command, Func<CommandInvocation, AuditQuery, Task<int>> handler)
+    {
+        var since = CreateOption("--since", "TIME", "Start of the time range, as a time or a duration before now [default: 24h]");
+        var until = CreateOption("--until", "TIME", "End of the time range [default: now]");
+        var user = CreateOption("--user", "NAME", "Filter by user, token, certificate or rule");
+        var action = CreateOption("--action", "ACTION", "Filter by action, such as alert.acknowledge, or by resource, such as alert");
+        var target = CreateOption("--target", "NAME", "Filter by the name or ID of the affected resource");
+        var node = CreateOption("--node", "NAME", "Filter by node or check");
+        var outcome = CreateOption("--outcome", "OUTCOME", "Filter by outcome: succeeded, failed, denied or unknown");
+        command.Add(since, until, user, action, target, node, outcome);
+        command.SetHandler(run =>
+        {
+            var query = new AuditQuery
+            {
+                FromMs = ParseTimeMs(run, since, "24h"),
+                ToMs = ParseTimeMs(run, until, "now") + 1,
+                User = run.Arguments.GetValue(user) ?? "",
+                Action = AuditActions.ParseFilter(run.Arguments.GetValue(action) ?? ""),
+                Target = run.Arguments.GetValue(target) ?? "",
+                Node = run.Arguments.GetValue(node) ?? "",
+            };
+            if (run.Arguments.GetValue(outcome) is { } text)
+            {
+                query.Outcome = AuditOutcomes.Parse(outcome.Name, text);
+            }
+
+            return handler(run, query);
+        });
+    }
+
+    private static Option<string> CreateOption(string name, string helpName, string description) =>
+        new(name) { HelpName = helpName, Description = description };
+
+    private static long ParseTimeMs(CommandInvocation run, Option<string> option, string defaultValue) =>
+        TimeParser.TryParse(run.Arguments.GetValue(option) ?? defaultValue, run.Context.Time, out var time)
+            ? time.ToUnixTimeMilliseconds()
+            : throw new UsageError($"{option.Name} must be {TimeParser.ExpectedFormat}");
+
+    public static async Task<int> PrintAsync(CommandInvocation run, IEnumerable<AuditEntryDto> entries)
+    {
+        if (run.Context.Terminals.IsOutputTerminal)
+        {
+            await PrintCompactAsync(run, entries).ConfigureAwait(false);
+            return ExitCodes.Success;
+        }
+
+        await run.PrintTableAsync(
+            ["TIME", "USER", "ACTION", "TARGET", "NODE", "OUTCOME", "DETAIL"],
+            entries.Select(entry => new[]
+            {
+                FormatTime(entry),
+                FormatUser(entry),
+                entry.Action,
+                entry.Target,
+                entry.Node ?? entry.Check ?? "-",
+                entry.Outcome,
+                FormatDetail(entry),
+            })).ConfigureAwait(false);
+        return ExitCodes.Success;
+    }
+
+    /// <summary>Prints variable-length fields on a second line so that the table fits in 80 columns.</summary>
+    private static async Task PrintCompactAsync(CommandInvocation run, IEnumerable<AuditEntryDto> entries)
+    {
+        await run.PrintAsync(FormatRow("TIME", "OUTCOME", "ACTION", "USER")).ConfigureAwait(false);
+        foreach (var entry in entries)
+        {
+            await run.PrintAsync(FormatRow(FormatTime(entry), entry.Outcome, entry.Action, FormatUser(entry))).ConfigureAwait(false);
+            var target = (entry.Node ?? entry.Check) is { } node && node != entry.Target ? $"{entry.Target} on {node}" : entry.Target;
+            if (string.Join(": ", new[] { target, FormatDetail(entry) }.Where(part => part.Length > 0)) is { Length: > 0 } line)
+            {
+                await run.PrintAsync($"  {line}").ConfigureAwait(false);
+            }
+        }
+
+        static string FormatRow(string time, string outcome, string action, string user) =>
+            $"{time,-20}  {outcome,-9}  {action,-19}  {user}";
+    }
+
+    private static string FormatTime(AuditEntryDto entry) =>
+        entry.Time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private static string FormatUser(AuditEntryDto entry) => entry.Remark is null ? entry.User : $"{entry.User} ({entry.Remark})";
+
+    private static string FormatDetail(AuditEntryDto entry) =>
+        entry.Error is null ? entry.Detail : entry.Detail.Length == 0 ? entry.Error : $"{entry.Error} ({entry.Detail})";
+}

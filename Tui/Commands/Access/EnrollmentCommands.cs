@@ -1,0 +1,131 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using ClusterMonitor.Hosting.Links;
+using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>Implements <c>join-token</c> and <c>cert</c>.</summary>
+internal static class EnrollmentCommands
+{
+    private const string Viewer = "viewer";
+    private const string ListenersKind = "listeners";
+    private const string RemoteAgents = "remote-agents";
+
+    public static string[] TokenHeader => ["TOKEN", "ROLE", "STATE", "USED", "NAMES", "EXPIRES"];
+
+    public static string[] CertificateHeader => ["NAME", "ROLE", "STATE", "EXPIRES", "SOURCE", "SERIAL"];
+
+    public static void AddTo(ProgramCommand root)
+    {
+        var token = root.GetOrAddGroup("join-token");
+        var create = token.AddCommand("create", "Create a join token and print the command that uses it");
+        var role = new Option<string>("--role")
+        {
+            HelpName = "ROLE",
+            Description = "agent, viewer, operator, admin or seed. Only an admin can grant the last three, and seed only on the seed host",
+            DefaultValueFactory = _ => PeerRoles.Agent,
+        }.WithValidator(OptionValidators.OneOf(PeerRoles.Agent, Viewer, PeerRoles.Operator, PeerRoles.Admin, PeerRoles.Seed));
+        create.Add(role);
+        ConfigureCreate(create, run => run.Arguments.GetRequiredValue(role) is var name && name == Viewer ? PeerRoles.Dashboard : name);
+        AddList(token, "List join tokens", ReadTokensAsync, TokenHeader, FormatRow);
+        AddWithArgument(
+            token.AddCommand("revoke", "Revoke a join token"),
+            "ID",
+            "Token ID, as shown by `clustermonitor join-token list`",
+            (run, id) => RevokeAsync(run, new RevokeJoinToken { Id = id, Who = GetUserName(run) }));
+
+        var cert = root.GetOrAddGroup("cert");
+        AddList(cert, "List certificates", ReadCertificatesAsync, CertificateHeader, FormatRow);
+        AddWithArgument(
+            cert.AddCommand("revoke", "Revoke a certificate immediately"),
+            "NAME|SERIAL",
+            "Name or serial number, as shown by `clustermonitor cert list`",
+            (run, name) => RevokeAsync(run, new RevokeCertificate { NameOrSerial = name, Who = GetUserName(run) }));
+    }
+
+    public static void ConfigureCreate(ProgramCommand command, Func<CommandInvocation, string> getRole)
+    {
+        var address = new Option<string>("--address")
+        {
+            HelpName = "HOST",
+            Description = "Allow remote connections, and use this host name or IP address of the seed in the command",
+        }.WithValidator(OptionValidators.ValidateAddress);
+        command.Add(address);
+        var options = new JoinTokenOptions(command, "--for");
+        command.SetHandler(run => CreateAsync(run, options.CreateRequest(run, getRole(run)), run.Arguments.GetValue(address)));
+    }
+
+    public static string[] FormatRow(JoinTokenInfoDto t) => [t.Id, t.Role, t.State, $"{t.Used}/{t.Uses}", t.Names, FormatTime(t.Expires)];
+
+    public static string[] FormatRow(CertificateInfoDto c) => [c.Name, c.Role, c.State, FormatTime(c.Expires), c.Source, c.Serial];
+
+    private static async Task<int> CreateAsync(CommandInvocation run, MakeToken request, string? address)
+    {
+        if (address is not null && request.Role == PeerRoles.Seed)
+        {
+            throw new UsageError("--address cannot be used with --role seed; start the seed with --host 0.0.0.0 instead");
+        }
+
+        var listener = await AskAsync<ConfigItem>(run, new GetConfig { Kind = ListenersKind, Name = RemoteAgents }).ConfigureAwait(false);
+        var isHostConfigured = listener.Source == ConfigItemSource.File;
+        if (address is not null && !isHostConfigured)
+        {
+            var body = new JsonObject { ["address"] = address }.ToJsonString();
+            await ChangeAsync(run, new PutConfig { Kind = ListenersKind, Name = RemoteAgents, Body = body, Who = request.Who })
+                .ConfigureAwait(false);
+        }
+
+        var response = await AskAsync<OperatorDone>(run, request).ConfigureAwait(false);
+        var lines = response.Text.Split('\n');
+        var isLoopback = response.LoopbackCommand.Length > 0;
+
+        // The format is "PROGRAM join HOST:PORT --token TOKEN".
+        var words = (isLoopback ? response.LoopbackCommand : lines[0]).Split(' ');
+        HostPort.TryParse(words[2], null, out var seed, out _);
+        if (address is not null && !isLoopback && HostPort.TryParse(address, seed.Port, out var requested, out _))
+        {
+            words[2] = requested.ToString();
+        }
+
+        await run.PrintAsync(UnifiedCli.ConvertJoinCommand(string.Join(' ', words))).ConfigureAwait(false);
+        foreach (var note in isLoopback ? lines[1..^1] : lines[1..])
+        {
+            PrintNote(run, note);
+        }
+
+        if (isLoopback)
+        {
+            var remedy = isHostConfigured || request.Role == PeerRoles.Seed ? "To allow other hosts, restart the seed with --host 0.0.0.0"
+                : address is null ? "To allow remote agents, run this command again with --address HOST, the seed's name or IP address"
+                : "The seed failed to listen on all interfaces; see its log";
+            PrintNote(run, $"This command works only on the seed host, because the seed listens only on {seed.Host}. {remedy}.");
+        }
+        else if (address is not null)
+        {
+            PrintNote(run, $"The seed accepts remote connections. Allow TCP port {seed.Port} in the firewall.");
+        }
+
+        return isLoopback && address is not null ? ExitCodes.Failure : ExitCodes.Success;
+    }
+
+    private static async Task<IEnumerable<JoinTokenInfoDto>> ReadTokensAsync(CommandInvocation run) =>
+        (await AskAsync<JoinTokenList>(run, new ListJoinTokens()).ConfigureAwait(false)).Items
+            .Select(token => JoinTokenInfoDto.From(token) with { Role = GetRoleName(token.Role) });
+
+    private static async Task<IEnumerable<CertificateInfoDto>> ReadCertificatesAsync(CommandInvocation run) =>
+        (await AskAsync<CertificateList>(run, new ListCertificates()).ConfigureAwait(false)).Items
+            .Select(certificate => CertificateInfoDto.From(certificate) with { Role = GetRoleName(certificate.Role) });
+
+    private static string GetRoleName(string role) => role == PeerRoles.Dashboard ? Viewer : role;
+
+    private static async Task<int> RevokeAsync(CommandInvocation run, object request)
+    {
+        foreach (var line in (await AskAsync<OperatorDone>(run, request).ConfigureAwait(false)).Text.Split('\n'))
+        {
+            await run.PrintAsync(line).ConfigureAwait(false);
+        }
+
+        return ExitCodes.Success;
+    }
+}

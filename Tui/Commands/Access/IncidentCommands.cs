@@ -1,0 +1,120 @@
+using System.CommandLine;
+using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>Implements <c>incident</c>.</summary>
+internal static class IncidentCommands
+{
+    public static void AddTo(ProgramCommand group)
+    {
+        AddOpen(group, run => run.Context.Time, async (run, request) => (await SendAsync(run, request).ConfigureAwait(false))[0].Id);
+        AddUpdates(group, "resolve", async (run, request) => (await SendAsync(run, request).ConfigureAwait(false))[0].Title);
+        AddList<IncidentDto>(
+            group,
+            "List incidents from the last three months",
+            async run => await SendAsync(run, new ListIncidents()).ConfigureAwait(false),
+            ["ID", "STATE", "FROM", "UNTIL", "TITLE"],
+            i => [$"{i.Id}", FormatState(i.State), FormatTime(i.From), FormatTime(i.To), i.Title]);
+    }
+
+    /// <param name="getTime">Provides the time zone in which <c>--from</c> is interpreted.</param>
+    /// <param name="open">Creates the incident and returns its ID.</param>
+    public static void AddOpen(
+        ProgramCommand group, Func<CommandInvocation, TimeProvider> getTime, Func<CommandInvocation, OpenIncident, Task<int>> open)
+    {
+        var command = group.AddCommand("open", "Create an incident and print its ID");
+        var title = new Argument<string>("TITLE") { Description = "Single-line public title" };
+        var text = new Option<string>("--text") { HelpName = "TEXT", Description = "Public description", Required = true };
+        var components = new Option<string[]>("--component")
+        {
+            HelpName = "NAME",
+            Description = "Affected status page component (repeatable)",
+        };
+        var from = new Option<string>("--from")
+        {
+            HelpName = "TIME",
+            Description = "Start time, such as now, 20:15 (most recent), 1h (ago), or 2030-01-15 22:00 for planned maintenance",
+            DefaultValueFactory = _ => "now",
+        };
+        var durationOption = new Option<string?>("--for") { HelpName = "TIME", Description = "Maintenance duration, such as 30m or 2h" };
+        var alert = new Option<string?>("--alert") { HelpName = "ID", Description = "Resolve the incident when this alert resolves" };
+        command.Add(title, text, components, from, durationOption, alert);
+        command.SetHandler(async run =>
+        {
+            var arguments = run.Arguments;
+            if (!TimeParser.TryParse(arguments.GetValue(from)!, getTime(run), out var start))
+            {
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {TimeParser.ExpectedFormat}");
+            }
+
+            if (!IncidentTimes.IsValidStart(start))
+            {
+                throw new UsageError($"invalid value \"{arguments.GetValue(from)}\" for --from: must be {IncidentTimes.ExpectedStart}");
+            }
+
+            var duration = TimeSpan.Zero;
+            if (arguments.GetValue(durationOption) is { } durationText && !IncidentTimes.TryParseDuration(durationText, out duration))
+            {
+                throw new UsageError($"invalid value \"{durationText}\" for --for: must be {IncidentTimes.ExpectedDuration}");
+            }
+
+            var request = new OpenIncident
+            {
+                Title = arguments.GetRequiredValue(title),
+                Text = arguments.GetRequiredValue(text),
+                Components = { arguments.GetValue(components) ?? [] },
+                Alert = arguments.GetValue(alert) ?? "",
+                FromMs = start.ToUnixTimeMilliseconds(),
+            };
+            if (duration > TimeSpan.Zero)
+            {
+                request.UntilMs = (start + duration).ToUnixTimeMilliseconds();
+            }
+
+            return await run.PrintAsync($"{await open(run, request).ConfigureAwait(false)}").ConfigureAwait(false);
+        });
+    }
+
+    /// <param name="update">Changes the incident and returns its title.</param>
+    public static void AddUpdates(ProgramCommand group, string resolveVerb, Func<CommandInvocation, UpdateIncident, Task<string>> update)
+    {
+        ConfigureUpdate(group.AddCommand("update", "Add an update to an incident"), resolves: false, update);
+        ConfigureUpdate(group.AddCommand(resolveVerb, "Resolve an incident"), resolves: true, update);
+    }
+
+    private static void ConfigureUpdate(ProgramCommand command, bool resolves, Func<CommandInvocation, UpdateIncident, Task<string>> update)
+    {
+        var id = new Argument<int>("ID") { Description = "Incident ID, as shown by `clustermonitor incident list`" };
+        var text = new Argument<string>("TEXT")
+        {
+            Description = resolves ? "Public resolution message" : "Public update text",
+            Arity = resolves ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne,
+        };
+        command.Add(id, text);
+        command.SetHandler(async run =>
+        {
+            var request = new UpdateIncident
+            {
+                Id = run.Arguments.GetValue(id),
+                Text = run.Arguments.GetValue(text) ?? "",
+                Resolve = resolves,
+            };
+            var title = await update(run, request).ConfigureAwait(false);
+            return await run.PrintAsync($"{request.Id}  {title}  {(resolves ? "resolved" : "updated")}").ConfigureAwait(false);
+        });
+    }
+
+    private static async Task<List<IncidentDto>> SendAsync(CommandInvocation run, object request)
+    {
+        var response = await AskAsync<IncidentList>(run, request).ConfigureAwait(false);
+        return [.. response.Incidents.Select(incident => IncidentDto.Create(incident, run.Context.Time.GetUtcNow()))];
+    }
+
+    private static string FormatState(string state) => state switch
+    {
+        "announced" => "scheduled",
+        "over" => "resolved",
+        _ => state,
+    };
+}

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using Hocon;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>The options that limit the use of a join token.</summary>
+internal sealed class JoinTokenOptions
+{
+    private readonly Option<string> _lifetime;
+
+    private readonly Option<int> _uses =
+        new Option<int>("--uses") { HelpName = "N", Description = "Maximum number of uses", DefaultValueFactory = _ => 1 }
+            .WithValidator(text => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var n) && n >= 1
+                ? null
+                : "must be a positive integer");
+
+    private readonly Option<string> _pattern = new("--name")
+    {
+        HelpName = "PATTERN",
+        Description = "Pattern for the names allowed to join; * matches any sequence of characters and ? matches one character",
+        DefaultValueFactory = _ => "*",
+    };
+
+    public JoinTokenOptions(ProgramCommand command, string lifetimeOption)
+    {
+        _lifetime = new Option<string>(lifetimeOption)
+        {
+            HelpName = "TIME",
+            Description = "Token lifetime, for example 10m, 1h or 7d",
+            DefaultValueFactory = _ => "1h",
+        }.WithValidator(OptionValidators.ValidateLifetime);
+        command.Add(_lifetime, _uses, _pattern);
+    }
+
+    public MakeToken CreateRequest(CommandInvocation run, string role)
+    {
+        HoconUnits.TryDuration(run.Arguments.GetRequiredValue(_lifetime), out var lifetime);
+        return new MakeToken
+        {
+            Role = role,
+            ForMs = (long)lifetime.TotalMilliseconds,
+            Names = run.Arguments.GetRequiredValue(_pattern),
+            Uses = run.Arguments.GetValue(_uses),
+            Who = AccessCommands.GetUserName(run),
+        };
+    }
+}

@@ -1,0 +1,139 @@
+using Hocon;
+using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>A node or check.</summary>
+/// <param name="UntilMs">The end of its latest maintenance window, or 0 if there was none.</param>
+internal sealed record MaintenanceSubject(string Name, IReadOnlyDictionary<string, string> Labels, bool IsCheck, long UntilMs);
+
+/// <summary>Implements <c>maintenance</c>.</summary>
+internal static class MaintenanceCommands
+{
+    private const string NodesDescription = "Nodes or checks: comma-separated names, patterns (web-*) or labels (role=db)";
+    private const string DurationDescription = "Duration, such as 30m, 2h or 1d";
+
+    public static void AddTo(ProgramCommand group)
+    {
+        var start = group.AddCommand("start", "Start maintenance now");
+        var once = new MaintenanceOptions(DurationDescription) { Duration = { Required = true } };
+        start.Add(once.Duration, once.Reason);
+        AddWithArgument(start, "NODES", NodesDescription, (run, nodes) =>
+            HoconUnits.TryDuration(run.Arguments.GetRequiredValue(once.Duration), out var duration) && duration.TotalMilliseconds >= 1
+                ? SetAsync(run, nodes, (long)duration.TotalMilliseconds, run.Arguments.GetValue(once.Reason) ?? "")
+                : throw new UsageError("--for must be positive; to end maintenance, run `clustermonitor maintenance end`"));
+        AddWithArgument(
+            group.AddCommand("end", "End maintenance early"), "NODES", NodesDescription, (run, nodes) => SetAsync(run, nodes, 0, ""));
+
+        var schedule = group.AddCommand("schedule", "Schedule recurring maintenance");
+        var recurring = new MaintenanceOptions(DurationDescription);
+        recurring.Duration.Required = recurring.Every.Required = recurring.At.Required = true;
+        schedule.Add(recurring.All);
+        AddWithArgument(
+            schedule, "NODES", NodesDescription, (run, nodes) => ScheduleAsync(run, nodes, recurring.CreateSchedule(run, nodes)));
+        AddList(
+            group,
+            "List recurring schedules and the nodes and checks in maintenance",
+            ReadAsync,
+            ["NAME", "NODES", "STATE", "FROM", "UNTIL", "SCHEDULE", "REASON"],
+            w =>
+            [
+                w.Name ?? "-", w.Nodes, w.Active ? "active" : "scheduled", FormatTime(w.From), FormatTime(w.To), w.Schedule ?? "-",
+                w.Reason ?? "-",
+            ]);
+        AddWithArgument(
+            group.AddCommand("remove", "Remove a recurring schedule; an active window is not interrupted"),
+            "NAME",
+            "Schedule name, as shown by `clustermonitor maintenance list`",
+            (run, name) => OperatorCommandRunner.RunAsync(run, user => new KeepMaintenance { Name = name, Who = user }));
+    }
+
+    public static async Task<List<MaintenanceSubject>> ReadSubjectsAsync(SeedLink link)
+    {
+        var fleet = new FleetState();
+        await link.UpdateFleetAsync(fleet).ConfigureAwait(false);
+        var checks = await link.AskAsync<ChecksFrame>(new ChecksPull()).ConfigureAwait(false);
+        return
+        [
+            .. fleet.Rows.Select(n => new MaintenanceSubject(n.Name, n.Identity.Labels, IsCheck: false, n.Status.MaintenanceUntilMs)),
+            .. checks.Services.Select(s => new MaintenanceSubject(s.Name, s.Labels, IsCheck: true, s.Standing.MaintenanceUntilMs)),
+        ];
+    }
+
+    /// <returns>The matches, and a message for the first term that matches nothing, if any.</returns>
+    private static async Task<(List<MaintenanceSubject> Matches, string? Problem)> SelectAsync(SeedLink link, string nodes)
+    {
+        var terms = nodes.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries);
+        if (terms.Length == 0)
+        {
+            throw new UsageError("NODES must not be empty; to select all nodes and checks, use '*'");
+        }
+
+        var subjects = await ReadSubjectsAsync(link).ConfigureAwait(false);
+        var matches = Match(terms);
+        var unmatched = terms.FirstOrDefault(term => Match([term]).Count == 0) ?? (matches.Count == 0 ? nodes : null);
+        return (matches, unmatched is null
+            ? null
+            : $"no node or check matches \"{unmatched}\"{SpellingSuggester.FormatHint(unmatched, subjects.Select(s => s.Name))}");
+
+        List<MaintenanceSubject> Match(string[] selected)
+        {
+            var selector = NodeSelector.Parse(selected);
+            return subjects.FindAll(s => selector.Matches(s.Name, s.Labels));
+        }
+    }
+
+    private static async Task<int> SetAsync(CommandInvocation run, string nodes, long durationMs, string reason)
+    {
+        await using var link = SeedLink.Open(run);
+        var (matches, problem) = await SelectAsync(link, nodes).ConfigureAwait(false);
+        if (problem is not null)
+        {
+            throw new UserError(problem);
+        }
+
+        var nowMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var targets = matches.FindAll(subject => durationMs > 0 || subject.UntilMs > nowMs);
+        foreach (var (name, _, isCheck, _) in targets)
+        {
+            var request = new SetMaintenance { Node = name, IsCheck = isCheck, ForMs = durationMs, Why = reason, Who = GetUserName(run) };
+            await run.PrintAsync((await link.AskAsync<OperatorDone>(request).ConfigureAwait(false)).Text).ConfigureAwait(false);
+        }
+
+        return targets.Count > 0 ? ExitCodes.Success : await run.PrintAsync($"No active maintenance for {nodes}").ConfigureAwait(false);
+    }
+
+    private static async Task<int> ScheduleAsync(CommandInvocation run, string nodes, KeepMaintenance request)
+    {
+        await using var link = SeedLink.Open(run);
+        var (_, problem) = await SelectAsync(link, nodes).ConfigureAwait(false);
+        var result = await link.AskAsync<OperatorDone>(request).ConfigureAwait(false);
+
+        // Not an error, because a matching node may join later.
+        if (problem is not null)
+        {
+            run.Context.WriteError($"warning: {problem}");
+        }
+
+        return await run.PrintAsync(result.Text).ConfigureAwait(false);
+    }
+
+    private static async Task<IEnumerable<MaintenanceWindowDto>> ReadAsync(CommandInvocation run)
+    {
+        await using var link = SeedLink.Open(run);
+        var schedules = await link.AskAsync<PlannedMaintenances>(new MaintenanceQuery()).ConfigureAwait(false);
+        var subjects = await ReadSubjectsAsync(link).ConfigureAwait(false);
+        var nowMs = run.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return schedules.Plans
+            .Select(p => new MaintenanceWindowDto(
+                p.Name,
+                p.Nodes,
+                p.When,
+                Active: p.FromMs > 0 && p.FromMs <= nowMs,
+                Json.ToTimestamp(p.FromMs),
+                Json.ToTimestamp(p.ToMs),
+                Json.NullIfEmpty(p.Why)))
+            .Concat(subjects.Where(s => s.UntilMs > nowMs).OrderBy(s => s.Name, NaturalOrder.Comparer)
+                .Select(s => new MaintenanceWindowDto(null, s.Name, null, Active: true, null, Json.ToTimestamp(s.UntilMs), null)));
+    }
+}

@@ -1,0 +1,89 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>Implements <c>node add</c>, <c>node remove</c> and <c>node label</c>.</summary>
+internal static class NodeCommands
+{
+    private const string LabelsKind = "node-labels";
+
+    public static void AddTo(ProgramCommand node)
+    {
+        EnrollmentCommands.ConfigureCreate(node.AddCommand("add", "Print the command that adds a node"), _ => AkkaConfig.AgentRole);
+
+        var remove = node.AddCommand("remove", "Remove a stopped node, revoke its certificate and delete its history");
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
+        remove.Add(yes);
+        AddWithArgument(remove, "NAME", "Node name or ID", (run, name) =>
+        {
+            if (!run.Arguments.GetValue(yes))
+            {
+                Confirm(run.Context, name);
+            }
+
+            return OperatorCommandRunner.RunAsync(run, user => new ForgetNode { Node = name, Who = user });
+        });
+
+        var label = node.AddCommand("label", "Assign labels to a node. They override the labels that its agent reports");
+        var nodeName = new Argument<string>("NAME") { Description = "Node name" };
+        nodeName.Validators.Add(OptionValidators.CreateValidator("NAME", OptionValidators.ValidateNodeName));
+        var labels = new Argument<string[]>("KEY=VALUE") { Description = "Labels to set", Arity = ArgumentArity.ZeroOrMore };
+        labels.Validators.Add(OptionValidators.CreateValidator("KEY=VALUE", OptionValidators.ValidateLabel));
+        var unset = new Option<string[]>("--unset") { HelpName = "KEY", Description = "Label to remove (repeatable)" };
+        label.Add(nodeName, labels, unset);
+        label.SetHandler(run => LabelAsync(
+            run, run.Arguments.GetRequiredValue(nodeName), run.Arguments.GetValue(labels) ?? [], run.Arguments.GetValue(unset) ?? []));
+    }
+
+    private static void Confirm(ProgramContext context, string name)
+    {
+        if (!context.Terminals.IsInputTerminal)
+        {
+            throw new UsageError($"removing {name} deletes its history and revokes its certificate; add --yes to confirm");
+        }
+
+        context.Error.Write(ControlCharEscaper.Escape($"Remove {name}, delete its history and revoke its certificate? [y/N] "));
+        if (context.ReadLine(false)?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+        {
+            throw new UserError($"canceled; {name} was not removed");
+        }
+    }
+
+    private static async Task<int> LabelAsync(CommandInvocation run, string name, string[] assignments, string[] unset)
+    {
+        if (assignments.Length + unset.Length == 0)
+        {
+            throw new UsageError("specify labels to set, such as role=db, or --unset KEY");
+        }
+
+        var entries = await AskAsync<ConfigList>(run, new ListConfig { Kind = LabelsKind }).ConfigureAwait(false);
+        var entry = entries.Items.FirstOrDefault(item => item.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+        var labels = JsonNode.Parse(entry?.Body ?? "{}")?["labels"]?.DeepClone() as JsonObject ?? [];
+        foreach (var key in unset.Distinct())
+        {
+            if (!labels.Remove(key))
+            {
+                throw new UserError($"{name} has no assigned label \"{key}\"; to remove a label that the agent reports, edit its config");
+            }
+        }
+
+        foreach (var parts in assignments.Select(text => text.Split('=', 2, StringSplitOptions.TrimEntries)))
+        {
+            labels[parts[0]] = parts[1];
+        }
+
+        var entryName = entry?.Name ?? name;
+        var precondition = entry is null
+            ? new ConfigPrecondition { IfNoneMatch = { "*" } }
+            : new ConfigPrecondition { IfMatch = { entry.Revision } };
+        var body = new JsonObject { ["labels"] = labels }.ToJsonString();
+        await ChangeAsync(run, labels.Count == 0
+            ? new DeleteConfig { Kind = LabelsKind, Name = entryName, Precondition = precondition, Who = GetUserName(run) }
+            : new PutConfig { Kind = LabelsKind, Name = entryName, Body = body, Precondition = precondition, Who = GetUserName(run) })
+            .ConfigureAwait(false);
+        var summary = labels.Count == 0 ? "none" : string.Join(", ", labels.Select(label => $"{label.Key}={label.Value}"));
+        return await run.PrintAsync($"Labels assigned to {name}: {summary}").ConfigureAwait(false);
+    }
+}

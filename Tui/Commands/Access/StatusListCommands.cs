@@ -1,0 +1,53 @@
+using static ClusterMonitor.Tui.Commands.Access.AccessCommands;
+
+namespace ClusterMonitor.Tui.Commands.Access;
+
+/// <summary>Implements <c>seed list</c> and <c>output list</c>.</summary>
+internal static class StatusListCommands
+{
+    private const string Unknown = "-";
+
+    public static string[] SeedHeader => ["NAME", "ADDRESS", "VERSION", "ROLE", "STATE", "NODES", "SETTINGS"];
+
+    public static void AddTo(ProgramCommand root)
+    {
+        AddList(
+            root.GetOrAddGroup("seed"),
+            "List the seeds with their version, role, state and node count",
+            async run => (await AskAsync<SeedList>(run, new SeedListQuery()).ConfigureAwait(false)).Seeds.Select(SeedStatusDto.From),
+            SeedHeader,
+            FormatRow);
+        AddList(
+            root.GetOrAddGroup("output"),
+            "List outputs and their status",
+            async run => (await AskAsync<OutputList>(run, new ListOutputs()).ConfigureAwait(false)).Items.Select(OutputStatusDto.From),
+            ["NAME", "DESTINATION", "STATUS"],
+            output => [output.Name, output.Destination ?? Unknown, FormatStatus(output)]);
+    }
+
+    public static string[] FormatRow(SeedStatusDto seed) =>
+    [
+        seed.Name,
+        seed.Address,
+        seed.Version ?? Unknown,
+        seed.Role,
+        seed.State,
+        seed.Nodes?.ToString(CultureInfo.InvariantCulture) ?? Unknown,
+        seed.FileError is not null ? "file error"
+            : seed.SettingsCurrent switch { true => "current", false => "out of sync", null => Unknown },
+    ];
+
+    public static string FormatStatus(OutputStatusDto output)
+    {
+        var state = output.State switch
+        {
+            "ok" => "OK",
+            "failing" => $"failing since {TimestampFormat.Format(output.FailingSince?.ToUnixTimeMilliseconds() ?? 0)} UTC: {output.Error}",
+            "invalid" => $"invalid: {output.Error}",
+            _ => "never started",
+        };
+        var count = output.DroppedSamples;
+        var dropped = count > 0 ? $"; {count} {(count == 1 ? "sample" : "samples")} dropped since the seed started" : "";
+        return state + dropped + (output.Seed is null ? "" : $" (on seed {output.Seed})");
+    }
+}

@@ -1,0 +1,144 @@
+using System.Text.Json.Nodes;
+using ClusterMonitor.Client.Dtos;
+using ClusterMonitor.Seed.Auth;
+using ClusterMonitor.Seed.Auth.Accounts;
+using ClusterMonitor.Seed.Startup;
+using ClusterMonitor.Seed.Storage;
+using ClusterMonitor.Seed.Tests.Nodes;
+using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Tui.Commands;
+
+namespace ClusterMonitor.Seed.Tests.Cli;
+
+public sealed class AccessCommandTests : UnifiedCliTestBase
+{
+    public AccessCommandTests()
+    {
+        SeedEnvironment["MONITOR_SEED_WEB_PORT"] = "0";
+        SeedEnvironment["MONITOR_SEED_WEB_STATUS_PAGE_ENABLED"] = "on";
+    }
+
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        await NodeRegistryHarness.WaitUntilAsync(() => new WebUrlFile(Folder).Read() is not null);
+    }
+
+    [Fact]
+    public void Commands_accept_the_roles_and_purposes_of_the_seed()
+    {
+        Assert.Equal(Role.All.Select(role => role.Name), AccountValidators.Roles);
+        Assert.Equal(TokenPurpose.All.Select(purpose => purpose.Name), AccountValidators.TokenPurposes);
+    }
+
+    [Fact]
+    public async Task Node_add_prints_a_local_command_until_an_address_is_given()
+    {
+        var (_, output, error) = await RunAsync("node", "add", "--uses", "3");
+        Assert.Matches($@"^clustermonitor agent join 127\.0\.0\.1:{Host.Address.Port} --token \S+$", output.Trim());
+        Assert.Contains("--address HOST", error, StringComparison.Ordinal);
+        var token = Assert.Single(await ListAsync("join-token"));
+        Assert.Equal(3, (int)token["uses"]!);
+        await RunSuccessfullyAsync("join-token", "revoke", (string)token["id"]!);
+        Assert.Equal("revoked", (string?)Assert.Single(await ListAsync("join-token"))["state"]);
+
+        output = await RunSuccessfullyAsync("node", "add", "--address", "seed.example");
+        Assert.StartsWith($"clustermonitor agent join seed.example:{Host.Address.Port} ", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_remove_requires_confirmation()
+    {
+        Assert.Equal(ExitCodes.Usage, (await RunAsync("node", "remove", "web-1")).Code);
+        Assert.Contains("canceled", (await RunAsync(["node", "remove", "web-1"], new(["n"]))).Error, StringComparison.Ordinal);
+        Assert.Contains("not found", (await RunAsync(["node", "remove", "web-1"], new(["y"]))).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_labels_are_merged_and_removed()
+    {
+        await RunSuccessfullyAsync("node", "label", "web-1", "role=web", "rack=1");
+        Assert.EndsWith(": role=db", (await RunSuccessfullyAsync("node", "label", "web-1", "role=db", "--unset", "rack")).Trim());
+        Assert.EndsWith(": none", (await RunSuccessfullyAsync("node", "label", "web-1", "--unset", "role")).Trim());
+    }
+
+    [Fact]
+    public async Task Inviting_an_existing_user_resets_the_password_and_keeps_the_role()
+    {
+        await RunSuccessfullyAsync("user", "invite", "ann", "--role", "admin");
+        var (_, link, note) = await RunAsync("user", "invite", "ann");
+        Assert.Matches(@"^http://\S+:\d+/signin\?k=\S+$", link.Trim());
+        Assert.Contains("set a new password and sign in with the admin role", note, StringComparison.Ordinal);
+
+        await RunSuccessfullyAsync("user", "edit", "ann", "--role", "operator", "--nodes", "web-*", "--for", "1d");
+        Assert.Matches(@"ann +operator .*Z +nodes web-\*", await RunSuccessfullyAsync("user", "list"));
+        await RunSuccessfullyAsync("user", "remove", "ann");
+        Assert.Empty(await ListAsync("user"));
+    }
+
+    [Fact]
+    public async Task The_only_admin_token_can_be_revoked()
+    {
+        Assert.Matches(@"^\S{20,}$", (await RunSuccessfullyAsync("token", "create", "ci", "--role", "admin")).Trim());
+        Assert.Equal("admin", (string?)Assert.Single(await ListAsync("token"))["role"]);
+        await RunSuccessfullyAsync("token", "revoke", "ci");
+        Assert.Empty(await ListAsync("token"));
+    }
+
+    [Theory]
+    [InlineData("viewer", ExitCodes.Failure, ExitCodes.Failure)]
+    [InlineData("operator", ExitCodes.Success, ExitCodes.Failure)]
+    [InlineData("admin", ExitCodes.Success, ExitCodes.Success)]
+    public async Task A_login_has_the_rights_of_its_role(string role, int operatorCode, int adminCode)
+    {
+        var words = (await RunSuccessfullyAsync("join-token", "create", "--role", role)).Trim().Split(' ');
+        var laptop = new Dictionary<string, string> { ["MONITOR_DATA"] = Path.Combine(Folder.Path, "laptop") };
+        Assert.Equal(0, (await TestCli.RunAsync(TuiCommand.Build, ["join", .. words[2..], "--name", "ann"], null, laptop)).Code);
+
+        Assert.Equal(ExitCodes.Success, await RunRemoteAsync("seed", "list"));
+        Assert.Equal(operatorCode, await RunRemoteAsync("node", "add"));
+        Assert.Equal(adminCode, await RunRemoteAsync("user", "invite", "bob"));
+        Assert.Equal(adminCode, await RunRemoteAsync("join-token", "create", "--role", "admin"));
+        Assert.Equal(ExitCodes.Failure, await RunRemoteAsync("join-token", "create", "--role", "seed"));
+        await RunSuccessfullyAsync("cert", "revoke", "ann");
+        var certificate = Assert.Single(await ListAsync("cert"), c => (string?)c["name"] == "ann");
+        Assert.Equal((role, "revoked"), ((string?)certificate["role"], (string?)certificate["state"]));
+
+        async Task<int> RunRemoteAsync(params string[] args) => (await TestCli.RunUnifiedAsync(args, environment: laptop)).Code;
+    }
+
+    [Fact]
+    public async Task Maintenance_schedules_are_listed_and_audited()
+    {
+        await RunSuccessfullyAsync("maintenance", "schedule", "web-*", "--every", "sunday", "--at", "02:00", "--for", "2h");
+        await NodeRegistryHarness.WaitUntilAsync(async () => (await ListAsync("maintenance")).Count > 0);
+        Assert.Equal("web-sunday", (string?)Assert.Single(await ListAsync("maintenance"))["name"]);
+        await RunSuccessfullyAsync("maintenance", "remove", "web-sunday");
+        Assert.Equal(["maintenance.create", "maintenance.delete"], (await ListAsync("audit")).Select(entry => (string?)entry["action"]));
+        Assert.Matches("no node or check", (await RunAsync("maintenance", "start", "web-*", "--for", "1h")).Error);
+    }
+
+    [Fact]
+    public async Task Incidents_are_opened_and_resolved()
+    {
+        var id = (await RunSuccessfullyAsync("incident", "open", "Slow checkout", "--text", "We are investigating.")).Trim();
+        await RunSuccessfullyAsync("incident", "resolve", id);
+        Assert.Matches($"{id} +resolved .* Slow checkout", await RunSuccessfullyAsync("incident", "list"));
+    }
+
+    [Fact]
+    public async Task Reports_and_outputs_come_from_the_seed()
+    {
+        Assert.Contains("November 2025", await RunSuccessfullyAsync("report", "--month", "2025-11"), StringComparison.Ordinal);
+        Assert.Equal(ExitCodes.Usage, (await RunAsync("report", "--month", "soon")).Code);
+        Assert.Empty(await ListAsync("output"));
+    }
+
+    private protected override SeedOptions ConfigureSeed(SeedOptions options) => options with { Web = WebSettings.From(options.Settings) };
+
+    private async Task<List<JsonNode>> ListAsync(string noun) =>
+    [
+        .. (await RunSuccessfullyAsync(noun, "list", "--json")).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => JsonNode.Parse(line)!),
+    ];
+}
