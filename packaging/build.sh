@@ -140,6 +140,10 @@ debian() {
     local arch=$1 part=$2 program=$3 package=clustermonitor-$2 script size
     local root=$work/$arch/$package
     bash "$here/packaging/install.sh" --root "$root" --prefix /usr --programs "$programs/$arch" --help-from "$programs/$native" --only "$part" >/dev/null
+    # postinst creates these links with update-alternatives, because all three packages provide them.
+    find "$root/usr" -type l -lname '*/cli/*' -delete
+    # On systems that exclude /usr/share/man, such as slim images, update-alternatives fails if the page exists elsewhere.
+    mv "$root/usr/lib/clustermonitor/$program/cli/clustermonitor.1" "$root/usr/share/man/man1/clustermonitor.$part.1"
     gzip -9n "$root"/usr/share/man/man1/*
     mv "$root/usr/share/zsh/site-functions" "$root/usr/share/zsh/vendor-completions"
     ln -sfn "$package" "$root/usr/bin/$program"
@@ -177,7 +181,7 @@ debian() {
 archive() {
     local name=clustermonitor-$version-linux-$1 part file same
     local root=$work/$1/$name
-    mkdir -p "$root/programs" "$root/hocon" "$root/docs" "$root/packaging"
+    mkdir -p "$root/programs" "$root/hocon" "$root/packaging"
     for part in seed agent tui; do cp -r "$programs/$1/$(program_of $part)" "$root/programs/"; done
     find "$root/programs" \( -name '*.xml' -o -name '*.dbg' \) -delete
     # Files that the seed has too are stored once, as hard links.
@@ -186,8 +190,9 @@ archive() {
         if cmp -s "$file" "$same"; then ln -f "$same" "$file"; fi
     done
     cp "$here"/hocon/*.conf "$root/hocon/"
-    cp "$here"/docs/*.md "$root/docs/"
-    cp "$here"/packaging/{install.sh,command.sh,*.conf,*.service,*.socket} "$root/packaging/"
+    cp -r "$here/docs" "$root/"
+    rm -rf "$root/docs/dev"
+    cp "$here"/packaging/{install.sh,command.sh,launcher.sh,service.sh,*.conf,*.service,*.socket} "$root/packaging/"
     cp "$here/LICENSE" "$root/"
     step "pack the archive for $1"
     # With one thread xz makes other bytes than with several.
@@ -195,10 +200,10 @@ archive() {
     echo "$out/$name.tar.xz"
 }
 
-# tool PROGRAM: dotnet tool install --global ClusterMonitor.PROGRAM --add-source DIR
+# tool NAME PROJECT [OPTION…]: dotnet tool install --global ClusterMonitor.NAME --add-source DIR
 tool() {
     step "pack the tool $1"
-    dotnet pack "$here/$1" -c Release -p:PackAsTool=true -p:ContinuousIntegrationBuild=true -o "$out" -v q --nologo
+    dotnet pack "$here/$2" -c Release -p:PackAsTool=true -p:ContinuousIntegrationBuild=true -o "$out" -v q --nologo "${@:3}"
     echo "$out/ClusterMonitor.$1.$release.nupkg"
 }
 
@@ -225,6 +230,7 @@ mapfile -t published < <(printf '%s\n' "$native" "${archs[@]}" | sort -u)
 together publish "${published[@]}"
 together package "${archs[@]}"
 if $whole; then
-    for part in "${parts[@]}"; do tool "$(program_of "$part")"; done
+    for part in "${parts[@]}"; do tool "$(program_of "$part")" "$(program_of "$part")"; done
+    tool Cli Seed "-p:CustomAfterDirectoryBuildTargets=$here/packaging/Tool.targets"
 fi
 step "done: $out"

@@ -46,9 +46,11 @@ lib=$prefix/lib/clustermonitor bin=$prefix/bin doc=$prefix/share/doc/clustermoni
 real=false; [[ -z $root ]] && real=true
 systemd() { if $real && [[ -d /run/systemd/system ]]; then systemctl "$@"; fi; }
 ((${#commands[@]})) || commands=(seed:Seed agent:NodeAgent tui:Tui)
+case $prefix in /usr) other_prefix=/usr/local ;; /usr/local) other_prefix=/usr ;; *) other_prefix=$prefix ;; esac
 # fill FILE PART PROGRAM: a file of this folder with its places filled in.
 fill() {
-    sed -e "s|@PREFIX@|$prefix|g" -e "s|@STATE@|$state|g" -e "s|@CONFIG@|$config|g" -e "s|@PART@|$2|g" -e "s|@PROGRAM@|$3|g" "$here/packaging/$1"
+    sed -e "s|@PREFIX@|$prefix|g" -e "s|@OTHER_PREFIX@|$other_prefix|g" -e "s|@STATE@|$state|g" -e "s|@CONFIG@|$config|g" \
+        -e "s|@PART@|$2|g" -e "s|@PROGRAM@|$3|g" "$here/packaging/$1"
 }
 # units_of PART: the files of systemd that belong to it.
 units_of() { (cd "$here/packaging" && ls "clustermonitor-$1".* $([[ $1 != agent ]] || echo clustermonitor-helper*) 2>/dev/null) || true; }
@@ -61,6 +63,39 @@ help_files() {
         echo "$prefix/share/fish/vendor_completions.d/$name.fish completion fish"
     done
     echo "$prefix/share/zsh/site-functions/_clustermonitor-$1 completion zsh"
+    echo "$lib/$2/cli/clustermonitor.1 --unified-cli manual"
+    for name in bash zsh fish; do echo "$lib/$2/cli/completion.$name --unified-cli completion $name"; done
+}
+# Links the clustermonitor command, man page and completion to those of the largest installed program, or removes the links if there is
+# none. The Debian packages use update-alternatives instead.
+update_links() {
+    local name link file
+    for name in Seed Tui NodeAgent; do
+        if [[ -d $root$lib/$name/cli ]]; then break; fi
+    done
+    while read -r file link; do
+        rm -f "$root$link"
+        if [[ -e $root$lib/$name/cli/$file ]]; then
+            mkdir -p "$(dirname "$root$link")"
+            ln -s "$lib/$name/cli/$file" "$root$link"
+        fi
+    done <<LINKS
+clustermonitor $bin/clustermonitor
+clustermonitor.1 $prefix/share/man/man1/clustermonitor.1
+completion.bash $prefix/share/bash-completion/completions/clustermonitor
+completion.zsh $prefix/share/zsh/site-functions/_clustermonitor
+completion.fish $prefix/share/fish/vendor_completions.d/clustermonitor.fish
+LINKS
+}
+# Replaces the manual, so that an upgrade leaves no obsolete pages. Screenshots are omitted to keep an agent-only installation small.
+install_docs() {
+    local excluded=(-path ./dev) page
+    if [[ ! -d $root$lib/Seed && ! -d $root$lib/Tui ]]; then excluded+=(-o -path ./images); fi
+    rm -rf -- "$root$doc"
+    while read -r page; do
+        install -D -m 0644 "$here/docs/$page" "$root$doc/$page"
+    done < <(cd "$here/docs" && find . \( "${excluded[@]}" \) -prune -o -type f -print)
+    install -m 0644 "$here"/hocon/*.conf "$root$doc"
 }
 
 if $uninstall; then
@@ -72,6 +107,7 @@ if $uninstall; then
         for unit in $(units_of "$part"); do rm -f "$root$units/$unit"; done
         while read -r file _; do rm -f "$root$file"; done < <(help_files "$part" "$name")
     done
+    update_links
     systemd daemon-reload || true
     if ! rmdir "$root$lib" 2>/dev/null && [[ -d $root$lib ]]; then
         echo "removed; what else is installed stays, and so do $root$config and $root$state"
@@ -109,8 +145,7 @@ if $real; then
     getent passwd clustermonitor >/dev/null ||
         useradd --system --gid clustermonitor --home-dir "$state" --no-create-home --shell /usr/sbin/nologin clustermonitor
 fi
-install -d "$root$lib" "$root$bin" "$root$doc" "$root$units" "$root$config"
-install -m 0644 "$here"/docs/*.md "$here"/hocon/*.conf "$root$doc"
+install -d "$root$lib" "$root$bin" "$root$units" "$root$config"
 install -d -m 0750 "$root$state"
 for c in "${commands[@]}"; do
     part=${c%%:*} name=${c#*:}
@@ -123,15 +158,20 @@ for c in "${commands[@]}"; do
     find "$root$lib/$name" -type f -name '*.*' -exec chmod 0644 {} + -o -type f -exec chmod 0755 {} +
     ln -sfn "$lib/$name/$name" "$root$bin/$name"
     fill command.sh "$part" "$name" >"$root$bin/clustermonitor-$part"
-    chmod 0755 "$root$bin/clustermonitor-$part"
+    install -d "$root$lib/$name/cli"
+    fill launcher.sh "$part" "$name" >"$root$lib/$name/cli/clustermonitor"
+    fill service.sh "$part" "$name" >"$root$lib/$name/cli/service.sh"
+    chmod 0755 "$root$bin/clustermonitor-$part" "$root$lib/$name/cli/clustermonitor"
+    chmod 0644 "$root$lib/$name/cli/service.sh"
     # The same question is asked once.
     declare -A answers=()
-    while read -r file verb argument; do
+    while read -r file arguments; do
         mkdir -p "$(dirname "$root$file")"
-        if [[ -n ${answers[$verb $argument]:-} ]]; then
-            cp "${answers[$verb $argument]}" "$root$file"
-        elif "${help_from:-$programs}/$name/$name" "$verb" ${argument:+"$argument"} >"$root$file"; then
-            answers[$verb $argument]=$root$file
+        read -ra words <<<"$arguments"
+        if [[ -n ${answers[$arguments]:-} ]]; then
+            cp "${answers[$arguments]}" "$root$file"
+        elif "${help_from:-$programs}/$name/$name" "${words[@]}" >"$root$file"; then
+            answers[$arguments]=$root$file
         else
             echo "install.sh: $name does not run on this machine, so it has no $file" >&2
             rm "$root$file"
@@ -144,6 +184,8 @@ for c in "${commands[@]}"; do
     fi
     for unit in $(units_of "$part"); do fill "$unit" "$part" "$name" >"$root$units/$unit"; done
 done
+update_links
+install_docs
 
 if $real; then
     chown -R clustermonitor:clustermonitor "$state"
@@ -154,7 +196,7 @@ if $real; then
         if [[ -d /run/systemd/system ]] && systemctl --quiet is-active "$unit"; then running+=("$unit"); fi
     done
     if ((${#running[@]})); then echo "installed; the old version runs until: systemctl restart ${running[*]}"; exit 0; fi
-    echo "installed; start with: systemctl enable --now clustermonitor-seed   (or clustermonitor-agent, once it has joined)"
+    echo "installed; start a seed with: systemctl enable --now clustermonitor-seed, or an agent with: clustermonitor agent join"
 else
     echo "staged into $root"
 fi

@@ -263,7 +263,11 @@ from_the_archive() {
         test -f /etc/systemd/system/clustermonitor-agent.service
         NodeAgent sample
         clustermonitor-tui --version
-        man --where Tui
+        man --where Tui clustermonitor
+        clustermonitor agent sample
+        clustermonitor node list --help
+        test -f /usr/local/share/doc/clustermonitor/README.md -a -d /usr/local/share/doc/clustermonitor/images
+        test ! -e /usr/local/share/doc/clustermonitor/dev
         bash packaging/install.sh --uninstall
         test -z "$(find /usr/local /etc/systemd/system -iname "*clustermonitor*" -o -name NodeAgent\* -o -name Tui\*)"'
 }
@@ -289,6 +293,14 @@ from_tools() {
     for program in Seed NodeAgent Tui; do with_sdk dotnet tool install --global "ClusterMonitor.$program" --source /packages; done
     # The container ends with this command, and all that it started with it.
     with_sdk timeout 120 sh -ec 'Seed --headless & until Tui status; do sleep 1; done; NodeAgent sample'
+}
+
+from_the_cli_tool() {
+    with_sdk dotnet tool install --global ClusterMonitor.Cli --source /packages
+    with_sdk timeout 120 sh -ec '
+        clustermonitor seed run --headless --data /root/cli &
+        until clustermonitor node list --data /root/cli; do sleep 1; done
+        clustermonitor agent sample'
 }
 
 from_a_clone() {
@@ -329,11 +341,72 @@ told() {
     on seed sh -ec 'zcat /usr/share/doc/clustermonitor-seed/changelog.gz | grep "commit $(Seed --version | sed "s/.*commit \(.*\))/\1/")"'
 }
 
+# has_command MACHINE PROGRAM: the command, man page and completion are those of the program.
+has_command() {
+    local file
+    for file in bin/clustermonitor share/{bash-completion/completions/clustermonitor,zsh/vendor-completions/_clustermonitor} \
+        share/fish/vendor_completions.d/clustermonitor.fish; do
+        on "$1" readlink -e "/usr/$file" | grep "^/usr/lib/clustermonitor/$2/"
+    done
+    on "$1" man --where clustermonitor
+    on "$1" bash -c '. /usr/share/bash-completion/bash_completion; _completion_loader clustermonitor; complete -p clustermonitor' |
+        grep -e '-F _clustermonitor '
+    on "$1" clustermonitor --version | grep '^clustermonitor '
+}
+
+command_finds_the_service() {
+    on seed clustermonitor node list --json | grep '"name":"agent"'
+    on seed clustermonitor dashboard frame --view nodes --size 100x30 | grep 'agent .* up'
+    on seed clustermonitor --log-level warning backup /tmp/backup
+    on seed rm /tmp/backup
+}
+
+command_on_an_agent() {
+    local output
+    on agent clustermonitor agent sample --json | grep -c '"name":"system.cpu.utilization"'
+    output=$(on agent clustermonitor --log-level info agent job nightly -- env)
+    not grep MONITOR_ <<<"$output"
+    until_true 30 job_listed
+    not on agent clustermonitor node list 2>"$work/error"
+    grep 'install the clustermonitor-' "$work/error"
+    not on agent test -e /usr/share/doc/clustermonitor-agent/images
+}
+
+job_listed() { on seed clustermonitor job list | grep nightly; }
+
+# join_command ROLE: the line to paste, from the seed.
+join_command() { on seed clustermonitor join-token create --role "$1" | grep '^clustermonitor '; }
+
+# Root can read the state of the agent's service, which has no certificate for a client.
+login_overrides_the_service() {
+    local line
+    on agent dpkg -i "/packages/$(package tui)"
+    has_command agent Tui
+    line=$(join_command viewer)
+    on agent sh -c "$line"
+    on agent clustermonitor node list --json | grep '"name":"seed"'
+    on agent clustermonitor logout
+    on agent rm -r /root/.local/state/clustermonitor
+    on agent dpkg --purge clustermonitor-tui
+    has_command agent NodeAgent
+}
+
+# The machine has to join with another name, because its first certificate is still valid.
+joined_by_the_command() {
+    local line
+    installed_agent
+    line=$(join_command agent)
+    on agent sh -c "$line --name web-1"
+    on agent systemctl is-active clustermonitor-agent
+    on agent systemctl is-enabled clustermonitor-agent
+}
+
 removed() {
     local part=$1 m=$2
     on "$m" dpkg --remove "clustermonitor-$part"
     on "$m" test -f "/etc/clustermonitor/$part.conf" -a -d /var/lib/clustermonitor/agents
     not on "$m" test -e "/usr/lib/clustermonitor"
+    not on "$m" test -L /usr/bin/clustermonitor
 }
 
 second_seed() {
@@ -342,7 +415,7 @@ second_seed() {
     on agent dpkg -i "/packages/$(package seed)"
     not on agent systemctl is-active clustermonitor-seed
     on agent systemctl unmask clustermonitor-seed
-    line=$(on seed Seed token create --role seed)
+    line=$(join_command seed)
     on agent sh -c "$line"
     on agent systemctl is-active clustermonitor-seed
 }
@@ -367,6 +440,7 @@ seed_upgraded() {
     on seed systemctl is-active clustermonitor-seed
     date +%s >"$work/between"
     not on seed test -e /usr/local/bin/Seed
+    has_command seed Seed
 }
 
 # The old agent speaks another protocol: what it samples meanwhile it can only leave to the new one.
@@ -427,13 +501,20 @@ machine seed 10.99.0.1
 machine agent 10.99.0.2
 check "the seed's package runs a seed" installed_seed
 check "it has man pages and completion, and knows its commit" told
+check "the seed's package provides the clustermonitor command" has_command seed Seed
 check "the seed is opened by its configuration" open_seed
 check "the agent's package waits for a join" installed_agent
 check "the agent joins by the pasted line, as a service" joined
 check "the seed sees both" until_true 60 both_up
 check "the dashboard shows both" shown
+check "the command finds the seed's service" command_finds_the_service
+check "the agent's package provides the clustermonitor command" has_command agent NodeAgent
+check "the command samples and runs jobs on an agent" command_on_an_agent
+check "a login takes precedence over the service" login_overrides_the_service
 check "removing the agent leaves configuration and state" removed agent agent
 check "purging the agent leaves nothing" purged agent clustermonitor-agent
+check "clustermonitor agent join starts the service" joined_by_the_command
+check "purging that agent leaves nothing" purged agent clustermonitor-agent
 check "a masked seed joins as a second one" second_seed
 check "purging the second seed leaves nothing" purged agent clustermonitor-seed
 check "purging seed and dashboard leaves nothing" purged seed clustermonitor-seed clustermonitor-tui
@@ -443,6 +524,7 @@ check "seed and agent run in containers" in_containers
 check "an agent in a container sees the machine" sees_the_machine
 check "install.sh of the archive installs and uninstalls" from_the_archive
 check "the tools run on a machine with .NET" from_tools
+check "the clustermonitor tool runs" from_the_cli_tool
 check "a clone runs, by the commands of the README" from_a_clone
 if [[ -n $building ]]; then wait "$building" || true; fi
 building=''

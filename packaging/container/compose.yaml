@@ -1,6 +1,6 @@
 # Runs a seed and an agent that monitors the container host. Usage:
 #   packaging/build.sh && docker compose --file packaging/container/compose.yaml up --detach
-#   docker compose --file packaging/container/compose.yaml exec seed clustermonitor-seed token create
+#   docker compose --file packaging/container/compose.yaml exec seed clustermonitor node add
 services:
   seed:
     build: {context: ../.., dockerfile: packaging/container/Containerfile, target: seed}
@@ -23,7 +23,7 @@ services:
     restart: unless-stopped
     depends_on: [seed]
     # The agent uses the local agent certificate from the shared volume, so it does not need to join.
-    command: [clustermonitor-agent, --seed, "127.0.0.1:4053"]
+    command: [clustermonitor, agent, run, --seed, "127.0.0.1:4053"]
     network_mode: host
     pid: host
     volumes: ["state:/var/lib/clustermonitor", "/:/host:ro,rslave"]

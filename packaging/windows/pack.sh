@@ -12,6 +12,7 @@ files=$work/ClusterMonitor
 mkdir "$files"
 install -m 0755 "$program" "$files/NodeAgent.exe"
 cp "$here"/hocon/{common,agent}.reference.conf "$files/"
+sed 's/$/\r/' "$here/packaging/windows/clustermonitor.cmd" >"$files/clustermonitor.cmd"
 sed 's/$/\r/' "$here/LICENSE" >"$files/LICENSE.txt"
 find "$files" -exec touch --date="@$SOURCE_DATE_EPOCH" {} +
 

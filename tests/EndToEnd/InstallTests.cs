@@ -101,6 +101,7 @@ public sealed class InstallTests : IDisposable
         PATH=/usr/local/sbin:$PATH
         cp /given/seed.conf /usr/share/clustermonitor-seed
         cp /given/clustermonitor-seed.service /usr/lib/systemd/system
+        install -D /dev/null "${program%/*}/cli/clustermonitor"
         touch "$program"
         ln -s "$program" /usr/bin/Seed
         upgrade() {
@@ -118,6 +119,40 @@ public sealed class InstallTests : IDisposable
         upgrade edited
         STEPS
         "$2/.ci/own-root" "$1" bash /given/steps
+        """;
+
+    private const string CommandScript = """
+        set -eu
+        arch=$(dpkg --print-architecture)
+        for p in Seed NodeAgent Tui; do
+            mkdir -p "$1/given/programs/$arch/$p"
+            printf '#!/bin/sh\necho %s\n' "$p" >"$1/given/programs/$arch/$p/$p"
+            chmod +x "$1/given/programs/$arch/$p/$p"
+        done
+        "$2/packaging/build.sh" --programs "$1/given/programs" --arch "$arch" --only seed --only agent --only tui --out "$1/given"
+        cp -r "$2/packaging" "$2/hocon" "$1/given"
+        for page in README.md obsolete.md reference/commands.md dev/testing.md images/node.png; do
+            install -D /dev/null "$1/given/docs/$page"
+        done
+        cat >"$1/given/steps" <<'STEPS'
+        set -eu
+        rm -f /etc/dpkg/dpkg.cfg.d/* # Container images exclude man pages.
+        PATH=/usr/local/bin:$PATH
+        package() { dpkg --no-triggers --install /given/clustermonitor-"$1"_*.deb; }
+        remove() { dpkg --no-triggers --remove "clustermonitor-$1"; }
+        script() { bash /given/packaging/install.sh --programs /given/programs/* "$@"; }
+        # show LABEL PREFIX: the programs that run a command, an agent command and the dashboard, then those that wrote the help files.
+        show() {
+            hash -r
+            echo "> $1:" $(clustermonitor node list; clustermonitor agent sample; clustermonitor) / $(
+                cd "$2/share" && zcat -f man/man1/clustermonitor.1* bash-completion/completions/clustermonitor zsh/*/_clustermonitor \
+                    fish/vendor_completions.d/clustermonitor.fish | uniq -c)
+        }
+        left() { echo "> left:" $(find "$@" -name '*clustermonitor*' 2>/dev/null); }
+        docs() { echo "> docs:" $(cd /usr/local/share/doc/clustermonitor && find * -type f -not -name '*.conf' | sort); }
+        STEPS
+        printf '%s\n' "$3" >>"$1/given/steps"
+        "$2/.ci/own-root" "$1/given" bash /given/steps
         """;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("clustermonitor-install-").FullName;
@@ -159,8 +194,7 @@ public sealed class InstallTests : IDisposable
             purged at last, user: none
 
             """,
-            string.Concat(
-                result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)).Select(l => l[2..] + "\n")));
+            GetReport(result));
         Assert.Contains("The user clustermonitor stays.", result.Error, StringComparison.Ordinal);
     }
 
@@ -178,4 +212,73 @@ public sealed class InstallTests : IDisposable
             ],
             result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)));
     }
+
+    [FactRequires("own-mounts dpkg dpkg-deb git xz")]
+    public async Task The_largest_installed_package_provides_the_command() => Assert.Equal(
+        """
+        agent: NodeAgent NodeAgent NodeAgent / 4 NodeAgent
+        agent, seed: Seed NodeAgent Seed / 4 Seed
+        all: Seed NodeAgent Tui / 4 Seed
+        upgraded: Seed NodeAgent Tui / 4 Seed
+        agent, tui: Tui NodeAgent Tui / 4 Tui
+        tui: Tui Tui Tui / 4 Tui
+        left:
+
+        """,
+        await RunCommandStepsAsync(
+            """
+            package agent; show agent /usr
+            package seed; show 'agent, seed' /usr
+            package tui; show all /usr
+            package agent; package seed; show upgraded /usr
+            remove seed; show 'agent, tui' /usr
+            remove agent; show tui /usr
+            remove tui
+            left /usr/{bin,lib/clustermonitor} /usr/share/{man,bash-completion,zsh,fish} /etc/alternatives /var/lib/dpkg/alternatives
+            """));
+
+    [FactRequires("own-mounts dpkg dpkg-deb git xz")]
+    public async Task Install_script_links_the_command_to_the_largest_program_and_installs_the_manual() => Assert.Equal(
+        """
+        agent: NodeAgent NodeAgent NodeAgent / 4 NodeAgent
+        docs: README.md obsolete.md reference/commands.md
+        all: Seed NodeAgent Tui / 4 Seed
+        docs: README.md images/node.png reference/commands.md
+        agent, tui: Tui NodeAgent Tui / 4 Tui
+        left:
+
+        """,
+        await RunCommandStepsAsync(
+            """
+            script --only agent; show agent /usr/local; docs
+            rm /given/docs/obsolete.md
+            script --only seed --only tui; script --only agent; show all /usr/local; docs
+            script --uninstall --only seed; show 'agent, tui' /usr/local
+            script --uninstall
+            left /usr/local/{bin,lib/clustermonitor} /usr/local/share/{doc,man,bash-completion,zsh,fish}
+            """));
+
+    [FactRequires("own-mounts dpkg dpkg-deb git xz")]
+    public async Task Packages_take_over_the_command_from_the_install_script() => Assert.Equal(
+        """
+        tui replaced: Seed NodeAgent Tui / 4 Seed
+        seed replaced: Seed NodeAgent Tui / 4 Seed
+        all replaced: Seed NodeAgent Tui / 4 Seed
+        left:
+
+        """,
+        await RunCommandStepsAsync(
+            """
+            script
+            package tui; show 'tui replaced' /usr/local
+            package seed; show 'seed replaced' /usr
+            package agent; show 'all replaced' /usr
+            left /usr/local/{bin,lib/clustermonitor} /usr/local/share/{doc,man,bash-completion,zsh,fish}
+            """));
+
+    private static string GetReport(ProgramResult result) => string.Concat(
+        result.GetOutputOrThrow().Split('\n').Where(l => l.StartsWith("> ", StringComparison.Ordinal)).Select(l => l[2..] + "\n"));
+
+    private async Task<string> RunCommandStepsAsync(string steps) => GetReport(
+        await RunningProgram.RunAsync("bash", _folder, "-c", CommandScript, "command-test", _folder, RepositoryPaths.Root, steps));
 }

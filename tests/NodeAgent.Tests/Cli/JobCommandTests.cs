@@ -119,10 +119,15 @@ public sealed class JobCommandTests : IDisposable
     [Fact]
     public async Task Packaged_command_does_not_pass_the_agent_config_to_the_job()
     {
-        var script = new StringBuilder(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "packaging/command.sh")))
-            .Replace("@PREFIX@/lib/clustermonitor/@PROGRAM@/@PROGRAM@", "./agent")
-            .Replace("@STATE@", ".").Replace("@CONFIG@", ".").Replace("@PART@", "agent");
-        await File.WriteAllTextAsync($"{_directory}/command.sh", script.ToString());
+        foreach (var name in new[] { "command.sh", "service.sh" })
+        {
+            var script = new StringBuilder(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "packaging", name)))
+                .Replace("@PREFIX@/lib/clustermonitor/@PROGRAM@/@PROGRAM@", "./agent")
+                .Replace("@PREFIX@/lib/clustermonitor/@PROGRAM@/cli", ".")
+                .Replace("@STATE@", ".").Replace("@CONFIG@", ".").Replace("@PART@", "agent");
+            await File.WriteAllTextAsync($"{_directory}/{name}", script.ToString());
+        }
+
         await File.WriteAllTextAsync($"{_directory}/agent.conf", $"monitor.agent.jobs-socket = \"{_directory}/socket\"");
 
         Assert.Equal("", await RunAsync("unset MONITOR_AGENT_JOBS_SOCKET; sh command.sh job test -- printenv MONITOR_CONFIG"));

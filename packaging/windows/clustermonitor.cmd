@@ -1,0 +1,1 @@
+@"%~dp0NodeAgent.exe" --unified-cli %*
