@@ -41,7 +41,7 @@ def end_compiler():
 
 def first_picture():
     began = time.time()
-    screen = Screen(["dotnet", "run", "-c", "Release", "--project", "Seed", "--", "--port", str(free_port())], 120, 40)
+    screen = Screen(["./clustermonitor", "seed", "run", "--port", str(free_port())], 120, 40)
     while "nodes" not in screen.text():
         if not screen.read():
             raise SystemExit("it ended without a picture:\n" + screen.text())

@@ -3,8 +3,8 @@ using System.CommandLine;
 namespace ClusterMonitor.Hosting.CommandLine;
 
 /// <summary>
-/// Translates the command and option names of earlier releases (see docs/COMPATIBILITY.md). The arguments are rewritten before parsing
-/// because System.CommandLine aliases would appear in the help.
+/// Translates the command and option names of earlier releases (see docs/reference/compatibility.md). The arguments are rewritten before
+/// parsing because System.CommandLine aliases would appear in the help.
 /// </summary>
 internal static class LegacyCommandLine
 {

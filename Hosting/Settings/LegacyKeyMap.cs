@@ -1,9 +1,9 @@
 namespace ClusterMonitor.Hosting.Settings;
 
 /// <summary>
-/// Translates the configuration keys of earlier releases (see docs/COMPATIBILITY.md). Keys are renamed after substitutions have been
-/// resolved and before values are read, so readers use only the current names. Renamed values keep their
-/// <see cref="HoconOrigin.OriginalPath"/> for error messages.
+/// Translates the configuration keys of earlier releases (see docs/reference/compatibility.md). Keys are renamed after substitutions have
+/// been resolved and before values are read, so readers use only the current names. Renamed values keep their <see
+/// cref="HoconOrigin.OriginalPath"/> for error messages.
 /// </summary>
 public sealed class LegacyKeyMap
 {

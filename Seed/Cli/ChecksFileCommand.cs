@@ -12,7 +12,7 @@ namespace ClusterMonitor.Seed.Cli;
 internal static class ChecksFileCommand
 {
     private const string FileHeader =
-        "# Check definitions. See docs/CHECKS.md for the syntax. Changes are reloaded automatically.\n";
+        "# Check definitions. See docs/reference/checks.md for the syntax. Changes are reloaded automatically.\n";
 
     public static void AddTo(ProgramCommand root)
     {

@@ -79,7 +79,7 @@ internal static class NotifyCommand
         var config = DeadMansSwitchConfig.Read(ReadRulesFile(run).Find([DeadMansSwitchConfig.Key]), CreateDependencies(run));
         if (config is null)
         {
-            throw new UserError($"{DeadMansSwitchConfig.Key} is not configured in {file}; see docs/ALERTS.md");
+            throw new UserError($"{DeadMansSwitchConfig.Key} is not configured in {file}; see docs/reference/receivers.md");
         }
 
         return await config.SendAsync().ConfigureAwait(false) is { } error

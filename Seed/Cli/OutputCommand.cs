@@ -77,7 +77,7 @@ internal static class OutputCommand
         return new SharedSettings(run.LoadLocalSettings(), snapshot).Outputs is { IsEmpty: false } outputs
             ? outputs
             : throw new UserError(
-                "no outputs configured in monitor.seed.outputs; see docs/OUTPUTS.md. If the seed was started with --config FILE, "
+                "no outputs configured in monitor.seed.outputs; see docs/reference/outputs.md. If the seed was started with --config FILE, "
                     + "pass the same option to this command");
     }
 

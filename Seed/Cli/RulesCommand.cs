@@ -60,7 +60,7 @@ internal static class RulesCommand
         {
             run.Context.WriteError(rules.PausedReceivers.IsEmpty
                 ? "no receivers are configured, so no notifications will be sent; "
-                    + "add receivers { NAME { type = … } } (see docs/RECEIVERS.md)"
+                    + "add receivers { NAME { type = … } } (see docs/notifications.md)"
                 : "all receivers are paused, so no notifications will be sent; remove \"enabled = false\" from a receiver");
         }
 

@@ -6,7 +6,7 @@ namespace ClusterMonitor.Seed.Configuration;
 
 internal sealed class RulesFileWriter(string path, Func<string, string?> environment, ChannelDependencies channels, IConfigSource config)
 {
-    private const string FileHeader = "# Alert rules and receivers. See docs/ALERTS.md and docs/RECEIVERS.md.\n";
+    private const string FileHeader = "# Alert rules and receivers. See docs/alerts.md and docs/notifications.md.\n";
 
     /// <param name="section">The configuration section, such as <c>rules</c> or <c>receivers</c>.</param>
     /// <param name="secrets">The secrets to save, keyed by file path, or null if the block has none.</param>

@@ -2,9 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Architecture.Tests;
 
-/// <summary>Verifies that links and paths in the documentation refer to existing files.</summary>
+/// <summary>Verifies the links, paths, index and length of the documentation.</summary>
 public sealed class DocumentTests
 {
+    private const string IndexPath = "docs/README.md";
+
     private static readonly Regex LinkPattern = new(@"\]\((?<to>[^)\s]+)\)");
     private static readonly Regex InlineCodePattern = new("`(?<text>[^`\n]+)`");
     private static readonly Regex PathPattern = new(@"^[\w./-]+$");
@@ -19,15 +21,11 @@ public sealed class DocumentTests
 
     [Theory]
     [MemberData(nameof(Documents))]
-    public void Relative_links_point_to_existing_files(string document)
-    {
-        var folder = Path.GetDirectoryName(document)!;
-        var broken = LinkPattern.Matches(Repository.Read(document))
-            .Select(m => m.Groups["to"].Value.Split('#')[0])
-            .Where(target => target.Length > 0 && !target.Contains("://", StringComparison.Ordinal))
-            .Where(target => !Repository.Exists(Path.Combine(folder, target)));
-        Violations.AssertNone(broken);
-    }
+    public void Relative_links_point_to_existing_files_and_headings(string document) => Violations.AssertNone(
+        from link in GetRelativeLinks(document)
+        where Path.GetExtension(link.Path) != ".png"
+        where !Repository.Exists(link.Path) || (link.Anchor is not null && !MarkdownDocument.Load(link.Path).Anchors.Contains(link.Anchor))
+        select $"{document}: {link.Path}#{link.Anchor}".TrimEnd('#'));
 
     [Theory]
     [MemberData(nameof(Documents))]
@@ -44,9 +42,27 @@ public sealed class DocumentTests
     [Fact]
     public void Every_page_is_listed_in_the_docs_index()
     {
-        var index = Repository.Read("docs/README.md");
         var pages = Repository.Files.Where(f => f.StartsWith("docs/", StringComparison.Ordinal)
-            && f.EndsWith(".md", StringComparison.Ordinal) && f != "docs/README.md");
-        Violations.AssertNone(pages.Where(p => !index.Contains($"({Path.GetFileName(p)})", StringComparison.Ordinal)));
+            && f.EndsWith(".md", StringComparison.Ordinal) && f != IndexPath);
+        Violations.AssertNone(pages.Except(GetRelativeLinks(IndexPath).Select(link => link.Path)));
     }
+
+    [Fact]
+    public void The_guides_do_not_exceed_12000_words() =>
+        Assert.InRange(Repository.Files.Where(f => Path.GetDirectoryName(f) == "docs").Sum(CountWords), 1, 12_000);
+
+    [Fact]
+    public void The_architecture_overview_does_not_exceed_2500_words() => Assert.InRange(CountWords("docs/dev/architecture.md"), 1, 2_500);
+
+    /// <summary>Counts words like <c>wc -w</c>.</summary>
+    private static int CountWords(string document) =>
+        Repository.Read(document).Split([' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries).Length;
+
+    /// <summary>Returns the targets of links and images, relative to the repository root.</summary>
+    private static IEnumerable<(string Path, string? Anchor)> GetRelativeLinks(string document) =>
+        from link in LinkPattern.Matches(MarkdownDocument.Load(document).Prose)
+        let parts = link.Groups["to"].Value.Split('#')
+        where !parts[0].Contains("://", StringComparison.Ordinal)
+        let path = parts[0].Length == 0 ? document : Path.Combine(Path.GetDirectoryName(document)!, parts[0])
+        select (Path.GetRelativePath(RepositoryPaths.Root, Path.Combine(RepositoryPaths.Root, path)), parts.ElementAtOrDefault(1));
 }

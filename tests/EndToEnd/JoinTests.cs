@@ -1,6 +1,6 @@
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Tests enrollment across three hosts using the commands in docs/OPERATIONS.md.</summary>
+/// <summary>Tests enrollment across three hosts using the commands in docs/nodes.md.</summary>
 public sealed class JoinTests
 {
     [FactRequires("ip own-networks")]

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Runs nginx as a reverse proxy, using the <c>location</c> block from docs/WEB.md.</summary>
+/// <summary>Runs nginx as a reverse proxy, using the <c>location</c> block from docs/web.md.</summary>
 internal static class NginxProxy
 {
     private static readonly Regex LocationBlockPattern = new(@"^location /monitor/ \{.*?^\}", RegexOptions.Multiline | RegexOptions.Singleline);
@@ -22,7 +22,7 @@ internal static class NginxProxy
 
     private static async Task<RunningProgram> StartAsync(string folder, string listenDirectives, int[] seedPorts)
     {
-        var locationBlock = LocationBlockPattern.Match(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "WEB.md")))
+        var locationBlock = LocationBlockPattern.Match(await File.ReadAllTextAsync(Path.Combine(RepositoryPaths.Root, "docs", "web.md")))
             .Value;
         Assert.Contains("127.0.0.1:4080;", locationBlock, StringComparison.Ordinal);
         var configPath = Path.Combine(folder, "nginx.conf");

@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace ClusterMonitor.EndToEnd;
 
-/// <summary>Tests two seeds and an agent that is configured with only one of them, using the commands in docs/OPERATIONS.md.</summary>
+/// <summary>
+/// Tests two seeds and an agent that is configured with only one of them, using the commands in docs/high-availability.md.
+/// </summary>
 public sealed class TwoSeedsTests
 {
     [Fact]

@@ -2,7 +2,7 @@ namespace ClusterMonitor.Seed.Alerts.Conditions;
 
 /// <summary>
 /// The base type for rule conditions. To add a condition, derive from this type, register it in <see cref="ConditionCatalog"/>, and
-/// document it in docs/ALERTS.md.
+/// document it in docs/reference/rules.md.
 /// </summary>
 internal abstract record Condition
 {

@@ -112,8 +112,8 @@ internal sealed class RulesFile(string path, Func<string, string?> environment, 
             names.Count > 0
                 ? $"receiver {name} not found in {path} or the store; available receivers: {string.Join(", ", names)}"
                     + SpellingSuggester.FormatHint(name, names)
-            : File.Exists(path) ? $"no receivers configured in {path}; see docs/RECEIVERS.md"
-            : $"no receivers configured: {path} does not exist; see docs/RECEIVERS.md");
+            : File.Exists(path) ? $"no receivers configured in {path}; see docs/notifications.md"
+            : $"no receivers configured: {path} does not exist; see docs/notifications.md");
     }
 
     private bool HasFileChanged()

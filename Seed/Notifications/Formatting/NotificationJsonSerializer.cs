@@ -13,7 +13,7 @@ internal static class NotificationJsonSerializer
     /// <summary>The payload version. Incremented when a field is removed or changes meaning, but not when a field is added.</summary>
     public const int Version = 1;
 
-    /// <summary>Serializes a notification as a UTF-8 JSON object. The fields are documented in docs/RECEIVERS.md.</summary>
+    /// <summary>Serializes a notification as a UTF-8 JSON object. The fields are documented in docs/reference/receivers.md.</summary>
     public static byte[] Serialize(Notification notification) => Write(json =>
     {
         json.WriteNumber("version", Version);

@@ -6,45 +6,36 @@ using ClusterMonitor.NodeAgent.Tests.Helper;
 
 namespace ClusterMonitor.NodeAgent.Tests.Collectors;
 
-/// <summary>
-/// Verifies that docs/MEASUREMENTS.md lists every metric that the collectors can report. Run <c>UPDATE_GOLDEN=1 dotnet test
-/// tests/NodeAgent.Tests</c> to regenerate the table.
-/// </summary>
+/// <summary>Generates the metric reference and verifies that every collector is documented.</summary>
 public sealed class MetricsReferenceTests : IDisposable
 {
-    private const string TableHeader = "| metric | unit | kind | attributes | source | on Windows |\n|---|---|---|---|---|---|\n";
+    private const string Introduction = """
+        The agent's [collectors](collectors.md) report the following metrics, and the seed adds the [`monitor.…` metrics](rules.md). For
+        counters, the unit applies to the total, while rules and charts use the [per-second rate](collectors.md#counter-rates).
 
-    private static readonly string DocumentPath = Path.Combine(RepositoryPaths.Root, "docs/MEASUREMENTS.md");
+        | Metric | Unit | Kind | Attributes | Collector | Collector on Windows |
+        |---|---|---|---|---|---|
+        """;
 
     private static readonly LinuxProgramRunner Programs = new("");
 
     private readonly KernelTree _machine = new();
 
     [Fact]
-    public void Documentation_lists_every_metric_with_its_source()
+    public void The_metric_reference_is_up_to_date()
     {
         var windows = GetWindowsMetrics().ToLookup(m => m.Metric.Name);
         var lines = GetLinuxMetrics()
             .GroupBy(m => m.Metric.Name)
             .Select(m => FormatRow(m.Key, GetSources(m), GetSources(windows[m.Key]), [.. m.Select(s => s.Metric)]))
-            .Order(StringComparer.Ordinal)
-            .ToList();
-        var text = File.ReadAllText(DocumentPath);
-        var start = text.IndexOf(TableHeader, StringComparison.Ordinal) + TableHeader.Length;
-        var expectedTable = string.Concat(lines.Select(l => l + "\n"));
-        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
-        {
-            text = text[..start] + expectedTable;
-            File.WriteAllText(DocumentPath, text);
-        }
-
-        Assert.Equal(expectedTable, text[start..]);
+            .Order(StringComparer.Ordinal);
+        ReferencePage.Verify("metrics.md", "Metrics", [Introduction, .. lines]);
     }
 
     [Fact]
     public void Documentation_has_a_table_entry_for_every_collector()
     {
-        var text = File.ReadAllText(DocumentPath);
+        var text = MarkdownDocument.Load("docs/reference/collectors.md").Text;
         ICollector[] additionalCollectors =
         [
             CreateCustomMetricsCollector(),

@@ -44,9 +44,9 @@ public sealed class ContainerAlertTests
     public void Only_the_documented_absent_rule_fires_for_a_container_that_exits_without_a_crash()
     {
         var defaultRules = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "hocon/rules.conf"));
-        var example = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/MEASUREMENTS.md"))
+        var example = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/reference/collectors.md"))
             .Split("```")
-            .Single(block => block.StartsWith("\nrules.shop-down", StringComparison.Ordinal));
+            .Single(block => block.Contains("\nrules.shop-down", StringComparison.Ordinal))["hocon".Length..];
         var memory = MetricDescriptor.Of("container.memory.working_set", "By", MetricKind.Gauge, 0, ("container", "shop"));
         var scenario = new AlertScenario(defaultRules + example).AddNodes("web-1").SetOnlyMetric("web-1", memory, 1 << 20).Advance(300);
         Assert.Empty(scenario.EngineState.OpenAlerts);

@@ -90,7 +90,7 @@ public sealed class RuleLinterTests
     [Fact]
     public void Known_metrics_match_the_documented_units_and_attributes()
     {
-        var rows = File.ReadLines(Path.Combine(RepositoryPaths.Root, "docs/MEASUREMENTS.md"))
+        var rows = File.ReadLines(Path.Combine(RepositoryPaths.Root, "docs/reference/metrics.md"))
             .Select(l => l.Split(" | "))
             .Where(r => r is [_, _, "gauge" or "counter", ..])
             .ToList();

@@ -1,54 +1,69 @@
 using System.Text.RegularExpressions;
+using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Cli;
+using ClusterMonitor.NodeAgent.Helper.Actions;
 using ClusterMonitor.Seed.Alerts.Rules;
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Cli;
+using ClusterMonitor.Seed.Configuration.Store;
+using ClusterMonitor.Seed.Outputs;
+using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.StatusPage;
 using ClusterMonitor.Tui.Commands;
-using AlertPages = ClusterMonitor.Seed.Tests.Notifications.NotificationTestData;
+using ClusterMonitor.Tui.Rendering;
 
 namespace ClusterMonitor.Seed.Tests.Cli;
 
 /// <summary>Verifies that the commands and config examples in the documentation are valid as written.</summary>
 public sealed class DocumentationExampleTests
 {
-    /// <summary>
-    /// Matches a fenced code block. Only blocks without a language are validated, because the others target other programs.
-    /// </summary>
-    private static readonly Regex CodeBlockRegex = new(@"^```(?<language>\w*)\n(?<text>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline);
-
-    private static readonly Regex LauncherPrefixRegex = new(@"dotnet run -c Release --project |(?<=--project \w+ )-- |ssh -t \S+ ");
-    private static readonly Regex InlineCodeRegex = new("`([^`\n]+)`");
-
-    /// <summary>
-    /// Matches a command up to a comment, a trailing description or the end of the line. Usage synopses that contain brackets are not
-    /// matched.
-    /// </summary>
+    /// <summary>Matches a command up to a comment, a redirection, a pipe or the end of the line.</summary>
     private static readonly Regex CommandRegex = new(
-        @"(?<=^|^sudo |  )(Seed|Tui|NodeAgent)( [^\s\[\]#|…""][^\s\[\]|]*| ""[^""\n]*"")+(?= *$|  )", RegexOptions.Multiline);
+        """(?<=^|^\./|sudo |[(] ?|[|] |&& )(clustermonitor|Seed|Tui|NodeAgent)( +(?!#)([^\s"'<>|;&()]|"(\\.|[^"\\])*"|'[^']*')+)+""");
 
-    private static readonly Regex ArgumentRegex = new("""[^\s"']+|"[^"]*"|'[^']*'""");
-    private static readonly Regex SettingRegex = new(@"\A(#.*\n)?[a-z][\w.-]* (=|\{) ");
+    private static readonly Regex ArgumentRegex = new("""([^\s"']|"(\\.|[^"\\])*"|'[^']*')+""");
+    private static readonly Regex QuoteRegex = new("""(?:"(?<text>(\\.|[^"\\])*)"|'(?<text>[^']*)')""");
+    private static readonly Regex SettingRegex = new(@"\A[a-z][\w.-]* (=|\{) ");
+
+    /// <summary>Matches the ellipses and brackets of a usage synopsis.</summary>
+    private static readonly Regex SynopsisRegex = new(@"…| \[|\\\|");
+
+    /// <summary>Matches the errors caused by mentioning a command without its arguments, or with placeholders for values.</summary>
+    private static readonly Regex IncompleteCommandRegex = new(
+        "^missing argument |[Rr]equired|^(invalid \\S+|unknown command( or argument)?) \"([a-z-]+ )*[A-Z:=_]+\"");
 
     public static TheoryData<string> DocumentPaths() =>
-        [.. Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "docs"), "*.md").Select(f => "docs/" + Path.GetFileName(f))
-            .Append("README.md")];
+    [
+        .. Directory.GetFiles(Path.Combine(RepositoryPaths.Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(RepositoryPaths.Root, file))
+            .Concat(["README.md", "CONTRIBUTING.md"]),
+    ];
 
     [Theory]
     [MemberData(nameof(DocumentPaths))]
-    public void Documented_commands_parse_without_errors(string path) =>
-        // Inline code may mention a command without its required arguments.
-        Assert.Empty(
-            from fromCodeBlocks in new[] { true, false }
-            from command in CommandRegex.Matches(GetExamples(path, fromCodeBlocks))
-            let error = ValidateCommand(command.Value.Split(" <<")[0]) // A here-document is shell syntax.
-            where error is not null && (fromCodeBlocks || !Regex.IsMatch(error, "^missing argument |[Rr]equired"))
-            select $"{command.Value.Trim()}: {error}");
+    public void Documented_commands_parse_without_errors(string path)
+    {
+        var document = MarkdownDocument.Load(path);
+        var errors = GetErrors(document.GetShellLines())
+            .Concat(GetErrors(document.InlineCode.Select(code => SynopsisRegex.Split(code)[0]))
+                .Where(e => !IncompleteCommandRegex.IsMatch(e.Error)))
+            .ToList();
+        Assert.True(errors.Count == 0, string.Join('\n', errors.Select(e => $"{path}: {e.Command}: {e.Error}")));
+
+        static IEnumerable<(string Command, string Error)> GetErrors(IEnumerable<string> lines) =>
+            from line in lines
+            from command in CommandRegex.Matches(line)
+            let error = ValidateCommand(command.Value)
+            where error is not null
+            select (command.Value, error);
+    }
 
     [Theory]
     [InlineData("Tui history web-1 system.cpu.utilization --form 1h", "unknown option --form; did you mean --from?")]
     [InlineData("Tui silence --lable rack=a5 --for 1h", "unknown option --lable; did you mean --label?")]
     [InlineData("Tui top system.cpu.utilization -k x", "invalid --count \"x\": must be between 1 and 1000")]
     [InlineData("Seed chekcs", "unknown command or argument \"chekcs\"; did you mean checks?")]
+    [InlineData("clustermonitor node list --jsno", "unknown option --jsno; did you mean --json?")]
     [InlineData("Seed checks add", "missing argument ADDRESS")]
     [InlineData("Seed web incident update 7", "missing argument TEXT")]
     [InlineData("Seed web incident update 7 -- --", null)]
@@ -56,64 +71,83 @@ public sealed class DocumentationExampleTests
 
     [Theory]
     [MemberData(nameof(DocumentPaths))]
-    public void Documented_config_blocks_load_without_errors(string path)
+    public void Documented_config_blocks_load_without_errors(string path) =>
+        Assert.All(MarkdownDocument.Load(path).GetCodeBlocks("hocon"), LoadConfig);
+
+    [Theory]
+    [InlineData("monitor.seed.port = 4053")]
+    [InlineData("# seed.conf\nmonitor.seed.prot = 4053")]
+    [InlineData("# agent.conf\nmonitor.agent.actions.restrat = [nginx.service]")]
+    [InlineData("# rules.conf\nrules.memory-full.abvoe = 90%")]
+    [InlineData("# checks.conf\nshop { http = \"https://shop.example/\", evrey = 1m }")]
+    public void A_config_block_with_an_unknown_key_or_no_file_name_is_rejected(string block) =>
+        Assert.True(Record.Exception(() => LoadConfig(block)) is HoconException or UserError or FormatException);
+
+    [Theory]
+    [MemberData(nameof(DocumentPaths))]
+    public void Documented_JSON_blocks_parse(string path) =>
+        Assert.All(MarkdownDocument.Load(path).GetCodeBlocks("json"), block => JsonElement.Parse(block));
+
+    [Theory]
+    [InlineData("docs/alerts.md")]
+    [InlineData("docs/checks.md")]
+    [InlineData("docs/notifications.md")]
+    [InlineData("docs/web.md")]
+    [InlineData("docs/reference/rules.md")]
+    [InlineData("docs/reference/checks.md")]
+    [InlineData("docs/reference/receivers.md")]
+    [InlineData("docs/reference/web.md")]
+    public void Inline_settings_are_valid_HOCON(string path) => Assert.All(
+        MarkdownDocument.Load(path).InlineCode.Where(code => SettingRegex.IsMatch(code) && !code.Contains('…')),
+        code => HoconReader.Read(code, path));
+
+    /// <summary>Loads a block as the file that its first line names.</summary>
+    private static void LoadConfig(string block)
     {
-        foreach (var block in GetCodeBlocks(path).Where(b => SettingRegex.IsMatch(b)))
+        using var folder = new TemporaryFolder();
+        var path = folder.File("example.conf");
+        var secretPath = folder.File("secret");
+        File.WriteAllText(secretPath, "https://secret.example/");
+        File.WriteAllText(path, Regex.Replace(block, "\"file:/[^\"]+\"", $"\"file:{secretPath}\""));
+        var channels = new ChannelDependencies(TimeProvider.System, _ => null);
+        switch (block.Split('\n')[0])
         {
-            var config = HoconReader.Read(block, path);
-            if (config.Find(["monitor"]) is not null)
-            {
-                Assert.Empty(SettingsLoader.Load(new Dictionary<string, string>(), config).Warnings);
-            }
-            else if (path.EndsWith("CHECKS.md", StringComparison.Ordinal))
-            {
-                Assert.NotEmpty(CheckReader.Read(config));
-            }
-            else
-            {
-                var referencedReceivers = string.Concat(
-                    new[] { "ops", "boss", "storage" }
-                        .Where(_ => block.Contains("routes", StringComparison.Ordinal))
-                        .Select(name => $"receivers.{name} {{ type = atom, file = /feed }}\n"));
-                var rules = HoconReader.Read(referencedReceivers + block, path);
-                RuleSetReader.Read(rules);
-                ReceiverSet.Read(rules.Find(["receivers"]), AlertPages.CreateDependencies());
-            }
+            case "# rules.conf":
+                var store = new StaticConfigSource(ConfigSnapshot.Empty);
+                Assert.Empty(new RulesFile(path, channels.GetEnvironmentVariable, channels, store).Read().Warnings);
+                break;
+            case "# checks.conf":
+                Assert.NotEmpty(CheckReader.Read(HoconFile.ReadWithOverrides(path, channels.GetEnvironmentVariable, null, null)));
+                break;
+            case "# seed.conf" or "# agent.conf" or "# tui.conf":
+                var settings = SettingsLoader.Load(new Dictionary<string, string> { ["MONITOR_CONFIG"] = path }, HoconObject.Empty);
+                Assert.Empty(settings.Warnings);
+
+                // The settings loader leaves the keys of free-form blocks to the components that read them.
+                WebSettings.From(settings);
+                StatusPageSettings.From(settings);
+                SeedStorageOptions.FromSettings(settings);
+                Output.LoadAll(settings, channels);
+                CheckPermissions.FromSettings(settings);
+                ActionPermissions.FromSettings(settings);
+                ThemeCatalog.Read(settings, channels.GetEnvironmentVariable);
+                break;
+            default:
+                throw new FormatException("The first line of a hocon block must name its file, such as \"# seed.conf\".");
         }
     }
 
-    [Theory]
-    [InlineData("docs/ALERTS.md")]
-    [InlineData("docs/CHECKS.md")]
-    [InlineData("docs/RECEIVERS.md")]
-    [InlineData("docs/WEB.md")]
-    public void Inline_settings_are_valid_HOCON(string path) =>
-        Assert.All(
-            GetExamples(path, fromCodeBlocks: false).Split('\n').Where(t => SettingRegex.IsMatch(t) && !t.Contains('…')),
-            text => HoconReader.Read(text, path));
-
     private static string? ValidateCommand(string line)
     {
-        var arguments = ArgumentRegex.Matches(line).Select(w => w.Value.Trim('"', '\'')).ToList();
+        var arguments = ArgumentRegex.Matches(line).Select(word => QuoteRegex.Replace(word.Value, "${text}")).ToList();
         var context = TestCli.CreateContext(arguments[0]);
         var program = arguments[0] switch
         {
             "Seed" => SeedCommand.Build(context),
             "Tui" => TuiCommand.Build(context),
-            _ => AgentCommand.Build(context),
+            "NodeAgent" => AgentCommand.Build(context),
+            _ => UnifiedCommand.Build(context),
         };
         return program.Validate(arguments[1..]);
     }
-
-    /// <summary>Returns the examples from either fenced code blocks or inline code, one per line.</summary>
-    private static string GetExamples(string path, bool fromCodeBlocks) => fromCodeBlocks
-        ? string.Join('\n', GetCodeBlocks(path))
-        : string.Join('\n', InlineCodeRegex.Matches(CodeBlockRegex.Replace(ReadDocument(path), "")).Select(m => m.Groups[1].Value));
-
-    private static IEnumerable<string> GetCodeBlocks(string path) =>
-        CodeBlockRegex.Matches(ReadDocument(path)).Where(m => m.Groups["language"].Length == 0).Select(m => m.Groups["text"].Value);
-
-    /// <summary>Reads a document and strips launcher prefixes, so that commands start with the installed program name.</summary>
-    private static string ReadDocument(string path) =>
-        LauncherPrefixRegex.Replace(File.ReadAllText(Path.Combine(RepositoryPaths.Root, path)), "");
 }

@@ -8,7 +8,7 @@ public sealed class ReportCommandTests : DataFolderTestBase
     [Fact]
     public async Task Uses_receiver_settings_unless_options_override_them()
     {
-        await using var smtp = new ScriptedServer(AcceptMailAsync);
+        await using var smtp = new ScriptedServer(connection => SmtpScript.AcceptMailAsync(connection));
         Folder.CreateSubdirectory(Folder.SeedDirectory);
         await File.WriteAllTextAsync(
             Folder.RulesFile,
@@ -34,21 +34,5 @@ public sealed class ReportCommandTests : DataFolderTestBase
         Assert.True(byDefault.Code == 0, byDefault.Error);
         Assert.Contains("\uFEFFname;kind;from (Europe/Berlin);", byDefault.Output, StringComparison.Ordinal);
         Assert.Contains("\uFEFFname,kind,from (Asia/Tokyo),", overridden.Output, StringComparison.Ordinal);
-    }
-
-    private static async Task AcceptMailAsync(ScriptedServer.ScriptedConnection connection)
-    {
-        await connection.SendAsync("220 ready\r\n");
-        var isData = false;
-        while (await connection.ReceiveAsync() is var line and not "QUIT")
-        {
-            if (!isData || line == ".")
-            {
-                isData = line == "DATA";
-                await connection.SendAsync(isData ? "354 continue\r\n" : "250 ok\r\n");
-            }
-        }
-
-        await connection.SendAsync("221 bye\r\n");
     }
 }

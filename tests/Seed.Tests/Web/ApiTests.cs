@@ -5,8 +5,12 @@ using ClusterMonitor.Seed.Audit;
 using ClusterMonitor.Seed.Auth;
 using ClusterMonitor.Seed.Tests.Auth;
 using ClusterMonitor.Seed.Tests.Certificates;
+using ClusterMonitor.Seed.Web;
+using ClusterMonitor.Seed.Web.Endpoints;
 using ClusterMonitor.Seed.Web.StatusPage;
 using Json.Schema;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterMonitor.Seed.Tests.Web;
@@ -108,6 +112,29 @@ public sealed partial class ApiTests() : WebTestKit(new ManualTimeProvider(DateT
             .Except(["GET /api/v1/deeds", "GET /api/v1/openapi.json"]);
         var documented = GetRoutes(await GetOpenApiDocumentAsync()).Select(route => route.ToString().Split('?')[0]);
         Assert.Equal(mapped.Order(StringComparer.Ordinal), documented.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_API_reference_is_up_to_date()
+    {
+        var permissions = Server!.Routes.Where(route => route.Metadata.GetMetadata<ApiOperation>() is not null).ToDictionary(
+            route => $"{route.Metadata.GetRequiredMetadata<IHttpMethodMetadata>().HttpMethods[0]} {route.RoutePattern.RawText}",
+            route => route.Metadata.GetRequiredMetadata<AuthorizationPolicy>().Requirements.OfType<PermissionRequirement>().Single());
+        var paths = (await GetOpenApiDocumentAsync()).GetProperty("paths");
+        var rows =
+            from path in paths.EnumerateObject().OrderBy(p => p.Name, StringComparer.Ordinal)
+            from operation in path.Value.EnumerateObject()
+            let route = $"{operation.Name.ToUpperInvariant()} {path.Name}"
+            select ReferencePage.FormatRow(
+                $"`{route}`",
+                JsonNamingPolicy.KebabCaseLower.ConvertName(permissions[route].MinPermission.ToString()),
+                operation.Value.GetProperty("summary").GetString()!);
+        ReferencePage.Verify("api.md", "API endpoints",
+        [
+            "See [HTTP API](http-api.md) for authentication and conventions. The OpenAPI document at `/api/v1/openapi.json` describes the",
+            "parameters and responses of each endpoint.",
+            .. ReferencePage.FormatTable(["Endpoint", "Minimum permission", "Description"], rows),
+        ]);
     }
 
     [Fact]

@@ -126,21 +126,6 @@ public sealed class GoldenTests
         }
     }
 
-    [Fact]
-    public void The_README_screenshot_matches_the_dashboard()
-    {
-        var screen = Draw("nodes-few", 100, 30, new Theme(ColorDepth.None, GlyphTier.Full)).Dump(trimRight: true);
-        var readme = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "README.md"));
-        if (Environment.GetEnvironmentVariable("UPDATE_GOLDEN") is { Length: > 0 })
-        {
-            var begin = readme.IndexOf("```\n ClusterMonitor ", StringComparison.Ordinal) + 4;
-            readme = readme[..begin] + screen + readme[readme.IndexOf("```", begin, StringComparison.Ordinal)..];
-            File.WriteAllText(Path.Combine(RepositoryPaths.Root, "README.md"), readme);
-        }
-
-        Assert.Contains(screen, readme, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData(0, 0)]
     [InlineData(1, 1)]

@@ -36,7 +36,7 @@ public sealed class InputDispatcherTests : ViewTestBase
     [Fact]
     public void The_manual_documents_every_key_of_every_view()
     {
-        var sections = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs", "DASHBOARD.md")).Split("\n## ");
+        var sections = File.ReadAllText(Path.Combine(RepositoryPaths.Root, "docs/reference/dashboard.md")).Split("\n## ");
         string GetSections(params string[] names) =>
             string.Concat(sections.Where(s => names.Any(n => s.Split('\n')[0].Split(", ").Contains(n))));
 

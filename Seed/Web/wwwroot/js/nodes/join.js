@@ -39,7 +39,7 @@ export function createJoinPanel(fleet) {
     LIFETIMES.map(([value, text]) => h('option', { value }, `Valid for ${text}`)));
   const createButton = renderButton('Create join command', createCommand, 'btn primary');
   const element = h('div', { class: 'stack tight' },
-    h('p', { class: 'hint' }, 'The agent package is "clustermonitor-agent". For containers and other platforms, see docs/INSTALL.md.'),
+    h('p', { class: 'hint' }, 'The agent package is "clustermonitor-agent". For containers and other platforms, see docs/install.md.'),
     access, output, h('div', { class: 'row' }, createButton, lifetime));
   let arrivalTimer = 0;
 

@@ -1,4 +1,4 @@
-// Merges, compares and describes alert rules; see docs/ALERTS.md for the keys. This module does not use the DOM.
+// Merges, compares and describes alert rules; see docs/reference/rules.md for the keys. This module does not use the DOM.
 
 /** @typedef {Record<string, any>} Rule */
 /** @typedef {import('../lib/config.js').ConfigEntry} ConfigEntry */
