@@ -23,7 +23,6 @@ public sealed class DocumentTests
     [MemberData(nameof(Documents))]
     public void Relative_links_point_to_existing_files_and_headings(string document) => Violations.AssertNone(
         from link in GetRelativeLinks(document)
-        where Path.GetExtension(link.Path) != ".png"
         where !Repository.Exists(link.Path) || (link.Anchor is not null && !MarkdownDocument.Load(link.Path).Anchors.Contains(link.Anchor))
         select $"{document}: {link.Path}#{link.Anchor}".TrimEnd('#'));
 
