@@ -89,7 +89,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
         var previousHello = existing?.Hello;
         var previousAddress = existing?.Address;
-        var normalized = NormalizeHello(hello, address);
+        var normalized = HelloNormalizer.Normalize(hello, address);
         if (previousHello is null || !previousHello.Equals(normalized))
         {
             RegisterNode(normalized, previousHello, previousAddress, now, effects);
@@ -276,20 +276,6 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         var evidence = stateMachine.GetEvidence(node.Observations, now.MonotonicMs);
         evidence.MemberStatus = _members.GetStatus(node.Address);
         return evidence;
-    }
-
-    /// <summary>
-    /// Normalizes a hello message for comparison by clearing the fields that change with every message. The schema is also removed, because
-    /// the node aggregate stores it.
-    /// </summary>
-    private static NodeHello NormalizeHello(NodeHello hello, Address address)
-    {
-        var normalized = hello.Clone();
-        normalized.Schema = null;
-        normalized.ClockMs = 0;
-        normalized.OldestUnackedSequence = 0;
-        normalized.Address = address.ToString();
-        return normalized;
     }
 
     private MembershipEffects BeginUpdate(ClockReading now)

@@ -74,7 +74,8 @@ internal sealed class FaultInjectingProxy : IDisposable
             await Task.WhenAny(
                 _closed.Task,
                 Task.WhenAll(
-                    ForwardDirectionAsync(downstream, upstream, int.MaxValue), ForwardDirectionAsync(upstream, downstream, _bytesPerSecond)));
+                    ForwardDirectionAsync(downstream, upstream, int.MaxValue),
+                    ForwardDirectionAsync(upstream, downstream, _bytesPerSecond)));
         }
 
         async Task ForwardDirectionAsync(NetworkStream source, NetworkStream destination, int bytesPerSecond)
