@@ -7,7 +7,10 @@ public sealed class BackupTests
     /// <summary>Files in the data directory that a restored seed does not need. All other files must be in the backup.</summary>
     private static readonly string[] ExcludedFiles =
     [
-        "seed/journal.db*", "seed/address", "dashboard/address", "seed/lock", "agents/*/lock", "seed/*.lock", "seed/config-path",
+        "seed/journal.db*", // Backed up as tables.
+        "seed/address", "dashboard/address", // Last listen address.
+        "seed/config-path", // Valid only on the host that wrote it.
+        "seed/lock", "agents/*/lock", "seed/*.lock",
     ];
 
     [Fact]
