@@ -237,10 +237,16 @@ public sealed class NodeActionRunnerTests : IDisposable
 
     private static async Task<string> RunProcessAsync(string program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        var error = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        Assert.Equal(0, process.ExitCode);
+        if (process.ExitCode != 0)
+        {
+            Assert.Fail($"{program} exited with code {process.ExitCode}: {await error}");
+        }
+
         return output;
     }
 

@@ -58,6 +58,12 @@ public sealed partial class RecordedDataTests : IDisposable
                 _data,
                 new Random(1)),
             ProgramLog.CreateForStandardError(CreateContext(TextWriter.Null), LoadSettings()));
+
+        // With a shared database, the seed starts before its state is loaded and rejects requests if loading is slow.
+        await WaitUntilAsync(
+            "the seed has loaded its state",
+            async () => await TuiCommand.Build(CreateContext(TextWriter.Null))
+                .RunAsync(["events", "--seed", seed.Address.ToString(), "--data", _data.Seed.Path]) == ExitCodes.Success);
         await AssertRecordedResponsesAsync(seed.Address);
 
         // The notification was still undelivered when the recorded seed stopped.
