@@ -100,7 +100,7 @@ internal sealed class SeedLink : IAsyncDisposable
             folder.EnsureReadable(
                 file,
                 "on the seed host, pass the seed's --data directory; on other hosts, "
-                    + "run `Seed token create --role dashboard` on the seed host "
+                    + "run `clustermonitor join-token create --role viewer` on the seed host "
                     + "and then run the printed join command");
         }
 

@@ -20,7 +20,7 @@ internal static class MetricSelectors
         {
             throw new UsageError(
                 $"invalid metric \"{name}\": wildcards are only supported in node names; "
-                    + $"use the full metric name as printed by `NodeAgent sample`");
+                    + $"use the full metric name as printed by `clustermonitor agent sample`");
         }
 
         var selector = new MetricSelector { Metric = name };

@@ -76,7 +76,8 @@ public static class EnrollmentClient
         {
             throw CreateError(
                 options,
-                $"{e.Message.ToLowerInvariant()}; check that the seed is running and listening on that address (`Seed --host ADDR`)",
+                $"{e.Message.ToLowerInvariant()}; check that the seed is running and listening on that address "
+                    + "(`clustermonitor seed run --host ADDR`)",
                 e);
         }
         catch (Exception e) when (e is AuthenticationException or EndOfStreamException or IOException or InvalidProtocolBufferException

@@ -46,7 +46,8 @@ public sealed class JoinToken
         var compact = string.Concat(text.Where(c => !char.IsWhiteSpace(c)));
         if (!compact.StartsWith(Prefix, StringComparison.Ordinal))
         {
-            error = $"invalid join token: expected the prefix \"{Prefix}\"; run `Seed token create` on the seed host to create one";
+            error = $"invalid join token: expected the prefix \"{Prefix}\"; "
+                + "run `clustermonitor join-token create` on the seed host to create one";
             return false;
         }
 

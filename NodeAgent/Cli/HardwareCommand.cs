@@ -24,7 +24,10 @@ internal static class HardwareCommand
         });
 
         var forget = hardware.AddCommand("forget", "Remove a part from the inventory and resolve its alert");
-        var partArgument = new Argument<string>("PART") { Description = "Name or ID of the part, as listed by `NodeAgent hardware`" };
+        var partArgument = new Argument<string>("PART")
+        {
+            Description = "Name or ID of the part, as listed by `clustermonitor agent hardware list`",
+        };
         forget.Add(partArgument);
         forget.SetHandler(run =>
         {
@@ -33,7 +36,8 @@ internal static class HardwareCommand
             return removed.Count > 0
                 ? PrintAsync(run, "Removed ", removed)
                 : throw new UserError(
-                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; run `NodeAgent hardware` to list the parts");
+                    $"no part with name or ID {ShellQuoting.QuoteIfNeeded(name)}; "
+                        + "run `clustermonitor agent hardware list` to list the parts");
         });
     }
 

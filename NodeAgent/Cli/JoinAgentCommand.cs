@@ -17,13 +17,13 @@ internal static class JoinAgentCommand
         Func<CommandInvocation, AgentOptions, AgentIdentity, Task<int>> runAgent)
     {
         var command = root.AddCommand(
-            "join", "Join a cluster and start the agent; run `Seed token create` on the seed to get the join command");
+            "join", "Join a cluster and start the agent; run `clustermonitor join-token create` on the seed to get the join command");
         var seed = new Argument<string>("HOST:PORT") { Description = "Address of the seed" };
         seed.Validators.Add(OptionValidators.CreateValidator("seed address", OptionValidators.ValidateAddress));
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "Join token from `Seed token create`",
+            Description = "Join token from `clustermonitor join-token create`",
             Required = true,
         };
         var noRun = new Option<bool>("--no-run") { Description = "Join without starting the agent, for example when it runs as a service" };
@@ -56,7 +56,7 @@ internal static class JoinAgentCommand
             joinedAgent.Write(options.Data, options.Name);
             context.WriteError(
                 $"{options.Name} has already joined this cluster; the token was not used. To rejoin, remove {certificateFiles.Certificate} "
-                    + $"and run `Seed cert revoke {options.Name}` on the seed");
+                    + $"and run `clustermonitor cert revoke {options.Name}` on the seed");
             return;
         }
 
@@ -70,7 +70,6 @@ internal static class JoinAgentCommand
         joinedAgent.Write(options.Data, options.Name);
         context.WriteError(
             $"joined as {options.Name}; saved the key and certificate in {options.Data.GetAgentDirectory(options.Name)}. "
-                + $"To start the agent later, run NodeAgent "
-                + "with the same --data option");
+                + "To start the agent later, run `clustermonitor agent run` with the same --data option");
     }
 }

@@ -107,7 +107,7 @@ internal sealed class AgentHost(AgentOptions options, AgentState state, AgentEnv
             {
                 options.Data.EnsureReadable(
                     files.Certificate,
-                    "to join a cluster, run `Seed token create` on the seed host and run the printed command here; "
+                    "to join a cluster, run `clustermonitor join-token create` on the seed host and run the printed command here; "
                         + "for an agent on the seed host, start the seed with the same "
                         + "--data directory");
                 options.Data.EnsureReadable(

@@ -51,7 +51,7 @@ internal sealed record AgentOptions(
         if (seeds.Count == 0)
         {
             throw new UsageError(
-                "no seed configured; specify --seed HOST:PORT if the seed runs on this host, or run `Seed token create` "
+                "no seed configured; specify --seed HOST:PORT if the seed runs on this host, or run `clustermonitor join-token create` "
                     + "on the seed host to get a join command");
         }
 

@@ -53,7 +53,7 @@ internal sealed class UnmatchedNameMonitor(ILoggingAdapter log, Action<string> p
         {
             [] => "",
             [var single] => single,
-            _ => $"{warnings[0]} (and {warnings.Count - 1} more; run `Seed rules check` for details)",
+            _ => $"{warnings[0]} (and {warnings.Count - 1} more; run `clustermonitor rule validate` for details)",
         });
     }
 }

@@ -33,8 +33,12 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         nodes.FirstOrDefault(n => n.NodeId == nameOrId)
             ?? nodes.FirstOrDefault(n => GetNodeName(n).Equals(nameOrId, StringComparison.OrdinalIgnoreCase));
 
-    private static QueryRefused CreateNodeNotFound(string node) =>
-        new() { Reason = QueryRefusal.UnknownNode, Text = $"node \"{node}\" not found", Hint = "run `Tui status` to list nodes" };
+    private static QueryRefused CreateNodeNotFound(string node) => new()
+    {
+        Reason = QueryRefusal.UnknownNode,
+        Text = $"node \"{node}\" not found",
+        Hint = "run `clustermonitor node list` to list nodes",
+    };
 
     private async Task<IReadOnlyList<FleetNode>> GetNodesAsync() =>
         await _membership.Ask<object>(new FleetStatusQuery(NowMs), RequestTimeout).ConfigureAwait(false) is FleetStatus fleet

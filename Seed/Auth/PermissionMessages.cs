@@ -13,9 +13,9 @@ internal static class PermissionMessages
                 + $"`clustermonitor join-token create --role {role.Name}`";
         }
 
-        var createToken = $"create a token with `Seed web token NAME --role {role.Name}`";
+        var createToken = $"create a token with `clustermonitor token create NAME --role {role.Name}`";
         return caller.Role.Permissions.HasFlag(permission) ? $"the purpose of this token does not permit the request; {createToken}"
             : caller.Credential == "token" ? $"this request requires the {role.Name} role; {createToken}"
-            : $"this request requires the {role.Name} role; to grant it, run `Seed web invite NAME --role {role.Name}`";
+            : $"this request requires the {role.Name} role; to grant it, run `clustermonitor user invite NAME --role {role.Name}`";
     }
 }

@@ -16,7 +16,8 @@ internal sealed class IssuingSeedClient(ActorSystem system, DataFolder folder)
 
     public static KnownSeed GetFirstSeed(DataFolder folder) =>
         SeedRosterStore.Read(folder.SeedListFile).Seeds.FirstOrDefault()
-            ?? throw new UserError($"no seeds listed in {folder.SeedListFile}; restore the file from a backup, or rejoin with `Seed join`");
+            ?? throw new UserError(
+                $"no seeds listed in {folder.SeedListFile}; restore the file from a backup, or rejoin with `clustermonitor seed join`");
 
     /// <returns>The issued certificate, or a refusal if the request was denied or no seed responded.</returns>
     public async Task<CertificateIssued> RequestCertificateAsync(CertificateWanted request)

@@ -23,7 +23,7 @@ internal static class JoinAddressResolver
         var localAddress = LocalAddressResolver.GetPrimaryAddress();
         var joinAddress = new HostPort(localAddress ?? Environment.MachineName, address.Port);
         var remedy = canAllowRemoteAgents
-            ? $"allow remote agents in the web UI or run `Seed config set listeners remote-agents 'address = \"{joinAddress}\"'`,"
+            ? $"allow remote agents in the web UI or run `clustermonitor config set listeners remote-agents 'address = \"{joinAddress}\"'`,"
             : "start it with --host 0.0.0.0 (or set monitor.seed.host)";
         var warning = $"this seed only listens on {address.Host} and is not reachable from other hosts; {remedy} "
             + $"and allow TCP port {address.Port} in the firewall";

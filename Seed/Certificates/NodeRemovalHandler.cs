@@ -28,7 +28,8 @@ internal sealed class NodeRemovalHandler(ICanTell router, EnrollmentStore store,
         }
         catch (UserError e)
         {
-            throw new UserError($"the node was removed, but revoking its certificate failed: {e.Message}; run `Seed cert revoke`", e);
+            throw new UserError(
+                $"the node was removed, but revoking its certificate failed: {e.Message}; run `clustermonitor cert revoke`", e);
         }
     }
 

@@ -41,7 +41,7 @@ internal static class RolePolicy
                 {
                     Reason = HelloRefusal.NotAuthorized,
                     Text = $"the certificate was issued for node \"{peer.Name}\" ({peer.NodeId}), not \"{hello.Name}\" ({hello.NodeId}); "
-                        + "start the agent with its original name and data directory, or rejoin with `NodeAgent join`",
+                        + "start the agent with its original name and data directory, or rejoin with `clustermonitor agent join`",
                 });
 
     private static AccessDenied? AuthorizeAgentMessage(PeerIdentity peer, string id, object message)

@@ -149,8 +149,8 @@ internal sealed partial class SeedTrustManager : IDisposable
         var reason = _registry.Certificates.GetValueOrDefault(peer.Serial)?.Revoked is { } revoked
             ? $"the certificate of {peer.Name} was revoked at {revoked.UtcDateTime:u}; rejoin with a new token from this seed"
             : peer is { Role: PeerRoles.Agent, NodeId.Length: 0, Address: { } remoteAddress } && !_localAddresses.Contains(remoteAddress)
-                ? "this certificate is only valid for agents on the seed host; run `NodeAgent join` on this host with a token from "
-                    + "`Seed token create`"
+                ? "this certificate is only valid for agents on the seed host; run `clustermonitor agent join` on this host with a token "
+                    + "from `clustermonitor join-token create`"
                 : null;
         if (reason is not null)
         {

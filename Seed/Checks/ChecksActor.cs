@@ -157,7 +157,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             request.Node,
             service => HandleSetMaintenance(service, request),
             "node or check",
-            "run `Tui status` to list nodes or `Tui checks` to list checks"));
+            "run `clustermonitor node list` to list nodes or `clustermonitor check list` to list checks"));
         Receive<MaintenanceDue>(due =>
         {
             _engine.ApplyMaintenance(due, Now);
@@ -258,7 +258,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private void ReportStoredCheckWarnings(IReadOnlyList<string> warnings)
     {
         var text = warnings.Count <= 1 ? string.Concat(warnings)
-            : $"{warnings[0]} (and {warnings.Count - 1} more; run `Seed checks list` for details)";
+            : $"{warnings[0]} (and {warnings.Count - 1} more; run `clustermonitor check list` for details)";
         if (text != _storedCheckWarning)
         {
             _storedCheckWarning = text;
@@ -337,7 +337,10 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     /// <summary>Invokes the action with the named check, or replies with an error if the check is not found.</summary>
     /// <param name="subject">The resource type to use in the error message, such as "check".</param>
     private void WithService(
-        string name, Action<MonitoredService> action, string subject = "check", string hint = "run `Tui checks` to list checks")
+        string name,
+        Action<MonitoredService> action,
+        string subject = "check",
+        string hint = "run `clustermonitor check list` to list checks")
     {
         ApplyStoredChanges();
         if (_engine.Services.TryGetValue(name, out var service))

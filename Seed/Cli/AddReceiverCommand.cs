@@ -72,7 +72,7 @@ internal sealed class AddReceiverCommand
 
     private RuleSet SaveReceiver(RulesFileWriter writer)
     {
-        var comment = $"{_run.Context.Time.GetUtcNow():yyyy-MM-dd HH:mm'Z'}, added by `Seed notify add`";
+        var comment = $"{_run.Context.Time.GetUtcNow():yyyy-MM-dd HH:mm'Z'}, added by `clustermonitor receiver add`";
         var secrets = _secrets.ToDictionary(s => GetSecretPath(s.Key), s => s.Value, StringComparer.Ordinal);
         return writer.Add("receivers", _name, BuildConfigBlock(key => $"file:{GetSecretPath(key)}"), comment, secrets);
     }

@@ -69,7 +69,9 @@ internal static class ChecksFileCommand
 
         Append(
             run, folder, $"{HoconPath.Render([name])} = {new HoconScalar(address, quoted: true, new HoconOrigin("", 0, 0)).ToHocon()}\n");
-        await run.PrintAsync($"Added check {name} to {path}. Run `Tui checks` to view its state or `Seed checks test {name}` to test it")
+        await run.PrintAsync(
+            $"Added check {name} to {path}. Run `clustermonitor check list` to view its state "
+                + $"or `clustermonitor check test {name}` to test it")
             .ConfigureAwait(false);
         if (target.GetHint("set `from = NAME` in the check's block") is { } hint)
         {
@@ -114,7 +116,7 @@ internal static class ChecksFileCommand
 
         UserError CreateNotFoundError(string message) => new(run.ReadStoredConfig().Current.Find(ChecksFile.Kind, name) is null
             ? message
-            : $"check {name} is defined in the store, not in {path}; run `Seed config delete checks {name}`");
+            : $"check {name} is defined in the store, not in {path}; run `clustermonitor check remove {name}`");
     }
 
     private static void Append(CommandInvocation run, DataFolder folder, string line)
@@ -153,7 +155,7 @@ internal static class ChecksFileCommand
         if (checks.Count == 0 && !File.Exists(path))
         {
             return await run.PrintAsync(
-                $"No checks configured ({path} does not exist). Add one with `Seed checks add https://shop.example/`")
+                $"No checks configured ({path} does not exist). Add one with `clustermonitor check add https://shop.example/`")
                 .ConfigureAwait(false);
         }
 

@@ -113,8 +113,8 @@ internal static class MaintenanceCommand
         }
 
         return active.Count > 0
-            ? await run.PrintAsync("To end maintenance early, run `Seed maintenance NODE --for 0s`").ConfigureAwait(false)
+            ? await run.PrintAsync("To end maintenance early, run `clustermonitor maintenance end NODE`").ConfigureAwait(false)
             : response.Plans.Count > 0 ? ExitCodes.Success
-            : await run.PrintAsync("No active or scheduled maintenance; see `Seed maintenance --help`").ConfigureAwait(false);
+            : await run.PrintAsync("No active or scheduled maintenance; see `clustermonitor maintenance --help`").ConfigureAwait(false);
     }
 }

@@ -155,7 +155,7 @@ internal static class SeedRunCommand
     private static UserError CreateAlreadyRunningError(DataFolder folder, HostPort? runningAddress)
     {
         var hint = runningAddress is { } address
-            ? $" at {address}; connect with `Tui --seed {address} {folder.CommandLineOption}`, stop it"
+            ? $" at {address}; connect with `clustermonitor --seed {address} {folder.CommandLineOption}`, stop it"
             : "; stop it";
         return new UserError($"a seed is already running with data directory {folder.Path}{hint}, or use a different --data directory");
     }

@@ -19,14 +19,14 @@ internal static class TrustCommand
         AccessCommands.AddWithArgument(
             token.AddCommand("revoke", "Revoke a join token"),
             "ID",
-            "Token ID, as shown by `Seed token list`",
+            "Token ID, as shown by `clustermonitor join-token list`",
             RevokeTokenAsync);
         var cert = root.AddCommand("cert", "Manage issued certificates");
         cert.AddCommand("list", "List certificates").SetHandler(ListCertificatesAsync);
         AccessCommands.AddWithArgument(
             cert.AddCommand("revoke", "Revoke a certificate immediately"),
             "NAME|SERIAL",
-            "Name or serial number, as shown by `Seed cert list`",
+            "Name or serial number, as shown by `clustermonitor cert list`",
             RevokeCertificateAsync);
     }
 

@@ -25,7 +25,7 @@ internal static class WebCommand
         ConfigureToken(web.AddCommand("token", "Create an API token for use as Authorization: Bearer TOKEN"));
         web.AddCommand("list", "List users and API tokens").SetHandler(ListAsync);
         var revoke = web.AddCommand("revoke", "Revoke a user or API token immediately");
-        var name = new Argument<string>("NAME") { Description = "Name, as shown by `Seed web list`" };
+        var name = new Argument<string>("NAME") { Description = "Name of the user or API token" };
         revoke.Add(name);
         revoke.SetHandler(run => RevokeAsync(run, run.Arguments.GetValue(name)!));
         IncidentCommand.AddTo(web);
@@ -51,7 +51,7 @@ internal static class WebCommand
                 await PrintNoteAsync(
                     run,
                     $"This guest link signs in one browser with the {rights.Role.Name} role until {FormatTime(linkExpiresAt)}. "
-                        + $"To reset the password of {name}, run `Seed web invite {QuoteArgument(name)} "
+                        + $"To reset the password of {name}, run `clustermonitor user invite {QuoteArgument(name)} "
                         + $"--role {existingUser!.Rights.Role.Name}`")
                     .ConfigureAwait(false);
             }
@@ -102,7 +102,7 @@ internal static class WebCommand
             {
                 await PrintNoteAsync(
                     run,
-                    $"Another token named {name} remains valid. To delete it, run `Seed config delete tokens {QuoteArgument(other.Key)}`")
+                    $"Another token named {name} remains valid. To delete it, run `clustermonitor token revoke {QuoteArgument(other.Key)}`")
                     .ConfigureAwait(false);
             }
 
@@ -192,7 +192,9 @@ internal static class WebCommand
     {
         if (!OpenAccounts(run).Revoke(name, GetAuthor(run)))
         {
-            throw new UserError($"user or API token {ControlCharEscaper.Escape(name)} not found; see `Seed web list`");
+            throw new UserError(
+                $"user or API token {ControlCharEscaper.Escape(name)} not found; "
+                    + "see `clustermonitor user list` and `clustermonitor token list`");
         }
 
         run.Audit(new AuditEvent("access.revoke", name) { IsAdminOnly = true });

@@ -29,7 +29,7 @@ internal sealed class MakeTokenHandler(DataFolder folder, MonitorSettings settin
             throw new ConfigError(
                 QueryRefusal.Conflict,
                 $"only seed {IssuingSeedClient.GetFirstSeed(folder).Name} holds the cluster CA and can create join tokens; "
-                    + "send the request to that seed, or run `Seed token create` on its host");
+                    + "send the request to that seed, or run `clustermonitor join-token create` on its host");
         }
 
         var notes = new List<string>();

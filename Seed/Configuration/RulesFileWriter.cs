@@ -56,7 +56,7 @@ internal sealed class RulesFileWriter(string path, Func<string, string?> environ
     {
         if (config.Current.Find(section, name) is not null)
         {
-            throw new UserError($"{section}/{name} already exists; choose a different name or change it with `Seed config set`");
+            throw new UserError($"{section}/{name} already exists; choose a different name or change it with `clustermonitor config set`");
         }
 
         if (File.Exists(path)

@@ -95,6 +95,6 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
     {
         Reason = QueryRefusal.UnknownNode,
         Text = $"node \"{node}\" not found",
-        Hint = "run `Tui status` to list nodes",
+        Hint = "run `clustermonitor node list` to list nodes",
     };
 }

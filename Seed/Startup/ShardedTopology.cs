@@ -138,7 +138,7 @@ internal sealed class ShardedTopology(SeedOptions options, IServiceProvider serv
             {
                 throw new UserError(
                     $"history is stored in {file}, but the PostgreSQL database in monitor.seed.store is empty; migrate the history "
-                        + "with `Seed move`, or rename the file to start without history");
+                        + "with `clustermonitor db migrate`, or rename the file to start without history");
             }
 
             new DatabaseOwnershipValidator(options.Settings, folder, clock).Register(database, text => logger.LogWarning("{Text}", text));

@@ -24,8 +24,8 @@ internal sealed class ControlDatabaseFile(string path)
     public bool IsDeleted => FileStamp.FromPath(path).Length == 0 && (_wasInitialized || File.Exists(MarkerPath));
 
     private string RecoveryHint =>
-        $"restore a backup with `Seed restore`, or remove the file and {MarkerPath} to start without the stored users, settings and "
-            + "audit log";
+        $"restore a backup with `clustermonitor restore`, or remove the file and {MarkerPath} to start without the stored users, "
+            + "settings and audit log";
 
     /// <summary>Creates an empty database file if none exists.</summary>
     /// <exception cref="FileNotFoundException">The database was deleted.</exception>

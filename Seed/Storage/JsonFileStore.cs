@@ -104,7 +104,7 @@ internal sealed class JsonFileStore<T>(string path, JsonTypeInfo<T> typeInfo, T 
         }
         catch (IOException e) when (e is not DirectoryNotFoundException)
         {
-            throw new UserError($"cannot lock {LockFile}: {e.Message.TrimEnd('.')}; another Seed command may still be running", e);
+            throw new UserError($"cannot lock {LockFile}: {e.Message.TrimEnd('.')}; another command may still be running", e);
         }
     }
 

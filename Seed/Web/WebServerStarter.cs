@@ -53,7 +53,8 @@ internal sealed class WebServerStarter(
         catch (UserError e)
         {
             logger.LogWarning(
-                "Failed to save the web UI address: {Error}; `Seed web invite` may print a link with the wrong address", e.Message);
+                "Failed to save the web UI address: {Error}; `clustermonitor user invite` may print a link with the wrong address",
+                e.Message);
         }
     }
 
@@ -71,7 +72,7 @@ internal sealed class WebServerStarter(
                 }
 
                 logger.LogInformation(
-                    "Web UI at {Address}; {ExternalUrl}run `Seed web invite NAME {DataOption}` to get a sign-in link",
+                    "Web UI at {Address}; {ExternalUrl}run `clustermonitor user invite NAME {DataOption}` to get a sign-in link",
                     server.Address,
                     settings.PublicUrl is { } url ? $"external URL {url}; " : "",
                     folder.CommandLineOption);

@@ -53,7 +53,7 @@ internal static class ActionCommand
             {
                 throw new UsageError(
                     $"{ActionVerbs.ToName(actionRequest.Verb)} requires a target; "
-                        + $"run `Tui action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
+                        + $"run `clustermonitor node action {ShellQuoting.QuoteIfNeeded(actionRequest.Node)}` to list the allowed actions");
             }
 
             if (actionRequest.Verb == ActionVerbs.KillWireValue)

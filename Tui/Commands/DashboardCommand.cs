@@ -49,14 +49,15 @@ internal static class DashboardCommand
         if (!run.Context.Terminals.IsInteractive)
         {
             throw new UserError(
-                "the dashboard requires a terminal; in scripts, use `Tui status`, `Tui events`, `Tui history` or `Tui frame`");
+                "the dashboard requires a terminal; in scripts, use `clustermonitor node list`, `clustermonitor event list`, "
+                    + "`clustermonitor metric history` or `clustermonitor dashboard frame`");
         }
 
         if (GetEnvironmentVariable("TERM") is null or "" or "dumb")
         {
             throw new UserError(
                 $"unsupported terminal type \"{GetEnvironmentVariable("TERM")}\"; set TERM to a value such as xterm-256color, "
-                    + $"or use `Tui status`");
+                    + "or use `clustermonitor node list`");
         }
 
         var certificate = SeedLink.TryGetOperatorCertificate(run);

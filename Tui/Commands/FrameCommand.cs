@@ -136,7 +136,7 @@ internal static class FrameCommand
         if (options.Node is { } nodeName)
         {
             var row = state.LiveFleet.FindByName(nodeName)
-                ?? throw new UserError($"node \"{nodeName}\" not found; run `Tui status` to list nodes");
+                ?? throw new UserError($"node \"{nodeName}\" not found; run `clustermonitor node list` to list nodes");
             state.Nodes.Select(row.Id);
             state.Node.Open(row.Id);
         }

@@ -105,7 +105,7 @@ internal static class HistoryCommand
         var missing = nodePattern.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .FirstOrDefault(part => !fleet.Rows.Any(r => MatchesPattern(r.Name, part) || r.Id == part));
         return missing is not null
-            ? throw new UserError($"node \"{missing}\" not found; run `Tui status` to list nodes")
+            ? throw new UserError($"node \"{missing}\" not found; run `clustermonitor node list` to list nodes")
             : [.. fleet.Rows
                 .Where(r => MatchesPattern(r.Name, nodePattern) || nodePattern.Split(',').Contains(r.Id))
                 .Order(Comparer<FleetRow>.Create((a, b) => NaturalOrder.Compare(a.Name, b.Name)))

@@ -27,7 +27,7 @@ internal static class JoinDashboardCommand
         var token = new Option<string>("--token")
         {
             HelpName = "TOKEN",
-            Description = "Join token from `Seed token create --role dashboard`",
+            Description = "Join token from `clustermonitor join-token create --role viewer`",
             Required = true,
         };
         command.Add(seed, token);
@@ -79,7 +79,7 @@ internal static class JoinDashboardCommand
         var (name, role) = await EnrollAsync(run, dataFolder, seed, token).ConfigureAwait(false);
         run.Context.WriteError(
             $"joined as {name} ({role}) and saved the key and certificate in {dataFolder.DashboardDirectory}. "
-                + "To connect, run `Tui` with the same --data directory");
+                + "To connect, run `clustermonitor` with the same --data directory");
         return ExitCodes.Success;
     }
 }

@@ -85,7 +85,7 @@ internal static class SilenceCommand
 
     private static Task<int> EndAsync(CommandInvocation run, string id) => OperatorCommandRunner.RunAsync(run, userName => new EndSilence
     {
-        Id = RequireNonEmpty(id, "a silence ID is required; run `Tui alerts` to list silences"),
+        Id = RequireNonEmpty(id, "a silence ID is required; run `clustermonitor alert list` to list silences"),
         Who = userName,
     });
 

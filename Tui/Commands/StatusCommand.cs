@@ -21,7 +21,7 @@ internal static class StatusCommand
             var isFollowing = run.Arguments.GetValue(follow);
             if (isFollowing && (requestedTime is not null || !run.Arguments.GetValue(json)))
             {
-                throw new UsageError("--follow requires --json and cannot be used with --at; run `Tui` for an interactive view");
+                throw new UsageError("--follow requires --json and cannot be used with --at; run `clustermonitor` for an interactive view");
             }
 
             await using var link = SeedLink.Open(run);

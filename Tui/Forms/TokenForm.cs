@@ -48,6 +48,10 @@ internal sealed class TokenForm : Form
         SendCommand(
             state,
             new MakeToken { Role = _role.Text, ForMs = (long)lifetime.TotalMilliseconds, Names = _namePattern.Text.Trim() },
-            () => _joinCommand = Message.Text.Split('\n')[0]);
+            () =>
+            {
+                Message = Message with { Text = UnifiedCli.ConvertJoinCommand(Message.Text) };
+                _joinCommand = Message.Text.Split('\n')[0];
+            });
     }
 }

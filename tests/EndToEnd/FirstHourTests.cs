@@ -22,9 +22,10 @@ public sealed partial class FirstHourTests : WebUiTestBase
 
         await WaitForTextAsync("#setup", "Allow remote agents");
         await ClickButtonAsync("Create join command");
-        await WaitForTextAsync(".command pre", "NodeAgent join ");
+        await WaitForTextAsync(".command pre", "clustermonitor agent join ");
         var command = (await Page.EvaluateExpressionAsync<string>("document.querySelector('.command pre').textContent")).Split(' ');
-        Fleet.Start(Programs.NodeAgent, [.. command[1..], "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1"]);
+        Fleet.Start(
+            Programs.NodeAgent, ["--unified-cli", .. command[1..], "--data", Path.Combine(Fleet.Folder, "web-1"), "--name", "web-1"]);
         await WaitForTextAsync(".step.done", "web-1 connected");
 
         // Other tests share the mailbox.

@@ -7,7 +7,7 @@ public sealed class RemoteAgentsTests
     {
         await using var network = await NamespaceNetwork.CreateAsync(agentHostCount: 1);
         var seed = await StartSeedAsync();
-        Assert.Contains("Seed config set listeners remote-agents", (await network.RunAsync(Programs.Seed, "token", "create")).Error);
+        Assert.Contains("config set listeners remote-agents", (await network.RunAsync(Programs.Seed, "token", "create")).Error);
 
         await network.QueryAsync(Programs.Seed, "config", "set", "listeners", "remote-agents", "address = \"10.77.1.1\"");
         await seed.WaitForOutputAsync("Accepting remote agents");

@@ -128,7 +128,7 @@ internal sealed class AlertLifecycle(AlertsState state)
         {
             return alertGroup is not null ? Reject($"all alerts in {ack.Id} are already resolved")
                 : state.Find(ack.Id) is { } resolved ? Reject($"{ack.Id} is already resolved: {resolved.Ended}")
-                : Reject($"alert \"{ack.Id}\" not found", hint: "run `Tui alerts` to list alerts");
+                : Reject($"alert \"{ack.Id}\" not found", hint: "run `clustermonitor alert list` to list alerts");
         }
 
         alerts.RemoveAll(a => ack.Undo && a.Acknowledged is null);
@@ -160,7 +160,7 @@ internal sealed class AlertLifecycle(AlertsState state)
 
         if (request.AlertId.Length > 0 && !state.OpenAlerts.ContainsKey(request.AlertId))
         {
-            return Reject($"open alert \"{request.AlertId}\" not found", hint: "run `Tui alerts` to list alerts");
+            return Reject($"open alert \"{request.AlertId}\" not found", hint: "run `clustermonitor alert list` to list alerts");
         }
 
         var silence = new SilenceInfo
@@ -183,7 +183,7 @@ internal sealed class AlertLifecycle(AlertsState state)
     {
         if (!state.Silences.TryGetValue(request.Id, out var silence))
         {
-            return Reject($"silence \"{request.Id}\" not found", hint: "run `Tui alerts` to list silences");
+            return Reject($"silence \"{request.Id}\" not found", hint: "run `clustermonitor alert list` to list silences");
         }
 
         Emit(new SilenceChanged { Silence = silence.Info, Ended = CreateAuditInfo(request.Who, "", now) }, now);

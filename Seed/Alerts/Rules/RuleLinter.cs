@@ -78,7 +78,8 @@ internal static class RuleLinter
             var hint = SpellingSuggester.FormatHint(condition.Metric, KnownMetric.All.Keys);
             yield return FormatWarning(
                 block.Find(["metric"])!,
-                $"{path}.metric: unknown metric \"{condition.Metric}\"{hint} (run `NodeAgent sample` to list the available metrics)");
+                $"{path}.metric: unknown metric \"{condition.Metric}\"{hint} "
+                    + "(run `clustermonitor agent sample` to list the available metrics)");
             yield break;
         }
 

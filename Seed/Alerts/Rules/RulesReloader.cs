@@ -62,7 +62,7 @@ internal sealed class RulesReloader(IRulesFile file, ILoggingAdapter log)
         }
 
         return rules.Warnings is not [var first, ..] ? ""
-            : $"rule warning: {first}"
-                + (rules.Warnings.Length == 1 ? "" : $" (and {rules.Warnings.Length - 1} more; run `Seed rules check` for details)");
+            : rules.Warnings.Length == 1 ? $"rule warning: {first}"
+            : $"rule warning: {first} (and {rules.Warnings.Length - 1} more; run `clustermonitor rule validate` for details)";
     }
 }

@@ -75,8 +75,8 @@ internal sealed class TokenKind(AccountStore accounts, TimeProvider time) : Acco
         {
             throw new ConfigError(
                 QueryRefusal.Conflict,
-                $"{existing.Key} is the last admin token and there is no admin user; first add another admin, or use `Seed web revoke` on "
-                    + "the seed host");
+                $"{existing.Key} is the last admin token and there is no admin user; first add another admin, "
+                    + "or run `clustermonitor token revoke` on the seed host");
         }
     }
 }

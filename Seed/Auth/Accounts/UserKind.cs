@@ -27,7 +27,8 @@ internal sealed class UserKind(AccountStore accounts, TimeProvider time) : Accou
 
         throw new ConfigError(
             QueryRefusal.Conflict,
-            $"{existing.Name} is the last admin; first add another admin who has a password, or use `Seed web revoke` on the seed host");
+            $"{existing.Name} is the last admin; first add another admin who has a password, "
+                + "or run `clustermonitor user remove` on the seed host");
     }
 
     public override bool IsSecret(HoconObject body, IReadOnlyList<string> path) => path is [PasswordKey or User.PasswordHashKey, ..];

@@ -177,7 +177,7 @@ internal sealed class EnrollmentHandler(
         {
             var text =
                 $"token {preview.Token.Id} is only valid for the {preview.Token.Role} role; "
-                    + $"use the join command printed by `Seed token create`";
+                    + $"use the join command printed by `clustermonitor join-token create`";
             return (preview with { TokenRejectionReason = TokenRejectionReason.InvalidName, ErrorMessage = text }, null);
         }
 

@@ -30,13 +30,16 @@ internal sealed record EnrollmentRegistry(
         var hash = Convert.ToHexStringLower(secretHash);
         if (!Tokens.TryGetValue(JoinToken.GetId(secretHash), out var entry) || entry.SecretHash != hash)
         {
-            return Reject(null, TokenRejectionReason.UnknownToken, "unknown token; create one on this seed with `Seed token create`");
+            return Reject(
+                null, TokenRejectionReason.UnknownToken, "unknown token; create one on this seed with `clustermonitor join-token create`");
         }
 
         if (entry.Revoked is not null)
         {
             return Reject(
-                entry, TokenRejectionReason.RevokedToken, $"token {entry.Id} has been revoked; create a new one with `Seed token create`");
+                entry,
+                TokenRejectionReason.RevokedToken,
+                $"token {entry.Id} has been revoked; create a new one with `clustermonitor join-token create`");
         }
 
         if (now >= entry.Expires)
@@ -44,7 +47,7 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 TokenRejectionReason.ExpiredToken,
-                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `Seed token create`");
+                $"token {entry.Id} expired at {entry.Expires.UtcDateTime:u}; create a new one with `clustermonitor join-token create`");
         }
 
         if (entry.Used >= entry.Uses)
@@ -52,7 +55,7 @@ internal sealed record EnrollmentRegistry(
             return Reject(
                 entry,
                 TokenRejectionReason.ExhaustedToken,
-                $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with `Seed token create`");
+                $"token {entry.Id} has reached its usage limit ({entry.Uses}); create a new one with `clustermonitor join-token create`");
         }
 
         if (!NodeName.IsValid(name))
@@ -79,7 +82,7 @@ internal sealed record EnrollmentRegistry(
                 entry,
                 TokenRejectionReason.NameInUse,
                 $"{subject} already has a certificate; specify a different name with --name or, to rejoin the same host, first run "
-                    + $"`Seed cert revoke {holder.Name}`");
+                    + $"`clustermonitor cert revoke {holder.Name}`");
         }
 
         var updatedEntry = entry with { Used = entry.Used + 1 };

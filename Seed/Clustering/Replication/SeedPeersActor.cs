@@ -343,7 +343,7 @@ internal sealed class SeedPeersActor : ReceiveActor, IWithTimers
         var (shared, standby) = hello.SharesDatabase ? (hello.Name, _self.Name) : (_self.Name, hello.Name);
         var text = $"seed {shared} uses a shared database but seed {standby} does not, which would cause duplicate notifications; "
             + $"configure the same "
-            + $"{SeedStorageOptions.StoreKey} on both, or remove one with `Seed cert revoke`";
+            + $"{SeedStorageOptions.StoreKey} on both, or remove one with `clustermonitor cert revoke`";
         _log.Warning("Configuration mismatch: {Detail}", text);
         _dependencies.Fleet.Tell(new WarningRaised($"mode of {hello.Name}", text), Self);
         Sender.Tell(CreateHello(), Self);

@@ -110,7 +110,7 @@ internal sealed class SeedDiscovery(
         if (_duplicateNamePollCount == DuplicateNamePollThreshold)
         {
             var text = $"duplicate seed name {self.Name} at {duplicate!.Address}; if its data directory is a copy, stop that seed and "
-                + "run `Seed join` with an empty data directory";
+                + "run `clustermonitor seed join` with an empty data directory";
             system.Log.Warning("Configuration conflict: {Detail}", text);
             dependencies.Warnings.Tell(new WarningRaised("seed name", text), ActorRefs.NoSender);
         }

@@ -75,8 +75,7 @@ internal sealed class SeedTable(HistoryDatabase database)
         {
             throw new UserError(
                 $"the certificate of seed {seed.Name} has been revoked; to use this host as a seed again, "
-                    + $"run `Seed join` with a new token and "
-                    + "an empty data directory")
+                    + "run `clustermonitor seed join` with a new token and an empty data directory")
             {
                 ExitCode = ExitCodes.Usage,
             };

@@ -85,7 +85,8 @@ internal sealed class ConfigRefreshService(
             while (store.TakeRollback() is { } rollback)
             {
                 logger.LogWarning("Detected a rollback: {Summary}; {Detail}", rollback.Summary, rollback.Detail);
-                warn(new WarningRaised("settings rollback", $"{rollback.Summary}; see `Seed audit --action config.rollback`"));
+                warn(new WarningRaised(
+                    "settings rollback", $"{rollback.Summary}; see `clustermonitor audit list --action config.rollback`"));
                 auditRollback(rollback);
             }
         }

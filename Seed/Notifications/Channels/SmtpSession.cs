@@ -108,7 +108,7 @@ internal sealed partial class SmtpSession : SmtpClient
             // Never fall back to plaintext, because a man-in-the-middle could have stripped the STARTTLS capability.
             return DeliveryResult.Retry(
                 "server does not support STARTTLS; for a local relay without encryption, "
-                    + "set tls = none or pass --tls none to `Seed notify add`");
+                    + "set tls = none or pass --tls none to `clustermonitor receiver add`");
         }
 
         return GetDeliveryResult();

@@ -121,7 +121,7 @@ internal static class NotificationTextFormatter
             return null;
         }
 
-        return $"Tui ack {TextSanitizer.ToSingleLine(notification.Id, MaxNameLength)}";
+        return $"clustermonitor alert ack {TextSanitizer.ToSingleLine(notification.Id, MaxNameLength)}";
     }
 
     public static string? FormatAcknowledgeHint(Notification notification) =>

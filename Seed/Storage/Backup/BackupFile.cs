@@ -212,7 +212,7 @@ internal static class BackupFile
     {
         if (!File.Exists(file))
         {
-            throw new UserError($"file {file} not found; specify a file created by `Seed backup`");
+            throw new UserError($"file {file} not found; specify a file created by `clustermonitor backup`");
         }
 
         try
@@ -222,7 +222,7 @@ internal static class BackupFile
             var hasHistory = QueryScalar(connection, "SELECT COUNT(*) FROM sqlite_master WHERE name IN ('journal', 'snapshot')") == "2";
             if (QueryScalar(connection, $"SELECT COUNT(*) FROM sqlite_master WHERE name = '{FilesTable}'") != "1")
             {
-                throw new UserError($"{file} is not a valid backup; specify a file created by `Seed backup`");
+                throw new UserError($"{file} is not a valid backup; specify a file created by `clustermonitor backup`");
             }
 
             if (QueryScalar(connection, "PRAGMA quick_check(1)") is var checkResult and not "ok")

@@ -159,7 +159,7 @@ internal sealed class DatabaseOwnershipValidator(MonitorSettings settings, DataF
 
     private UserError CreateClusterMismatchError() => new(
         $"the PostgreSQL database belongs to another cluster (its CA differs from the CA in {folder.Path}). To add this seed to that "
-            + "cluster, run `Seed join` with an empty data directory; "
+            + "cluster, run `clustermonitor seed join` with an empty data directory; "
             + $"to create a separate cluster, set {SeedStorageOptions.StoreKey} to an empty database")
     {
         ExitCode = ExitCodes.Usage,

@@ -99,8 +99,8 @@ internal sealed class SqliteToPostgresMigrator(HistoryDatabase sourceDatabase, H
         var otherSeeds = seeds.Where(s => s.Name != CertificateNames.GetName(certificate)).Select(s => $"{s.Name} at {s.Addresses[^1]}");
         return $"The following seeds still use a local database: {string.Join(", ", otherSeeds)}. "
             + $"Set the same {SeedStorageOptions.StoreKey} on each seed and "
-            + "restart it, or remove it with `Seed cert revoke NAME`. Until then, these seeds exit with code 2 or, if they run an older "
-            + "release, send duplicate notifications";
+            + "restart it, or remove it with `clustermonitor cert revoke NAME`. Until then, these seeds exit with code 2 or, if they run "
+            + "an older release, send duplicate notifications";
     }
 
     private static void WriteValue(NpgsqlBinaryImporter importer, DbDataReader row, int ordinal, NpgsqlDbType type)

@@ -22,7 +22,7 @@ internal sealed class AccountEndpoints(WebSettings settings, AccountService acco
         routes.Post<InvitationRequest, InvitationDto>(
             Permission.Administer,
             "/invitations",
-            "Create a single-use sign-in link. Equivalent to `Seed web invite`",
+            "Create a single-use sign-in link. Equivalent to `clustermonitor user invite`",
             (request, body) => Task.FromResult(ToDto(request, accounts.Invite(request.Caller, ParseInvitation(body)))));
         routes.Post<PasswordResetRequest, InvitationDto>(
             Permission.Administer,

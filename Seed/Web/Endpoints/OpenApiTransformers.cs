@@ -26,7 +26,7 @@ internal static class OpenApiTransformers
         {
             Type = SecuritySchemeType.Http,
             Scheme = "bearer",
-            Description = "An API token created with `Seed web token NAME`.",
+            Description = "An API token created with `clustermonitor token create NAME`.",
         });
         document.Security = [new() { [new OpenApiSecuritySchemeReference(SecuritySchemeName, document)] = [] }];
         return Task.CompletedTask;

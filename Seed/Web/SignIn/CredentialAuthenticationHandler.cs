@@ -64,7 +64,7 @@ internal sealed class CredentialAuthenticationHandler(RequestAuthenticator authe
             ? ErrorMiddleware.WriteErrorAsync(
                 _context,
                 StatusCodes.Status401Unauthorized,
-                "authentication required; sign in, or create an API token with `Seed web token NAME`")
+                "authentication required; sign in, or create an API token with `clustermonitor token create NAME`")
             : SignInPages.CreatePasswordPage(returnUrl: (request.Path + request.QueryString)[1..], authenticator.HasAdmin)
                 .SendAsync(_context, StatusCodes.Status401Unauthorized);
     }

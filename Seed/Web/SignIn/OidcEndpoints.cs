@@ -173,8 +173,8 @@ internal sealed class OidcEndpoints(
         LogWarning(cause?.GetType().Name ?? "", $"sign-in failed: {cause?.Message}");
         return new MessagePage(
             "Sign-in failed",
-            "The sign-in was canceled, has expired or could not be verified. See the seed log or <code>Seed audit</code> for details. "
-                + "Passwords and invitation links still work.",
+            "The sign-in was canceled, has expired or could not be verified. See the seed log or <code>clustermonitor audit list</code> "
+                + "for details. Passwords and invitation links still work.",
             BackLink).SendAsync(context, StatusCodes.Status400BadRequest);
     }
 

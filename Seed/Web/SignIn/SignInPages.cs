@@ -45,8 +45,8 @@ internal sealed record MessagePage(string TitleHtml, string TextHtml, string For
 /// <summary>Renders the sign-in and invitation pages.</summary>
 internal static class SignInPages
 {
-    private const string NewLinkHint = "ask an admin, or run <code>Seed web invite NAME --role ROLE</code> on the seed host. "
-        + "<code>Seed web list</code> shows the current role.";
+    private const string NewLinkHint = "ask an admin, or run <code>clustermonitor user invite NAME --role ROLE</code> on the seed host. "
+        + "<code>clustermonitor user list</code> shows the current role.";
 
     private const string FirstAdminHint = " No admin exists yet. To create one, open the link in the seed's log or dashboard.";
 

@@ -142,7 +142,7 @@ internal sealed record IncidentsDocument(int Last, ImmutableArray<Incident> Inci
     private (IncidentsDocument Document, Incident Changed) ModifyActive(int id, DateTimeOffset now, Func<Incident, Incident> modify)
     {
         var incident = Incidents.FirstOrDefault(i => i.Id == id && i.GetPhase(now) != IncidentPhase.Resolved)
-            ?? throw new UserError($"incident {id} not found or already resolved; run `Seed web incident list` to list incidents");
+            ?? throw new UserError($"incident {id} not found or already resolved; run `clustermonitor incident list` to list incidents");
         var changed = modify(incident);
         return (this with { Incidents = Incidents.Replace(incident, changed) }, changed);
     }

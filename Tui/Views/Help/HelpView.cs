@@ -129,7 +129,7 @@ internal sealed class HelpView : IView
         ]);
         if (webUrl.Length > 0)
         {
-            lines.AddRange([default, new("web UI"), new("Seed web invite", $"print a sign-in link for {webUrl}")]);
+            lines.AddRange([default, new("web UI"), new("address", webUrl), new("sign-in link", "clustermonitor user invite NAME")]);
         }
 
         return lines;

@@ -4,12 +4,11 @@ internal static class EmptyNodeListMessage
 {
     public static void Draw(Screen screen, Rect inner, AppState state, Theme theme)
     {
-        var seed = state.Fleet.Seed.Address.Length > 0 ? GetHostAndPort(state.Fleet.Seed.Address) : state.SeedAddress;
         var (title, hint) = state switch
         {
             { TimeTravel.Fleet: not null } => ("no nodes existed at this time", "press n to return to live data"),
             { Fleet.IsLoaded: false } => ($"connecting to seed {state.SeedAddress} {theme.Ellipsis}", state.ConnectionError),
-            _ => ("no nodes yet", $"press N to add a node, or run `NodeAgent --seed {seed}`"),
+            _ => ("no nodes yet", "press N to add a node, or run `clustermonitor node add`"),
         };
         DrawMessage(screen, inner, theme, title, hint);
     }
@@ -29,7 +28,4 @@ internal static class EmptyNodeListMessage
             }
         }
     }
-
-    /// <summary>Returns the host:port part of an actor system address.</summary>
-    private static string GetHostAndPort(string address) => address[(address.LastIndexOf('@') + 1)..];
 }

@@ -136,7 +136,7 @@ public sealed class AccountConfigApiTests : DataFolderTestBase
     {
         var admin = TestAccounts.CreateToken(Folder, Role.Admin);
         var denied = await SendAsync(TestAccounts.CreateToken(Folder, Role.Operator, name: "ci"), "GET", "config/users");
-        Assert.Contains("`Seed web token NAME --role admin`", denied.Body, StringComparison.Ordinal);
+        Assert.Contains("`clustermonitor token create NAME --role admin`", denied.Body, StringComparison.Ordinal);
 
         // A command waits until the audit log has been written.
         await SendAsync(admin, "PUT", "config/users/bob", "{}");

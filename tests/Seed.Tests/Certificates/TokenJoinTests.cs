@@ -29,7 +29,7 @@ public sealed class TokenJoinTests : TrustTestBase
     {
         using var authority = CertificateAuthorityStore.LoadOrCreate(Seed.Folder, TimeProvider.System, _ => { });
         await AssertJoinRejectedAsync(
-            JoinToken.Create(authority.Fingerprint), "unknown token; create one on this seed with `Seed token create`");
+            JoinToken.Create(authority.Fingerprint), "unknown token; create one on this seed with `clustermonitor join-token create`");
         await AssertJoinRejectedAsync(await Seed.CreateTokenAsync(createdAt: DateTimeOffset.UtcNow.AddHours(-2)), "expired at");
         var token = await Seed.CreateTokenAsync();
         await Seed.Store.UpdateAsync(registry => registry.RevokeToken(token.Id, DateTimeOffset.UtcNow));
@@ -64,8 +64,8 @@ public sealed class TokenJoinTests : TrustTestBase
         using (await Seed.JoinAsync(await Seed.CreateTokenAsync()))
         {
             var token = await Seed.CreateTokenAsync();
-            await AssertJoinRejectedAsync(token, "first run `Seed cert revoke web-1`", nodeId: "id-2");
-            await AssertJoinRejectedAsync(token, "first run `Seed cert revoke web-1`", name: "web-2");
+            await AssertJoinRejectedAsync(token, "first run `clustermonitor cert revoke web-1`", nodeId: "id-2");
+            await AssertJoinRejectedAsync(token, "first run `clustermonitor cert revoke web-1`", name: "web-2");
             await Seed.Store.UpdateAsync(registry => registry.RevokeCertificates("web-1", DateTimeOffset.UtcNow));
             using var rejoined = await Seed.JoinAsync(token);
         }

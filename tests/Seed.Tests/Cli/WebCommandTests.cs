@@ -130,7 +130,8 @@ public sealed class WebCommandTests : DataFolderTestBase
     {
         await RunAsync("invite", "dee", "--nodes", "beta");
         await RunAsync("invite", "dee", "--role", "operator");
-        Assert.Contains("`Seed web invite dee --role operator`", (await RunAsync("invite", "dee")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "`clustermonitor user invite dee --role operator`", (await RunAsync("invite", "dee")).Error, StringComparison.Ordinal);
         await RunAsync("token", "dee", "--purpose", "jobs", "--checks", "shop");
 
         var audit = new AuditStore(ControlDatabase.CreateSqlite(Folder.ConfigDatabaseFile));
@@ -153,7 +154,7 @@ public sealed class WebCommandTests : DataFolderTestBase
         accounts.AddSession(ann, "phone");
         accounts.AddSession(ann, "laptop");
         Assert.Equal(ExitCodes.Success, (await RunAsync("token", "ci", "--for", "3600000")).Code);
-        Assert.Contains("`Seed config delete tokens ci`", (await RunAsync("token", "ci")).Error, StringComparison.Ordinal);
+        Assert.Contains("`clustermonitor token revoke ci`", (await RunAsync("token", "ci")).Error, StringComparison.Ordinal);
 
         var rows = (await RunAsync("list")).Output.TrimEnd().Split('\n').Select(line => line.Split("  ", Columns));
         Assert.Matches(

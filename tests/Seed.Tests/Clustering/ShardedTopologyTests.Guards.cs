@@ -16,7 +16,7 @@ public sealed partial class ShardedTopologyTests
     {
         using var server = new PostgresSchema();
         await (await StartAsync("a", (StoreVariable, server.Address))).StopAsync();
-        await AssertStartFailsAsync("Seed join", "b", (StoreVariable, server.Address));
+        await AssertStartFailsAsync("clustermonitor seed join", "b", (StoreVariable, server.Address));
         Assert.False(Directory.Exists(GetDataFolder("b").CaDirectory));
 
         await SeedTrustManager.PrepareAsync(GetDataFolder("c"), "c", TimeProvider.System, NullLogger.Instance);

@@ -63,7 +63,7 @@ public sealed partial class ShardedTopologyTests : MultiSeedTestBase
         using var server = new PostgresSchema();
         await (await StartAsync("a")).StopAsync();
         var error = await Assert.ThrowsAsync<UserError>(() => StartAsync("a", ("MONITOR_SEED_STORE", server.Address)));
-        Assert.Contains("Seed move", error.Message, StringComparison.Ordinal);
+        Assert.Contains("clustermonitor db migrate", error.Message, StringComparison.Ordinal);
     }
 
     [FactRequires(PostgresSchema.EnvironmentVariableName)]

@@ -61,7 +61,7 @@ public sealed class ConfigApiTests : DataFolderTestBase
         var result = await TestCli.RunSeedAsync(["maintenance", "web-9", "--for", "1h", "--data", Folder.Path]);
         using var response = await http.GetAsync("../nodes/web-9");
 
-        Assert.Contains("not found; run `Tui status` to list nodes", result.Error, StringComparison.Ordinal);
+        Assert.Contains("not found; run `clustermonitor node list` to list nodes", result.Error, StringComparison.Ordinal);
         Assert.Equal("""{"error":"node \"web-9\" not found"}""", await response.Content.ReadAsStringAsync());
         await seed.StopAsync();
     }

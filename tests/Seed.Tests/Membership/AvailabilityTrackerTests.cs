@@ -267,7 +267,7 @@ public sealed class AvailabilityTrackerTests
         var refusalEvent = Assert.Single(effects.Events.OfType<ClaimRefused>());
         Assert.Contains("10.0.0.3", refusalEvent.ClaimedBy, StringComparison.Ordinal);
         Assert.Contains("is already connected from 10.0.0.2", refusalEvent.Reason, StringComparison.Ordinal);
-        Assert.Contains("Seed cert revoke b", refusalEvent.Reason, StringComparison.Ordinal);
+        Assert.Contains("clustermonitor cert revoke b", refusalEvent.Reason, StringComparison.Ordinal);
         Assert.Equal(AvailabilityUp, GetState("id-b"));
         Assert.Empty(_downedAddresses);
     }

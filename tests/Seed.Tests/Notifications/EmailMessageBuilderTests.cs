@@ -20,7 +20,7 @@ public sealed class EmailMessageBuilderTests
             "web-1: /var is 93 % full, and full in 3 h at this pace (mountpoint=/var)\n", mail.TextBody, StringComparison.Ordinal);
         Assert.Contains(
             "firing since 2026-11-21 20:10:00 UTC, rule filesystem-full, alert a1, rack=b4", mail.TextBody, StringComparison.Ordinal);
-        Assert.Contains("Tui ack a1", mail.TextBody, StringComparison.Ordinal);
+        Assert.Contains("clustermonitor alert ack a1", mail.TextBody, StringComparison.Ordinal);
         Assert.Contains("<b>web-1</b>", mail.HtmlBody, StringComparison.Ordinal);
         Assert.Contains("2026-11-21 20:15:00 UTC", mail.TextBody, StringComparison.Ordinal);
         Assert.Contains("2026-11-21 20:15:00 UTC", mail.HtmlBody, StringComparison.Ordinal);

@@ -86,7 +86,7 @@ public sealed class HttpChannelTests
         var text = FormatChatText(
             "slack", NotificationTestData.Create(alerts: NotificationTestData.CreateAlert(text: "/var is 93 % full")));
 
-        Assert.Equal("*CRITICAL: web-1: /var is 93 % full*\nAcknowledge: Tui ack a1", text);
+        Assert.Equal("*CRITICAL: web-1: /var is 93 % full*\nAcknowledge: clustermonitor alert ack a1", text);
     }
 
     [Theory]

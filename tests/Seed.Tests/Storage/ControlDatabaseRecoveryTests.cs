@@ -55,7 +55,7 @@ public sealed class ControlDatabaseRecoveryTests : DataFolderTestBase
 
         var error = await Assert.ThrowsAsync<DatabaseUnavailableError>(() => StartAsync(Source));
         Assert.Contains($"{Source.ConfigDatabaseFile}: {problem}", error.Message, StringComparison.Ordinal);
-        Assert.Contains("Seed restore", error.Message, StringComparison.Ordinal);
+        Assert.Contains("clustermonitor restore", error.Message, StringComparison.Ordinal);
         foreach (var command in new string[][] { ["check"], ["web", "list"], ["backup", BackupPath + "2"] })
         {
             var result = await TestCli.RunSeedAsync([.. command, "--data", Source.Path]);

@@ -63,7 +63,7 @@ public sealed class DeletedDatabaseRecoveryTests : AkkaTestKit
         var warning = fleet.FishForMessage<WarningRaised>(
             w => w.Text.Contains("restore", StringComparison.Ordinal), TimeSpan.FromSeconds(20));
         Assert.Contains(_folder.SeedDatabaseFile, warning.Text, StringComparison.Ordinal);
-        Assert.Contains($"Seed restore {recovery.BackupPath}", warning.Text, StringComparison.Ordinal);
+        Assert.Contains($"clustermonitor restore {recovery.BackupPath}", warning.Text, StringComparison.Ordinal);
     }
 
     private void Delete(string scope)

@@ -73,7 +73,7 @@ internal sealed class FakeApiRouter : ReceiveActor
             {
                 Reason = QueryRefusal.UnknownNode,
                 Text = "node \"web-9\" not found",
-                Hint = "run `Tui status` to list nodes",
+                Hint = "run `clustermonitor node list` to list nodes",
             }));
         ReplyTo<NodeQuery>(new NodeDetail
         {

@@ -126,7 +126,7 @@ public sealed class OidcCallbackTests : WebTestKit
         _metadata = $""" "userinfo_endpoint":"{_provider.Url}/userinfo", """;
         await using var server = await StartAsync(Users);
 
-        Assert.Contains("Seed audit", await SignInAsync(server), StringComparison.Ordinal);
+        Assert.Contains("clustermonitor audit list", await SignInAsync(server), StringComparison.Ordinal);
         Assert.Contains(Warnings, text => text.Contains("/userinfo returned status 401", StringComparison.Ordinal));
     }
 

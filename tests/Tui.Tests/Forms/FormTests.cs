@@ -93,6 +93,16 @@ public sealed class FormTests : WindowTestBase
     }
 
     [Fact]
+    public void The_token_form_shows_the_clustermonitor_join_command()
+    {
+        Type("N\t\t\t\r");
+        var request = _sentToSeed.OfType<SeedRequest>().Select(q => q.Request).OfType<MakeToken>().Single();
+        Respond(request, new OperatorDone { Text = "NodeAgent join seed.example:4053 --token cm1.example" });
+
+        Assert.Contains("clustermonitor agent join seed.example:4053", ScreenText);
+    }
+
+    [Fact]
     public void The_quit_form_requires_explicit_confirmation()
     {
         foreach (var (keys, shouldQuit) in new[] { ("\r", false), ("n", false), ("\ty", true) })

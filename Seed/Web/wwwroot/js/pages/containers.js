@@ -17,7 +17,7 @@ const POLL_INTERVAL_MS = 2000;
 const EMPTY_TEXTS = {
   containers: 'No containers found. Agents detect Docker, Podman and Kubernetes containers automatically.',
   units: 'No systemd units found.',
-  jobs: 'No jobs found. systemd timers are detected automatically. To monitor a cron job, run it with "NodeAgent job".',
+  jobs: 'No jobs found. systemd timers are detected automatically. To monitor a cron job, run it with "clustermonitor agent job".',
 };
 
 let kind = getKind();
