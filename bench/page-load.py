@@ -60,6 +60,35 @@ FILTER_MS = """(async () => {
   return Math.round(Math.max(...times));
 })()"""
 
+
+# Repeats every node of each fleet update under new names, because one machine cannot run 10,000 agents beside a seed and a browser.
+MULTIPLY_FLEET = """{
+  const parse = Response.prototype.json;
+  Response.prototype.json = async function () {
+    const message = await parse.call(this);
+    for (const [key, column] of message?.frame ? Object.entries(message) : []) {
+      if (Array.isArray(column)) {
+        message[key] = Array.from({ length: %d }, (_, copy) => key === 'name' ? column.map(name => `${name}-${copy}`) : column).flat();
+      }
+    }
+    return message;
+  };
+}"""
+
+
+# The 99th percentile of the time between frames over five seconds of live updates, in ms.
+FRAME_P99_MS = """new Promise(done => {
+  const [start, gaps] = [performance.now(), []];
+  let last = start;
+  requestAnimationFrame(function step() {
+    const now = performance.now();
+    gaps.push(now - last);
+    last = now;
+    if (now - start < 5000) requestAnimationFrame(step);
+    else done(Math.round(gaps.sort((a, b) => a - b)[Math.floor(gaps.length * .99)]));
+  });
+})"""
+
 PAGES = ("", "node?name=probe", "checks", "alerts", "containers", "top", "compare", "events", "rules", "rule", "status-pages", "settings", "audit")
 
 
@@ -144,6 +173,7 @@ def main():
         seen["here_s"] = round(statistics.median(page.load(address) for _ in range(rounds)), 2)
         seen["nodes_filter_ms"] = page.ask(FILTER_MS)
         seen["scrolling_frame_p99_ms"] = page.ask(SCROLL)
+        seen["large_fleet"] = measure_large_fleet(page, address, nodes, rounds)
         seen["node_page_s"] = round(statistics.median(page.load(address + "node?name=probe", "!!document.querySelector('.plot .line')") for _ in range(rounds)), 2)
         seen["asset_kb"] = {}
         for path in PAGES:
@@ -167,6 +197,19 @@ def main():
         print(json.dumps(seen), flush=True)
         until("%d nodes up again" % nodes, lambda: list(c.states().values()).count("up") == nodes, 400, 5)
         print(json.dumps(measure_lists(c, page, address, nodes)))
+
+
+def measure_large_fleet(page: Page, address: str, nodes: int, rounds: int) -> dict[str, float]:
+    """Load time, filter latency and frame time of the overview with about 10,000 nodes."""
+    copies = max(1, 10_000 // nodes)
+    script = page.say("Page.addScriptToEvaluateOnNewDocument", source=MULTIPLY_FLEET % copies)
+    page.say("Page.enable")
+    load_s = round(statistics.median(page.load(address) for _ in range(rounds)), 2)
+    if not page.ask("/\\b%d\\b/.test(document.body.innerText.replaceAll(',', ''))" % (copies * nodes)):
+        raise RuntimeError("the overview does not show %d nodes" % (copies * nodes))
+    result = {"nodes": copies * nodes, "load_s": load_s, "filter_ms": page.ask(FILTER_MS), "frame_p99_ms": page.ask(FRAME_P99_MS)}
+    page.say("Page.removeScriptToEvaluateOnNewDocument", identifier=script["identifier"])
+    return result
 
 
 def measure_lists(cluster, page, address, nodes):
