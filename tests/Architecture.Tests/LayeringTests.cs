@@ -15,6 +15,7 @@ public sealed class LayeringTests
         ("NodeAgent.Helper", ""),
         ("NodeAgent.Actions", "Helper"),
         ("NodeAgent.Collectors", "Helper"),
+        ("NodeAgent.Snmp", "Collectors"),
         ("NodeAgent.Checks", "Collectors"),
         ("NodeAgent.Profile", "Collectors"),
         ("NodeAgent.Buffering", "Profile"),

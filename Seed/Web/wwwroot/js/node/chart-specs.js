@@ -86,7 +86,7 @@ function getHighest(index, metric, key, superlative) {
 export function getOverviewCharts(reported, { cores, memory_bytes: memory }) {
   const index = reported.size > 0 ? reported : FALLBACK_INDEX;
   const hasSwap = findSeries(index, 'system.paging.usage').some(metric => metric.value);
-  const modes = Object.fromEntries(['user', 'system', 'iowait', 'steal', 'nice', 'irq', 'softirq'].map(mode => [mode, mode]));
+  const modes = Object.fromEntries(['user', 'system', 'iowait', 'steal', 'nice', 'irq', 'softirq', 'busy'].map(mode => [mode, mode]));
   const load = [1, 5, 15].map(minutes => ({ name: `${minutes} min`, selector: `system.cpu.load_average.${minutes}m` }));
 
   /** @type {ChartSpec[]} */

@@ -1,0 +1,117 @@
+using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Linux;
+
+namespace ClusterMonitor.NodeAgent.Snmp;
+
+/// <summary>Maps HOST-RESOURCES-MIB (RFC 2790) to CPU, memory and file system metrics.</summary>
+internal static class HostResourcesMib
+{
+    public const int MaxFilesystems = 64;
+
+    private const int MaxNameChars = 200;
+    private const uint RamType = 2;
+    private const uint VirtualMemoryType = 3;
+    private const uint FixedDiskType = 4;
+    private const uint FlashMemoryType = 9;
+
+    // Smaller file systems are virtual, such as devfs, and always full.
+    private const long MinFilesystemBytes = 1 << 20;
+
+    private static readonly SnmpOid StorageTypes = SnmpOid.Parse("1.3.6.1.2.1.25.2.1");
+    private static readonly SnmpOid StorageType = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.2");
+    private static readonly SnmpOid StorageDescr = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.3");
+    private static readonly SnmpOid AllocationUnits = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.4");
+    private static readonly SnmpOid StorageSize = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.5");
+    private static readonly SnmpOid StorageUsed = SnmpOid.Parse("1.3.6.1.2.1.25.2.3.1.6");
+    private static readonly SnmpOid ProcessorLoad = SnmpOid.Parse("1.3.6.1.2.1.25.3.3.1.2");
+
+    // Net-SNMP reports these virtual file systems and read-only images as fixed disks.
+    private static readonly string[] IgnoredMountPoints = ["/dev/", "/proc/", "/sys/", "/run/", "/snap/"];
+
+    public static IReadOnlyList<SnmpOid> Columns { get; } =
+        [StorageType, StorageDescr, AllocationUnits, StorageSize, StorageUsed, ProcessorLoad];
+
+    public static void AddReadings(SnmpTable table, ReadingsBuilder readings, ICollection<string> warnings)
+    {
+        AddCpu(table, readings);
+        var rows = table.GetRows(StorageType).Select(index => ReadStorage(table, index)).OfType<Storage>().ToList();
+        AddMemory(rows, readings);
+        if (rows.Find(row => row is { Type: VirtualMemoryType, Name: "Swap space" }) is { } swap)
+        {
+            AddUsage(readings, "system.paging", swap.Used, swap.Size - swap.Used);
+            readings.AddGauge("system.paging.utilization", "1", -4, PermyriadMath.FromRatio(swap.Used, swap.Size), ("state", "used"));
+        }
+
+        var filesystems = rows.FindAll(IsFilesystem);
+        SnmpWarnings.ApplyLimit(filesystems, MaxFilesystems, "file systems", row => row.Name, warnings);
+        filesystems.ForEach(row => AddFilesystem(row, readings));
+    }
+
+    // The MIB does not divide the load into user and system time.
+    private static void AddCpu(SnmpTable table, ReadingsBuilder readings)
+    {
+        if (table.GetColumn(ProcessorLoad).Select(load => load.Value.Number).Where(n => n is >= 0 and <= 100).Average() is { } percent)
+        {
+            var busy = (long)Math.Round(100 * percent);
+            readings.AddGauge("system.cpu.utilization", "1", -4, busy, ("state", "busy"));
+            readings.AddGauge("system.cpu.utilization", "1", -4, 10_000 - busy, ("state", "idle"));
+        }
+    }
+
+    // Linux devices count buffers and the page cache as used, which would make their memory appear full. They list both in rows of their
+    // own, under the names of Net-SNMP or Arista EOS.
+    private static void AddMemory(List<Storage> rows, ReadingsBuilder readings)
+    {
+        if (rows.Find(row => row.Type == RamType) is not { } ram)
+        {
+            return;
+        }
+
+        var reclaimable = rows.Find(row => row.Name == "Available memory") is { } available
+            ? available.Size - (ram.Size - ram.Used)
+            : GetUsed("Memory buffers", "RAM (Buffers)") + GetUsed("Cached memory", "RAM (Cache)");
+        var cached = reclaimable > 0 && reclaimable <= ram.Used ? reclaimable : 0;
+        readings.AddGauge("system.memory.limit", "By", 0, ram.Size);
+        AddUsage(readings, "system.memory", ram.Used - cached, ram.Size - ram.Used);
+        readings.AddGauge("system.memory.usage", "By", 0, cached, ("state", "cached"));
+        readings.AddGauge("system.memory.utilization", "1", -4, PermyriadMath.FromRatio(ram.Used - cached, ram.Size), ("state", "used"));
+
+        long GetUsed(params string[] names) => rows.Find(row => names.Contains(row.Name))?.Used ?? 0;
+    }
+
+    private static bool IsFilesystem(Storage row) =>
+        row is { Type: FixedDiskType or FlashMemoryType, Size: >= MinFilesystemBytes, Name: not "" }
+            && !IgnoredMountPoints.Any(prefix => $"{row.Name}/".StartsWith(prefix, StringComparison.Ordinal));
+
+    private static void AddFilesystem(Storage row, ReadingsBuilder readings)
+    {
+        // Windows appends the label and the serial number to the drive, as in "C:\ Label:Data  Serial Number 1a2b".
+        var name = row.Name is [_, ':', '\\', ' ', ..] ? row.Name[..2] : row.Name;
+        (string, string)[] attributes = [("device", name), ("mountpoint", name), ("type", row.Type == FixedDiskType ? "disk" : "flash")];
+        AddUsage(readings, "system.filesystem", row.Used, row.Size - row.Used, attributes);
+        readings.AddGauge("system.filesystem.limit", "By", 0, row.Size, attributes);
+        readings.AddGauge("system.filesystem.utilization", "1", -4, PermyriadMath.FromRatio(row.Used, row.Size), attributes);
+    }
+
+    private static void AddUsage(ReadingsBuilder readings, string prefix, long used, long free, params (string, string)[] attributes)
+    {
+        readings.AddGauge($"{prefix}.usage", "By", 0, used, [.. attributes, ("state", "used")]);
+        readings.AddGauge($"{prefix}.usage", "By", 0, free, [.. attributes, ("state", "free")]);
+    }
+
+    // Sizes are Integer32, so large volumes overflow into negative numbers. More used than total units means that the size has wrapped.
+    private static Storage? ReadStorage(SnmpTable table, SnmpOid index) =>
+        table.Get(AllocationUnits, index).Number is > 0 and <= int.MaxValue and { } unitBytes
+            && (uint?)table.Get(StorageSize, index).Number is > 0 and { } size
+            && (uint?)table.Get(StorageUsed, index).Number is { } used
+            && used <= size
+            ? new Storage(
+                table.Get(StorageType, index).Oid.GetChildId(StorageTypes),
+                table.Get(StorageDescr, index).GetText(MaxNameChars),
+                size * unitBytes,
+                used * unitBytes)
+            : null;
+
+    /// <summary>A row of hrStorageTable, with sizes in bytes.</summary>
+    private sealed record Storage(uint? Type, string Name, long Size, long Used);
+}

@@ -1,0 +1,199 @@
+using ClusterMonitor.NodeAgent.Collectors;
+
+namespace ClusterMonitor.NodeAgent.Snmp;
+
+/// <summary>Maps IF-MIB (RFC 2863) to network metrics, and keeps the counters of each port between polls.</summary>
+internal sealed class InterfaceMib(TimeProvider timeProvider)
+{
+    public const int MaxPorts = 512;
+
+    private const int MaxNameChars = 100;
+    private const int SoftwareLoopbackType = 24;
+    private const int StatusUp = 1;
+    private const int StatusUnknown = 4;
+    private const ulong Counter32Range = 1UL << 32;
+
+    // A larger increase across a wrap means that the counter was cleared.
+    private const ulong MaxErrorIncrease = 1 << 24;
+
+    // Devices cache counters, so two readings can be further apart than the polls.
+    private const double MaxCacheSeconds = 15;
+
+    private static readonly SnmpOid Descr = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.2");
+    private static readonly SnmpOid Type = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.3");
+    private static readonly SnmpOid Speed = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.5");
+    private static readonly SnmpOid OperStatus = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.8");
+    private static readonly SnmpOid InOctets = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.10");
+    private static readonly SnmpOid InDiscards = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.13");
+    private static readonly SnmpOid InErrors = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.14");
+    private static readonly SnmpOid OutOctets = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.16");
+    private static readonly SnmpOid OutDiscards = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.19");
+    private static readonly SnmpOid OutErrors = SnmpOid.Parse("1.3.6.1.2.1.2.2.1.20");
+    private static readonly SnmpOid Name = SnmpOid.Parse("1.3.6.1.2.1.31.1.1.1.1");
+    private static readonly SnmpOid HCInOctets = SnmpOid.Parse("1.3.6.1.2.1.31.1.1.1.6");
+    private static readonly SnmpOid HCOutOctets = SnmpOid.Parse("1.3.6.1.2.1.31.1.1.1.10");
+    private static readonly SnmpOid HighSpeed = SnmpOid.Parse("1.3.6.1.2.1.31.1.1.1.15");
+    private static readonly SnmpOid DiscontinuityTime = SnmpOid.Parse("1.3.6.1.2.1.31.1.1.1.19");
+
+    // Ports are identified by name, because devices renumber them when they restart.
+    private readonly Dictionary<string, Port> _ports = new(StringComparer.Ordinal);
+
+    public static IReadOnlyList<SnmpOid> Columns { get; } =
+    [
+        Descr, Type, Speed, OperStatus, InOctets, InDiscards, InErrors, OutOctets, OutDiscards, OutErrors,
+        Name, HCInOctets, HCOutOctets, HighSpeed, DiscontinuityTime,
+    ];
+
+    /// <param name="restartCount">See <see cref="SnmpUptimeTracker.RestartCount"/>.</param>
+    public void AddSeries(SnmpTable table, int restartCount, List<SnmpSeries> series, ICollection<string> warnings)
+    {
+        var rows = GetNamedRows(table, warnings);
+        rows.RemoveAll(row => !_ports.ContainsKey(row.Name) && !HasBeenUp(table, row.Index));
+        SnmpWarnings.ApplyLimit(rows, MaxPorts, "ports", row => row.Name, warnings);
+
+        var timestamp = timeProvider.GetTimestamp();
+        var ambiguousPorts = new List<string>();
+        foreach (var (index, name) in rows)
+        {
+            if (!_ports.TryGetValue(name, out var port))
+            {
+                _ports[name] = port = new Port(name) { Index = index, Timestamp = timestamp };
+            }
+
+            var seconds = timeProvider.GetElapsedTime(port.Timestamp, timestamp).TotalSeconds;
+            port.Timestamp = timestamp;
+            if (!AddPort(port, table, index, restartCount, seconds, series))
+            {
+                ambiguousPorts.Add(name);
+            }
+        }
+
+        if (ambiguousPorts.Count > 0)
+        {
+            warnings.Add($"traffic may be too low for {SnmpWarnings.FormatNames(ambiguousPorts)}: 32-bit counters can wrap more than "
+                + "once between polls, so use SNMP v2c or v3 or a shorter interval");
+        }
+
+        // A port can be absent while the device starts, so it is removed only when memory must be bounded.
+        if (_ports.Count > 2 * MaxPorts)
+        {
+            foreach (var (name, _) in _ports.Where(entry => entry.Value.Timestamp != timestamp).ToList())
+            {
+                _ports.Remove(name);
+            }
+        }
+    }
+
+    /// <returns>False if a traffic counter can have wrapped more than once.</returns>
+    private static bool AddPort(Port port, SnmpTable table, SnmpOid index, int restartCount, double seconds, List<SnmpSeries> series)
+    {
+        var discontinuityTime = table.Get(DiscontinuityTime, index).Number;
+        var wasReset = restartCount != port.RestartCount || discontinuityTime != port.DiscontinuityTime;
+        if (index.CompareTo(port.Index) != 0 && restartCount == port.RestartCount)
+        {
+            // The name has moved to another interface.
+            Array.ForEach(port.Counters, counter => counter.DiscardBaseline());
+        }
+
+        port.Index = index;
+        port.RestartCount = restartCount;
+        port.DiscontinuityTime = discontinuityTime;
+
+        var bytesPerSecond = GetBitsPerSecond(table, index) / 8;
+        var maxOctets = bytesPerSecond is { } rate ? (ulong)(rate * (seconds + MaxCacheSeconds)) : Counter32Range;
+        ReadOnlySpan<SnmpValue> readings =
+        [
+            GetOctets(table, index, HCInOctets, InOctets), GetOctets(table, index, HCOutOctets, OutOctets),
+            table.Get(InErrors, index), table.Get(OutErrors, index), table.Get(InDiscards, index), table.Get(OutDiscards, index),
+        ];
+        for (var i = 0; i < readings.Length; i++)
+        {
+            var total = port.Counters[i].Update(readings[i], wasReset, i < 2 ? maxOctets : MaxErrorIncrease);
+            series.Add(new SnmpSeries(port.CounterDescriptors[i], total));
+        }
+
+        var status = table.Get(OperStatus, index).Number;
+        series.Add(new SnmpSeries(port.Up, status is null or StatusUnknown ? MetricValue.Missing : status == StatusUp ? 1 : 0));
+        series.Add(new SnmpSeries(port.Bandwidth, bytesPerSecond ?? MetricValue.Missing));
+        return !(status == StatusUp && readings[0].Number is not null && bytesPerSecond * seconds > Counter32Range);
+    }
+
+    // Some devices have 64-bit counters for only some ports, or leave them at zero.
+    private static SnmpValue GetOctets(SnmpTable table, SnmpOid index, SnmpOid column64, SnmpOid column32)
+    {
+        var value64 = table.Get(column64, index);
+        var value32 = table.Get(column32, index);
+        return value64.Type == SnmpType.Counter64 && (value64.Bits > 0 || value32.Bits == 0) ? value64 : value32;
+    }
+
+    // ifSpeed saturates at 4.3 Gbit/s or overflows, and ifHighSpeed is rounded to Mbit/s.
+    private static long? GetBitsPerSecond(SnmpTable table, SnmpOid index)
+    {
+        var speed = table.Get(Speed, index).Number;
+        var megabits = table.Get(HighSpeed, index).Number;
+        return speed is > 0 and < uint.MaxValue && (megabits is not > uint.MaxValue / 1_000_000 || megabits == speed) ? speed
+            : megabits is > 0 and <= uint.MaxValue ? megabits * 1_000_000
+            : null;
+    }
+
+    private static bool HasBeenUp(SnmpTable table, SnmpOid index) =>
+        table.Get(OperStatus, index).Number == StatusUp || GetOctets(table, index, HCInOctets, InOctets).Bits > 0;
+
+    // Names are assigned before unused ports are removed, so that a suffix does not change when a port comes up.
+    private static List<(SnmpOid Index, string Name)> GetNamedRows(SnmpTable table, ICollection<string> warnings)
+    {
+        var rows = new[] { OperStatus, Descr, Name, InOctets }.SelectMany(table.GetRows)
+            .Where(index => index.Parts.Length == 1)
+            .DistinctBy(index => index.Parts[0])
+            .OrderBy(index => index.Parts[0])
+            .Where(index => table.Get(Type, index).Number != SoftwareLoopbackType)
+            .Select(index => (Index: index, Name: table.Get(Name, index).GetText(MaxNameChars)))
+            .ToList();
+        var nameCounts = rows.CountBy(row => row.Name).ToDictionary();
+        var names = new SnmpNameSet();
+        var namedRows = new List<(SnmpOid, string)>();
+        var unnamedCount = 0;
+        foreach (var (index, ifName) in rows)
+        {
+            var description = ifName == "" || nameCounts[ifName] > 1 ? table.Get(Descr, index).GetText(MaxNameChars) : "";
+            var name = description == "" ? ifName : description;
+            if (name != "")
+            {
+                namedRows.Add((index, names.AddUnique(name)));
+            }
+            else if (HasBeenUp(table, index))
+            {
+                unnamedCount++;
+            }
+        }
+
+        if (unnamedCount > 0)
+        {
+            warnings.Add($"ports with neither ifName nor ifDescr are omitted: {unnamedCount}");
+        }
+
+        return namedRows;
+    }
+
+    private sealed class Port(string name)
+    {
+        /// <summary>Gets the descriptors of bytes, errors and discards, each for receive and transmit.</summary>
+        public MetricDescriptor[] CounterDescriptors { get; } =
+            [.. SystemMetrics.DescribeNetwork(name).Where(descriptor => descriptor.Name != "system.network.packets")];
+
+        public SnmpCounter[] Counters { get; } = [new(), new(), new(), new(), new(), new()];
+
+        public MetricDescriptor Up { get; } = MetricDescriptor.Of("hw.network.up", "1", MetricKind.Gauge, 0, ("device", name));
+
+        public MetricDescriptor Bandwidth { get; } =
+            MetricDescriptor.Of("hw.network.bandwidth.limit", "By/s", MetricKind.Gauge, 0, ("device", name));
+
+        public SnmpOid Index { get; set; }
+
+        public long Timestamp { get; set; }
+
+        public int RestartCount { get; set; }
+
+        public long? DiscontinuityTime { get; set; }
+    }
+}

@@ -1,0 +1,91 @@
+using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Linux;
+
+namespace ClusterMonitor.NodeAgent.Snmp;
+
+/// <summary>
+/// Reads the metrics of one device. Keep one instance per device, because it holds the counter totals and the SNMPv3 keys. It holds no
+/// socket between calls, and calls must not overlap. The caller resolves the host, so that it can apply its egress policy.
+/// </summary>
+internal sealed class SnmpDevicePoller(SnmpTarget target, TimeProvider timeProvider)
+{
+    private const int MaxTextChars = 255;
+
+    private static readonly SnmpOid SysDescr = SnmpOid.Parse("1.3.6.1.2.1.1.1.0");
+    private static readonly SnmpOid SysUpTime = SnmpOid.Parse("1.3.6.1.2.1.1.3.0");
+    private static readonly SnmpOid SysName = SnmpOid.Parse("1.3.6.1.2.1.1.5.0");
+
+    private static readonly OptionalMib[] OptionalMibs =
+    [
+        new("UPS-MIB", UpsMib.Columns, (table, readings, _) => UpsMib.AddReadings(table, readings)),
+        new("Printer-MIB", PrinterMib.Columns, PrinterMib.AddReadings),
+
+        // Last, because an unresponsive network mount can block the device's storage table until the timeout.
+        new("HOST-RESOURCES-MIB", HostResourcesMib.Columns, HostResourcesMib.AddReadings),
+    ];
+
+    private readonly ISnmpSecurityModel _security = ISnmpSecurityModel.Create(target, timeProvider);
+    private readonly SnmpRequestSize _requestSize = new();
+    private readonly SnmpUptimeTracker _uptime = new(timeProvider);
+    private readonly InterfaceMib _interfaces = new(timeProvider);
+
+    public SnmpTarget Target => target;
+
+    /// <summary>Reads only sysUpTime. Returns null if the device responds but does not have it.</summary>
+    /// <exception cref="SnmpException">The device cannot be read.</exception>
+    public async Task<TimeSpan?> PingAsync(IPAddress address, CancellationToken cancellationToken)
+    {
+        using var session = new SnmpSession(target, address, _security, timeProvider, cancellationToken);
+        _uptime.Update(await new SnmpClient(session, _requestSize).GetAsync(SysUpTime).ConfigureAwait(false));
+        return _uptime.Uptime;
+    }
+
+    /// <summary>Reads all supported MIBs. A failure in a MIB other than IF-MIB is a warning.</summary>
+    /// <param name="cancellationToken">Should allow more time than <see cref="SnmpTarget.Timeout"/>, or the failure reason is lost.</param>
+    /// <exception cref="SnmpException">The device cannot be read.</exception>
+    public async Task<SnmpPollResult> PollAsync(IPAddress address, CancellationToken cancellationToken)
+    {
+        using var session = new SnmpSession(target, address, _security, timeProvider, cancellationToken);
+        var client = new SnmpClient(session, _requestSize);
+        _requestSize.OnPollStarted();
+        _uptime.Update(await client.GetAsync(SysUpTime).ConfigureAwait(false));
+        var name = await client.GetAsync(SysName).ConfigureAwait(false);
+        var description = await client.GetAsync(SysDescr).ConfigureAwait(false);
+
+        var warnings = new List<string>();
+        var interfaces = await client.WalkAsync(InterfaceMib.Columns, warnings).ConfigureAwait(false);
+        var centiseconds = _uptime.Uptime?.Ticks / (10 * TimeSpan.TicksPerMillisecond);
+        List<SnmpSeries> series = [new(SystemMetrics.Uptime, centiseconds ?? MetricValue.Missing)];
+        _interfaces.AddSeries(interfaces, _uptime.RestartCount, series, warnings);
+
+        var readings = await ReadOptionalMibsAsync(client, warnings).ConfigureAwait(false);
+        series.AddRange(readings.Metrics.Zip(readings.Values, (descriptor, value) => new SnmpSeries(descriptor, value)));
+        if (interfaces.IsEmpty && readings.Metrics.Count == 0 && warnings.Count == 0)
+        {
+            warnings.Add("the device exposes none of the supported MIBs: check that its SNMP view includes 1.3.6.1.2.1");
+        }
+
+        return new SnmpPollResult(name.GetText(MaxTextChars), description.GetText(MaxTextChars), _uptime.Uptime, series, warnings);
+    }
+
+    private static async Task<ReadingsBuilder> ReadOptionalMibsAsync(SnmpClient client, List<string> warnings)
+    {
+        var readings = new ReadingsBuilder();
+        foreach (var mib in OptionalMibs)
+        {
+            try
+            {
+                mib.AddReadings(await client.WalkAsync(mib.Columns, warnings).ConfigureAwait(false), readings, warnings);
+            }
+            catch (SnmpException e)
+            {
+                warnings.Add($"cannot read {mib.Name}: {e.Message}");
+            }
+        }
+
+        return readings;
+    }
+
+    private sealed record OptionalMib(
+        string Name, IReadOnlyList<SnmpOid> Columns, Action<SnmpTable, ReadingsBuilder, ICollection<string>> AddReadings);
+}

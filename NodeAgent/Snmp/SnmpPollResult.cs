@@ -1,0 +1,14 @@
+namespace ClusterMonitor.NodeAgent.Snmp;
+
+/// <param name="Value">The stored integer for the descriptor's scale, or <see cref="MetricValue.Missing"/>.</param>
+internal readonly record struct SnmpSeries(MetricDescriptor Descriptor, long Value);
+
+/// <param name="Name">The sysName, or an empty string.</param>
+/// <param name="Description">The sysDescr as a single line, or an empty string.</param>
+/// <param name="Uptime">Null if the device does not report sysUpTime.</param>
+/// <param name="Series">
+/// Unique series in a stable order. Counters only increase, but their totals are comparable only between results of the same poller.
+/// </param>
+/// <param name="Warnings">What was omitted or may be inaccurate, and why.</param>
+internal sealed record SnmpPollResult(
+    string Name, string Description, TimeSpan? Uptime, IReadOnlyList<SnmpSeries> Series, IReadOnlyList<string> Warnings);

@@ -1,0 +1,42 @@
+using ClusterMonitor.NodeAgent.Collectors;
+
+namespace ClusterMonitor.NodeAgent.Snmp;
+
+/// <summary>The BER tags of SNMP values (RFC 3416, section 3).</summary>
+internal enum SnmpType : byte
+{
+    Integer = 0x02,
+    OctetString = 0x04,
+    ObjectIdentifier = 0x06,
+    Counter32 = 0x41,
+    Gauge32 = 0x42,
+    TimeTicks = 0x43,
+    Counter64 = 0x46,
+    EndOfMibView = 0x82,
+}
+
+/// <summary>A value of any type. The default instance represents an object that the device does not have.</summary>
+/// <param name="Bits">The value of a numeric type. An integer is stored in two's complement.</param>
+/// <param name="Bytes">The contents of a type that is neither a number nor an OID.</param>
+internal readonly record struct SnmpValue(SnmpType Type, ulong Bits = 0, byte[]? Bytes = null, SnmpOid Oid = default)
+{
+    /// <summary>Gets the value of any 32-bit numeric type, because devices often use a different type than the MIB specifies.</summary>
+    public long? Number => Type is SnmpType.Integer or SnmpType.Counter32 or SnmpType.Gauge32 or SnmpType.TimeTicks ? (long)Bits : null;
+
+    /// <summary>Returns a string as a single line that is safe to display, or an empty string for other types.</summary>
+    public string GetText(int maxChars)
+    {
+        if (Type != SnmpType.OctetString)
+        {
+            return "";
+        }
+
+        // Windows and many printers include a NUL terminator. Older devices use Latin-1.
+        var bytes = Bytes.AsSpan();
+        bytes = bytes.IndexOf((byte)0) is >= 0 and var end ? bytes[..end] : bytes;
+        var text = (System.Text.Unicode.Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);
+        return NameSanitizer.Sanitize(text.ReplaceLineEndings(" ").Replace('\t', ' ').Trim(), maxChars);
+    }
+}
+
+internal readonly record struct SnmpVariable(SnmpOid Oid, SnmpValue Value);
