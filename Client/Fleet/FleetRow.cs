@@ -84,6 +84,7 @@ internal sealed class FleetRow(string id)
         Metrics.Load1 = vitals.Load1;
         Metrics.TakenToSeedMs = vitals.TakenToSeedMs;
         Metrics.Containers = vitals.Containers;
+        Metrics.Applications = vitals.Applications;
         Metrics.ClearUpdates();
         if (vitals.HasUpdates)
         {

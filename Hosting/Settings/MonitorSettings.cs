@@ -68,6 +68,28 @@ public sealed class MonitorSettings
     /// <summary>Returns a block with user-defined content.</summary>
     public HoconObject GetObject(string key) => Find(key) as HoconObject ?? throw CreateInvalidValueError(key, "a block: { … }");
 
+    /// <summary>Reads a setting with a custom parser, which receives the enclosing block and the last segment of the key.</summary>
+    /// <exception cref="UserError">The parser threw a <see cref="HoconException"/>.</exception>
+    public T Read<T>(string key, Func<ConfigBlock, string, T> read)
+    {
+        var lastDot = key.LastIndexOf('.');
+        var group = _root;
+        if (lastDot > 0)
+        {
+            _ = Find(key);
+            group = (HoconObject)Find(key[..lastDot]);
+        }
+
+        try
+        {
+            return read(new ConfigBlock(group, key[..Math.Max(lastDot, 0)]), key[(lastDot + 1)..]);
+        }
+        catch (HoconException e)
+        {
+            throw ToUsageError(e);
+        }
+    }
+
     public string GetHost(string key) =>
         HostNames.ToAscii(GetString(key)) ?? throw CreateInvalidValueError(key, "a host name or an IP address");
 
@@ -103,24 +125,4 @@ public sealed class MonitorSettings
 
     private HoconValue Find(string key) =>
         _root.Find(key) ?? throw new InvalidOperationException($"{key} is not defined in any reference.conf");
-
-    private T Read<T>(string key, Func<ConfigBlock, string, T> read)
-    {
-        var lastDot = key.LastIndexOf('.');
-        var group = _root;
-        if (lastDot > 0)
-        {
-            _ = Find(key);
-            group = (HoconObject)Find(key[..lastDot]);
-        }
-
-        try
-        {
-            return read(new ConfigBlock(group, key[..Math.Max(lastDot, 0)]), key[(lastDot + 1)..]);
-        }
-        catch (HoconException e)
-        {
-            throw ToUsageError(e);
-        }
-    }
 }

@@ -22,6 +22,9 @@ public static class SettingsLoader
     /// <summary>The settings that accept either a single value or a list.</summary>
     private static readonly string[] ScalarOrListKeys = ["monitor.agent.checks", "monitor.agent.helper"];
 
+    /// <summary>The settings that accept either a single value or a block with user-defined content.</summary>
+    private static readonly string[] ScalarOrBlockKeys = ["monitor.agent.applications"];
+
     /// <summary>Obsolete settings that are ignored with a warning instead of being rejected.</summary>
     private static readonly string[] ObsoleteKeys =
     [
@@ -252,6 +255,7 @@ public static class SettingsLoader
                 ValidateObject(fields, group, path);
                 return;
             case (HoconScalar, HoconArray) when ScalarOrListKeys.Contains(name):
+            case (HoconScalar, HoconObject) when ScalarOrBlockKeys.Contains(name):
                 return;
             case (HoconScalar, HoconScalar) when name == ConfigKey:
                 throw new HoconException(

@@ -2,6 +2,7 @@ using System.CommandLine;
 using ClusterMonitor.NodeAgent.Actions;
 using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
@@ -112,7 +113,9 @@ internal static class AgentCommand
         var machine = CreateLocalMachine(run.Settings, timeProvider, jobs);
         // Do not open the custom metrics socket, because the running agent owns it.
         var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false);
-        var collectors = CollectorCatalog.CreateAll(machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider)]);
+        var applications = CreateApplicationCollector(run.Settings, timeProvider, TrustedRootStore.CreateDefault());
+        var collectors = CollectorCatalog.CreateAll(
+            machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider), applications]);
         await SampleCommand.RunAsync(run.Context, collectors, count, json, stopSource.Token).ConfigureAwait(false);
         return ExitCodes.Success;
     }
@@ -203,6 +206,12 @@ internal static class AgentCommand
                 machine.Programs,
                 timeProvider);
 
+    private static ApplicationCollector CreateApplicationCollector(
+        MonitorSettings settings, TimeProvider timeProvider, TrustedRootStore trustedRoots) =>
+        new(
+            ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types),
+            new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable));
+
     /// <summary>
     /// Creates the collectors and the outbox. If a previous process left undelivered blocks, the agent restores the saved outbox and
     /// resumes with the same incarnation.
@@ -231,16 +240,18 @@ internal static class AgentCommand
         var outbox = savedOutbox is null
             ? new Outbox(OutboxLimits.OneDayRetention) { Log = log }
             : new Outbox(OutboxLimits.OneDayRetention, savedOutbox.State) { Log = log };
+        var trustedRoots = TrustedRootStore.CreateDefault();
         var prober = new ProbeDispatcher(
             CheckPermissions.FromSettings(options.Settings),
             SystemHostResolver.CreateDefault(),
-            TrustedRootStore.CreateDefault(),
+            trustedRoots,
             machine,
             timeProvider);
         var checks = new AgentCheckRunner(
             prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
         var customMetrics = CreateCustomMetricsCollector(options.Settings, machine, timeProvider, hasSocket: true);
-        ICollector[] additionalCollectors = [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider)];
+        var applications = CreateApplicationCollector(options.Settings, timeProvider, trustedRoots);
+        ICollector[] additionalCollectors = [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider), applications];
         var source = new CollectorSet(
             CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);
 
@@ -254,6 +265,7 @@ internal static class AgentCommand
             ActorSystems = runningSystem,
             CheckRunner = checks,
             Jobs = jobs,
+            Applications = applications,
             ActionRunner = new NodeActionRunner(new HelperClient(GetHostRoot(options.Settings), timeProvider), timeProvider),
             JobReportListener = options.Settings.GetOptionalString(JobReportSocket.SocketPathKey) is { } endpoint
                 ? new JobReportSocket(machine.Programs, endpoint).Listen(jobs, log)

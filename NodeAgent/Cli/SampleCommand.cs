@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using ClusterMonitor.NodeAgent.Collectors;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
 
 namespace ClusterMonitor.NodeAgent.Cli;
@@ -13,7 +14,11 @@ internal static class SampleCommand
         ProgramContext context, IReadOnlyList<ICollector> sources, int count, bool json, CancellationToken cancellationToken)
     {
         using var collectors = new CollectorSet(sources, context.Time, context.WriteError);
-        var loadTask = Task.WhenAll(sources.OfType<CustomMetricsCollector>().Select(collector => collector.LoadAsync()));
+        var loadTask = Task.WhenAll(
+        [
+            .. sources.OfType<CustomMetricsCollector>().Select(collector => collector.LoadAsync()),
+            .. sources.OfType<ApplicationCollector>().Select(collector => collector.LoadAsync()),
+        ]);
         await loadTask.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Utilization and rates need two readings, so the first one is not printed.

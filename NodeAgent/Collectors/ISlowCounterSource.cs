@@ -5,7 +5,8 @@ namespace ClusterMonitor.NodeAgent.Collectors;
 /// A timestamp in milliseconds on any clock. Only differences between readings of the same counter are used.
 /// </param>
 /// <param name="IsPushed">True if the source pushes values through a file or socket, so the next reading may never arrive.</param>
-internal readonly record struct ReadingTime(long TimestampMs, bool IsPushed = false);
+/// <param name="Generation">Changes when the source restarts, which resets the counter even if its value has not decreased.</param>
+internal readonly record struct ReadingTime(long TimestampMs, bool IsPushed = false, int Generation = 0);
 
 /// <summary>
 /// A collector with counters that are read less often than once per tick. The collector keeps writing the last total, and

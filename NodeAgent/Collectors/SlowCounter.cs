@@ -15,6 +15,7 @@ internal sealed class SlowCounter(MetricDescriptor counter)
 
     private long _lastTotal = MetricValue.Missing;
     private long _readAtMs;
+    private int _generation;
     private long _observedAtMs;
     private long _intervalMs;
     private long _rate = MetricValue.Missing;
@@ -35,11 +36,12 @@ internal sealed class SlowCounter(MetricDescriptor counter)
         {
             // A file's modification time can stay the same or move backward.
             _intervalMs = Math.Max(MinIntervalMs, readAt.TimestampMs > _readAtMs ? readAt.TimestampMs - _readAtMs : nowMs - _observedAtMs);
-            _rate = _lastTotal == MetricValue.Missing || total < _lastTotal
+            _rate = _lastTotal == MetricValue.Missing || total < _lastTotal || readAt.Generation != _generation
                 ? MetricValue.Missing
                 : ToRatePerSecond((double)((Int128)total - _lastTotal));
             _lastTotal = total;
             _readAtMs = readAt.TimestampMs;
+            _generation = readAt.Generation;
             _observedAtMs = nowMs;
             return _rate;
         }

@@ -35,6 +35,9 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
     /// <summary>The job registry, or null if the agent does not accept job reports.</summary>
     public JobRegistry? Jobs { get; init; }
 
+    /// <summary>The status of the applications, or null if the agent does not monitor applications.</summary>
+    public ILiveTable? Applications { get; init; }
+
     /// <summary>The runner for operator actions, or null if the agent does not support actions.</summary>
     public NodeActionRunner? ActionRunner { get; init; }
 
@@ -142,6 +145,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             OldestUnackedSequence = Outbox.Counters.OldestSequence,
             Address = address,
             ListsWorkloads = Machine is not null,
+            ListsApplications = Applications is not null,
             TakesActions = ActionRunner is not null,
         };
         hello.Labels.Add(profile.Labels);

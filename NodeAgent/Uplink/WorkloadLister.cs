@@ -56,7 +56,13 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
     public static IActorRef GetWorkloadLister(IActorContext uplink, AgentState state, TimeProvider time, WorkloadKind kind)
     {
         var nodeId = state.Profile.NodeId;
-        var name = kind switch { WorkloadKind.WorkloadJobs => "jobs", WorkloadKind.WorkloadUnits => "units", _ => "containers" };
+        var name = kind switch
+        {
+            WorkloadKind.WorkloadJobs => "jobs",
+            WorkloadKind.WorkloadUnits => "units",
+            WorkloadKind.WorkloadApplications => "applications",
+            _ => "containers",
+        };
         return GetOrCreate(uplink, name, time, () => CreateTable(kind, state), (requestId, list) =>
             new WorkloadsSeen { NodeId = nodeId, Ask = requestId, List = (WorkloadList)list });
     }
@@ -64,6 +70,7 @@ internal sealed class WorkloadLister : ReceiveActor, IWithTimers
     private static ILiveTable CreateTable(WorkloadKind kind, AgentState state) => kind switch
     {
         WorkloadKind.WorkloadJobs => new LiveJobTable(state.Jobs!),
+        WorkloadKind.WorkloadApplications when state.Applications is { } applications => applications,
         WorkloadKind.WorkloadUnits => state.Machine!.CreateUnitTable(),
         _ => state.Machine!.CreateContainerTable(),
     };

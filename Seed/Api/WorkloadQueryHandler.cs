@@ -49,7 +49,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     {
         var name = report.Node.Length > 0 ? report.Node : localNodeName;
         return FindNode(await GetNodesAsync().ConfigureAwait(false), name) is { } node
-            ? await SendToAgentAsync(node, requestId => new JobReported { Ask = requestId, Run = report }).ConfigureAwait(false)
+            ? await SendToAgentAsync(node, AgentRequest.SupportsWorkloads, requestId => new JobReported { Ask = requestId, Run = report })
+                .ConfigureAwait(false)
             : CreateNodeNotFound(name);
     }
 
@@ -74,15 +75,15 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
     private WorkloadList MergeResponses(IMessage[] responses, WorkloadKind kind)
     {
         var lists = responses.OfType<WorkloadList>().ToList();
-        // Jobs are sorted with failures first. Other workloads are sorted by resource usage.
-        var isJobQuery = kind == WorkloadKind.WorkloadJobs;
+        // Jobs and applications are sorted with failures first. Other workloads are sorted by resource usage.
+        var listsFailedFirst = kind is WorkloadKind.WorkloadJobs or WorkloadKind.WorkloadApplications;
         var workloads = lists.SelectMany(l => l.Workloads).ToList();
         return new WorkloadList
         {
             TimeMs = NowMs,
             Silent = responses.Length - lists.Count,
             Total = lists.Sum(l => l.Total),
-            Workloads = { Sort(Sort(workloads, failedFirst: true).Take(MaxWorkloads), failedFirst: isJobQuery) },
+            Workloads = { Sort(Sort(workloads, failedFirst: true).Take(MaxWorkloads), failedFirst: listsFailedFirst) },
         };
 
         static IEnumerable<WorkloadLine> Sort(IEnumerable<WorkloadLine> lines, bool failedFirst) => lines
@@ -93,7 +94,8 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
 
     private async Task<IMessage> QueryNodeAsync(FleetNode node, WorkloadKind kind)
     {
-        var response = await SendToAgentAsync(node, requestId => new WorkloadsWanted { Ask = requestId, Kind = kind })
+        var isSupported = kind == WorkloadKind.WorkloadApplications ? AgentRequest.SupportsApplications : AgentRequest.SupportsWorkloads;
+        var response = await SendToAgentAsync(node, isSupported, requestId => new WorkloadsWanted { Ask = requestId, Kind = kind })
             .ConfigureAwait(false);
         if (response is not WorkloadList received)
         {
@@ -114,12 +116,11 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         return list;
     }
 
-    private async Task<IMessage> SendToAgentAsync(FleetNode node, Func<ulong, IMessage> createRequest)
+    private async Task<IMessage> SendToAgentAsync(FleetNode node, Func<NodeHello, bool> isSupported, Func<ulong, IMessage> createRequest)
     {
         try
         {
-            return await _nodes.Ask<IMessage>(
-                new AgentRequest(node.NodeId, createRequest) { IsSupported = AgentRequest.SupportsWorkloads }, RequestTimeout)
+            return await _nodes.Ask<IMessage>(new AgentRequest(node.NodeId, createRequest) { IsSupported = isSupported }, RequestTimeout)
                 .ConfigureAwait(false);
         }
         catch (AskTimeoutException)

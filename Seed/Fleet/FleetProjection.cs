@@ -193,6 +193,7 @@ internal sealed class FleetProjection : ReceiveActor, IWithTimers
         frame.Seed = _seed.ToInfo(_viewerCount);
         frame.Seed.AgentsConnected = _table.ConnectedCount;
         frame.Seed.Containers = _table.ContainerCount;
+        frame.Seed.Applications = _table.ApplicationCount;
         frame.Seed.FramesShed = _droppedSamples.GetLastMinuteCount(NowMs);
         frame.Seed.Warning = string.Join("; ", _warnings.Values);
         frame.Seed.Pages = _seed.GetWebUrl();

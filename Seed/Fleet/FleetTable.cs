@@ -78,6 +78,8 @@ internal sealed class FleetTable
 
     public int ContainerCount => CountContainers(_rows.Values);
 
+    public int ApplicationCount => CountApplications(_rows.Values);
+
     public int ConnectedCount => _rows.Values.Count(r => r.IsConnected);
 
     public IReadOnlyList<string> ConnectedNames =>
@@ -125,11 +127,19 @@ internal sealed class FleetTable
     {
         List<Row> rows = [.. nodeIds.Select(id => _rows.GetValueOrDefault(id)).OfType<Row>()];
         var frame = CreateFrame(knownVersion, rows);
-        frame.Seed = new SeedInfo { AgentsConnected = rows.Count(r => r.IsConnected), Containers = CountContainers(rows) };
+        frame.Seed = new SeedInfo
+        {
+            AgentsConnected = rows.Count(r => r.IsConnected),
+            Containers = CountContainers(rows),
+            Applications = CountApplications(rows),
+        };
         return frame;
     }
 
     private static int CountContainers(IEnumerable<Row> rows) => rows.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Containers ?? 0);
+
+    private static int CountApplications(IEnumerable<Row> rows) =>
+        rows.Where(r => r.IsConnected).Sum(r => r.SummaryMetrics?.Applications ?? 0);
 
     private FleetFrame CreateFrame(long knownVersion, IEnumerable<Row> rows)
     {

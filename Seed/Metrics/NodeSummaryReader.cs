@@ -16,6 +16,7 @@ internal sealed class NodeSummaryReader
     private readonly int[] _cpuColumns;
     private readonly int[] _allColumns;
     private readonly int[] _containerColumns;
+    private readonly int _applicationCount;
 
     private NodeSummaryReader(MetricSchema schema)
     {
@@ -23,6 +24,7 @@ internal sealed class NodeSummaryReader
         _sourceColumns = [.. SummaryColumn.All.Select(c => c.ColumnsOf(schema))];
         _cpuColumns = SummaryColumn.Cpu.ColumnsOf(schema);
         _containerColumns = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
+        _applicationCount = schema.Descriptors.Count(d => d.Name == "application.up");
         _allColumns = [.. _sourceColumns.SelectMany(c => c).Distinct().Order()];
     }
 
@@ -36,6 +38,7 @@ internal sealed class NodeSummaryReader
         {
             TimeMs = sample.TimeMs,
             Containers = _containerColumns.Count(column => sample.Values[column] != MetricValue.Missing),
+            Applications = _applicationCount,
         };
         for (var i = 0; i < _sourceColumns.Length; i++)
         {

@@ -11,6 +11,8 @@ internal sealed record AgentRequest(string NodeId, Func<ulong, IMessage> CreateM
     /// <summary>Returns true if the agent can list containers, units and jobs.</summary>
     public static readonly Func<NodeHello, bool> SupportsWorkloads = hello => hello.ListsWorkloads;
 
+    public static readonly Func<NodeHello, bool> SupportsApplications = hello => hello.ListsApplications;
+
     public static readonly Func<NodeHello, bool> SupportsActions = hello => hello.TakesActions;
 
     /// <summary>

@@ -46,14 +46,14 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
         : throw CreateInvalidValueError(key, "a non-empty list");
 
     public Secret GetSecret(string key) =>
-        GetOptionalSecret(key) ?? throw CreateMissingKeyError(key, IsStored ? "set" : Outbound.Secret.FormatHint);
+        GetOptionalSecret(key) ?? throw CreateMissingKeyError(key, IsStored ? "set" : Secret.FormatHint);
 
     /// <summary>
     /// Reads a secret, or returns null if the key is absent. A literal secret in a file is rejected without being echoed in the error.
     /// </summary>
     public Secret? GetOptionalSecret(string key) => GetOptionalString(key) is not { } text ? null
-        : IsStored ? Outbound.Secret.FromValue($"the stored {key}", RejectReference(key, text))
-        : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Outbound.Secret.FormatHint}");
+        : IsStored ? Secret.FromValue($"the stored {key}", RejectReference(key, text))
+        : ParseSecretReference(text) ?? throw CreateError(key, $"must be {Secret.FormatHint}");
 
     /// <summary>Reads a URL. Because URLs often contain secrets, <c>env:</c> and <c>file:</c> references are also accepted.</summary>
     public EndpointUrl GetUrl(string key, string? defaultValue = null)
@@ -64,7 +64,7 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
             var url = EndpointUrl.TryParse(RejectReference(key, text)) ?? throw CreateError(key, $"must be {EndpointUrl.FormatHint}");
             return url.PathAndQuery == "/"
                 ? new EndpointUrl(url, null)
-                : new EndpointUrl(null, Outbound.Secret.FromValue(url.GetLeftPart(UriPartial.Authority), text));
+                : new EndpointUrl(null, Secret.FromValue(url.GetLeftPart(UriPartial.Authority), text));
         }
 
         return ParseSecretReference(text) is { } secret ? new EndpointUrl(null, secret)
@@ -102,13 +102,13 @@ internal sealed class ReceiverConfigReader(string name, HoconObject block, strin
         return start < 0 ? url : url[..(start + 1)] + "…";
     }
 
-    private string RejectReference(string key, string text) => Outbound.Secret.HasReferencePrefix(text)
+    private string RejectReference(string key, string text) => Secret.HasReferencePrefix(text)
         ? throw CreateError(key, "must be a literal value; \"env:\" and \"file:\" references are only allowed in configuration files")
         : text;
 
     private Secret? ParseSecretReference(string text)
     {
-        var secret = UnsavedSecretLabels.Contains(text) ? new Secret(text) : Outbound.Secret.TryParse(text);
+        var secret = UnsavedSecretLabels.Contains(text) ? new Secret(text) : Secret.TryParse(text);
         if (secret?.FilePath is { } file)
         {
             _secretFiles.Add(file);

@@ -1,7 +1,9 @@
 namespace ClusterMonitor.NodeAgent.Collectors.Custom;
 
 /// <summary>A single value of a user-defined metric.</summary>
-/// <param name="Metric">The name, unit, kind and attributes. The scale is assigned when the series is created.</param>
+/// <param name="Metric">
+/// The name, unit, kind and attributes. A scale of -6 is used if it can represent the value. Otherwise, the value determines the scale.
+/// </param>
 /// <param name="Value">The value, or NaN if there is no current value.</param>
 /// <param name="ReadAt">The measurement time, used to compute counter rates.</param>
 internal readonly record struct CustomMetricValue(MetricDescriptor Metric, double Value, ReadingTime ReadAt = default);

@@ -101,9 +101,11 @@ internal sealed class CustomSeriesSet
             }
         }
 
-        return new SeriesState(
-            value.Metric, ValueScaler.ChooseScale(value.Value))
-        { Value = value.Value, ReadAt = value.ReadAt, LastSeenTick = tick };
+        var preferredScale = value.Metric.Scale;
+        var scale = preferredScale != 0 && ValueScaler.CanRepresent(value.Value, preferredScale)
+            ? preferredScale
+            : ValueScaler.ChooseScale(value.Value);
+        return new SeriesState(value.Metric, scale) { Value = value.Value, ReadAt = value.ReadAt, LastSeenTick = tick };
     }
 
     /// <summary>Returns true if the existing series can hold the value. Rounding while a scale change is pending is not an error.</summary>

@@ -77,6 +77,7 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("job.duration", "s", "job"),
         new("job.overdue", "s", "job"),
         new("job.share_of_usual", "1", "job"),
+        CreateRatio("application.up", "application", "type"),
         CreateRatio("check.good", "check"),
         new("check.duration", "s", "check", "phase"),
         new("actor.remote.links", "{link}"),

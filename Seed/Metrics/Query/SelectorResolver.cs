@@ -26,7 +26,7 @@ internal static class SelectorResolver
     /// <summary>
     /// Attributes that identify a transient resource. A selector must specify them even if only one such resource currently exists.
     /// </summary>
-    private static readonly string[] TransientResourceAttributes = ["container", "unit"];
+    private static readonly string[] TransientResourceAttributes = ["container", "unit", "application"];
 
     /// <summary>Returns the columns to sum for a selector, or an empty array if the schema has no match.</summary>
     /// <exception cref="QueryRefusedException">Multiple series match and cannot be summed meaningfully.</exception>

@@ -1,10 +1,10 @@
-namespace ClusterMonitor.Seed.Outbound;
+namespace ClusterMonitor.Hosting.Settings;
 
 /// <summary>
 /// A reference to a secret, in the form <c>env:NAME</c> or <c>file:/PATH</c>. The reference is safe to print. The value is resolved on each
 /// attempt, so rotating a secret does not require a restart.
 /// </summary>
-internal sealed record Secret(string Reference)
+public sealed record Secret(string Reference)
 {
     public const string FormatHint = "a secret reference (env:NAME or file:/PATH) to keep the secret out of the configuration file";
     private const string EnvPrefix = "env:";
@@ -17,7 +17,7 @@ internal sealed record Secret(string Reference)
     /// <summary>The path of the secret file, or null if the secret is not stored in a file.</summary>
     public string? FilePath => Reference.StartsWith(FilePrefix, StringComparison.Ordinal) ? Reference[FilePrefix.Length..] : null;
 
-    /// <summary>Creates a secret from an inline value in a stored entry.</summary>
+    /// <summary>Creates a secret from an inline value.</summary>
     /// <param name="label">The text that identifies the secret in messages.</param>
     public static Secret FromValue(string label, string value) => new(label) { InlineValue = value };
 
@@ -31,8 +31,9 @@ internal sealed record Secret(string Reference)
             : null;
 
     /// <summary>Resolves the secret and trims trailing line breaks.</summary>
+    /// <param name="hostRole">The role of the host that resolves the secret, for use in error messages.</param>
     /// <exception cref="SecretException">The secret is missing, empty or unreadable.</exception>
-    public string Read(Func<string, string?> getEnvironmentVariable)
+    public string Read(Func<string, string?> getEnvironmentVariable, string hostRole = "seed")
     {
         if (InlineValue is not null)
         {
@@ -43,7 +44,7 @@ internal sealed record Secret(string Reference)
             : getEnvironmentVariable(Reference.StartsWith(EnvPrefix, StringComparison.Ordinal) ? Reference[EnvPrefix.Length..] : Reference);
         value = value?.TrimEnd('\r', '\n');
         return string.IsNullOrEmpty(value)
-            ? throw new SecretException($"secret {Reference} is empty or not set; set it on the seed host")
+            ? throw new SecretException($"secret {Reference} is empty or not set; set it on the {hostRole} host")
             : value;
     }
 
@@ -64,4 +65,4 @@ internal sealed record Secret(string Reference)
     }
 }
 
-internal sealed class SecretException(string message) : Exception(message);
+public sealed class SecretException(string message) : Exception(message);

@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 
-namespace ClusterMonitor.NodeAgent.Checks;
+namespace ClusterMonitor.NodeAgent.Collectors;
 
 /// <summary>
-/// Provides the system's trusted root CAs to checks. The agent hides the system store from .NET because its links trust only the cluster CA
+/// Provides the system's trusted root CAs. The agent hides the system store from .NET because its links trust only the cluster CA
 /// (see <see cref="Hosting.Links.SystemTrustStore"/>). The bundle is loaded on first use and reloaded when it changes.
 /// </summary>
 /// <param name="bundlePaths">

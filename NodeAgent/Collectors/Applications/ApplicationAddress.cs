@@ -1,0 +1,55 @@
+using System.Net.Security;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>A TCP endpoint, a Unix socket or a URL.</summary>
+/// <param name="Host">The host name or IP address, or an empty string for a Unix socket.</param>
+internal sealed record ApplicationAddress(string Host, int Port)
+{
+    public string? SocketPath { get; private init; }
+
+    public Uri? Url { get; private init; }
+
+    /// <summary>Gets the port on which the process listens, which differs from <see cref="Port"/> for a published container port.</summary>
+    public int ListenPort { get; init; } = Port;
+
+    public static ApplicationAddress FromSocketPath(string path) => new("", 0) { SocketPath = path };
+
+    public static ApplicationAddress FromUrl(Uri url) => new(url.IdnHost, url.Port) { Url = url };
+
+    /// <summary>Returns the configured URL, or an HTTP URL with the given path for a TCP endpoint.</summary>
+    public Uri GetUrl(string path) => Url ?? new Uri($"http://{this}{path}");
+
+    /// <summary>Opens a connection, and performs a TLS handshake if <paramref name="tls"/> is not null.</summary>
+    public async Task<Stream> ConnectAsync(SslClientAuthenticationOptions? tls, CancellationToken cancellationToken)
+    {
+        var socket = SocketPath is null
+            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
+            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        SslStream? encrypted = null;
+        try
+        {
+            await (SocketPath is null
+                ? socket.ConnectAsync(Host, Port, cancellationToken)
+                : socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), cancellationToken)).ConfigureAwait(false);
+            var stream = new NetworkStream(socket, ownsSocket: true);
+            if (tls is null)
+            {
+                return stream;
+            }
+
+            encrypted = new SslStream(stream);
+            await encrypted.AuthenticateAsClientAsync(tls, cancellationToken).ConfigureAwait(false);
+            return encrypted;
+        }
+        catch
+        {
+            encrypted?.Dispose();
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Formats the address for display. The query of a URL is omitted because it can contain a secret.</summary>
+    public override string ToString() => SocketPath ?? Url?.GetLeftPart(UriPartial.Path) ?? new HostPort(Host, Port).ToString();
+}

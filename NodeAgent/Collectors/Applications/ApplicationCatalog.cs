@@ -1,0 +1,10 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+internal static class ApplicationCatalog
+{
+    /// <summary>Gets the supported types. If several types match a process, the first one is used.</summary>
+    public static ImmutableArray<ApplicationType> Types { get; } =
+    [
+        RedisReader.Type,
+    ];
+}

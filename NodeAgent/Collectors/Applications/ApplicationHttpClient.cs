@@ -1,0 +1,96 @@
+using System.Net.Http.Headers;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>
+/// Sends GET requests with the credentials and TLS settings of an application. Proxies are not used and redirects are not followed, so that
+/// a request can only reach the application itself.
+/// </summary>
+internal sealed class ApplicationHttpClient : IDisposable
+{
+    private readonly ApplicationTarget _target;
+    private readonly ApplicationContext _context;
+    private readonly HttpClient _client;
+
+    public ApplicationHttpClient(ApplicationTarget target, ApplicationContext context, int maxResponseBytes = 1024 * 1024)
+    {
+        _target = target;
+        _context = context;
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            UseCookies = false,
+            AllowAutoRedirect = false,
+            ConnectCallback = ConnectAsync,
+            ConnectTimeout = target.Timeout,
+        };
+        _client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = maxResponseBytes };
+        _client.DefaultRequestHeaders.TryAddWithoutValidation("User-Agent", "clustermonitor");
+    }
+
+    /// <summary>Gets the headers that are sent with every request.</summary>
+    public HttpRequestHeaders Headers => _client.DefaultRequestHeaders;
+
+    /// <summary>Returns the body of a successful response.</summary>
+    /// <exception cref="ApplicationStatusException">The response has a status code other than 200.</exception>
+    public async Task<byte[]> GetAsync(Uri url, CancellationToken cancellationToken)
+    {
+        using var response = await SendAsync(url, HttpCompletionOption.ResponseContentRead, cancellationToken).ConfigureAwait(false);
+        EnsureSuccess(response);
+        return await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the response with any status code. The size limit applies only if the content is buffered.</summary>
+    public async Task<HttpResponseMessage> SendAsync(Uri url, HttpCompletionOption completion, CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, url);
+        if (_context.ReadSecret(_target.Token) is { } token)
+        {
+            request.Headers.Authorization = token.Any(char.IsControl)
+                ? throw new SecretException($"secret {_target.Token!.Reference} must be a single line")
+                : new AuthenticationHeaderValue("Bearer", token);
+        }
+        else if (_target.User is { } user)
+        {
+            var credentials = Encoding.UTF8.GetBytes($"{user}:{_context.ReadSecret(_target.Password)}");
+            request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(credentials));
+        }
+
+        return await _client.SendAsync(request, completion, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <exception cref="ApplicationStatusException">The response has a status code other than 200.</exception>
+    public void EnsureSuccess(HttpResponseMessage response)
+    {
+        var code = (int)response.StatusCode;
+        if (code == 200)
+        {
+            return;
+        }
+
+        var reason = $"HTTP {code} {response.ReasonPhrase}".TrimEnd();
+        throw new ApplicationStatusException(code switch
+        {
+            401 or 403 when _target.Process is null => ApplicationStatus.LoginRefused(
+                $"{reason}; check the credentials in agent.conf and the server's access rules"),
+            401 or 403 => ApplicationStatus.NeedsSetup(
+                $"{reason}; add the credentials to agent.conf and restart the agent",
+                _target.FormatConfig($"{response.RequestMessage?.RequestUri}", "user = USER", "password = \"file:/PATH\"")),
+            >= 300 and < 400 => ApplicationStatus.InvalidResponse($"{reason}; redirects are not followed"),
+            _ => ApplicationStatus.InvalidResponse(reason),
+        });
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    // The handler skips its own handshake if the stream is already encrypted.
+    private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext connection, CancellationToken cancellationToken)
+    {
+        var url = connection.InitialRequestMessage.RequestUri!;
+
+        // A discovered server has no known host name to verify, and it is not sent any credentials.
+        var tls = url.Scheme == Uri.UriSchemeHttps ? _target.Tls ?? new ApplicationTls(SkipVerify: _target.Process is not null) : null;
+        return await ApplicationAddress.FromUrl(url).ConnectAsync(tls?.CreateOptions(url.IdnHost, _context), cancellationToken)
+            .ConfigureAwait(false);
+    }
+}

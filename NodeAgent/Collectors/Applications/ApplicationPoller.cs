@@ -1,0 +1,102 @@
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>The result of one poll.</summary>
+/// <param name="Values">The values, each with the time and generation of the reading.</param>
+/// <param name="Delay">The time from the start of this poll to the start of the next.</param>
+internal sealed record PollResult(
+    ApplicationStatus Status, ImmutableArray<CustomMetricValue> Values, string? Address, string? Version, TimeSpan Delay);
+
+/// <summary>Runs one reader with a timeout, and determines when to retry. Polls must not overlap.</summary>
+internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationContext context) : IDisposable
+{
+    /// <summary>The time that a reader has to react to cancellation before it is abandoned.</summary>
+    private static readonly TimeSpan CancellationGracePeriod = TimeSpan.FromSeconds(1);
+
+    // Servers report their uptime in whole seconds, and a response can be delayed.
+    private const double UptimeToleranceSeconds = 2;
+
+    private readonly RetryBackoff _loginBackoff = RetryBackoff.ForLogin();
+    private readonly RetryBackoff _setupBackoff = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(5));
+    private readonly long _createdTimestamp = context.Time.GetTimestamp();
+    private IApplicationReader? _reader;
+    private double _serverStartSeconds = double.NaN;
+
+    // Changes whenever the server's counters may have been reset. The initial value differs from that of the poller that this one replaces.
+    private int _generation = context.Time.GetTimestamp().GetHashCode();
+
+    public async Task<PollResult> PollAsync(CancellationToken cancellationToken)
+    {
+        var reading = new ApplicationReading(target.Name);
+        var startSeconds = context.Time.GetElapsedTime(_createdTimestamp).TotalSeconds;
+        if (await ReadAsync(reading, cancellationToken).ConfigureAwait(false) is { } failure)
+        {
+            _generation++;
+            var retryDelay = failure.State switch
+            {
+                ApplicationState.ApplicationLoginRefused => _loginBackoff.GetNextDelay(),
+                ApplicationState.ApplicationNeedsSetup => _setupBackoff.GetNextDelay(),
+                _ => TimeSpan.Zero,
+            };
+            return new PollResult(failure, [], reading.Address, reading.Version, GetDelay(reading, retryDelay));
+        }
+
+        _loginBackoff.Reset();
+        _setupBackoff.Reset();
+        if (startSeconds - reading.UptimeSeconds > _serverStartSeconds + UptimeToleranceSeconds)
+        {
+            _generation++;
+        }
+
+        _serverStartSeconds = context.Time.GetElapsedTime(_createdTimestamp).TotalSeconds - reading.UptimeSeconds;
+        var readAt = new ReadingTime((long)context.Time.GetElapsedTime(0).TotalMilliseconds, Generation: _generation);
+        var source = new CustomMetricSource(target.Name, [.. reading.Values.Select(v => v with { ReadAt = readAt })]);
+        var limited = SeriesBudget.Enforce([source], SeriesBudget.Max)[0];
+        var status = limited.DroppedCount == 0
+            ? reading.Status
+            : reading.Status with { Message = $"{limited.DroppedCount} series omitted because the application has too many" };
+        return new PollResult(status, limited.Values, reading.Address, reading.Version, GetDelay(reading, TimeSpan.Zero));
+    }
+
+    public void Dispose()
+    {
+        _reader?.Dispose();
+        _reader = null;
+    }
+
+    private TimeSpan GetDelay(ApplicationReading reading, TimeSpan retryDelay) =>
+        TimeSpan.FromTicks(Math.Max(target.Interval.Ticks, Math.Max(reading.MinInterval.Ticks, retryDelay.Ticks)));
+
+    /// <summary>Returns the status of a failed read, or null on success.</summary>
+    private async Task<ApplicationStatus?> ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(target.Timeout, context.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        Task? read = null;
+        try
+        {
+            var reader = _reader ??= target.Type.CreateReader(target, context);
+            var token = linked.Token;
+            read = Task.Run(() => reader.ReadAsync(reading, token), CancellationToken.None);
+            await read.WaitAsync(target.Timeout + CancellationGracePeriod, context.Time, CancellationToken.None).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e)
+        {
+            var isAbandoned = read is { IsCompleted: false };
+            if (isAbandoned)
+            {
+                // Closing the connection can block or fail while the read is in progress, and the status already reports the timeout.
+                _ = Task.Run(_reader!.Dispose, CancellationToken.None);
+                _reader = null;
+            }
+
+            var hasTimedOut = isAbandoned || timeout.IsCancellationRequested || e.GetBaseException() is TimeoutException;
+            return hasTimedOut && e is not ApplicationStatusException
+                ? new ApplicationStatus(
+                    ApplicationState.ApplicationTimedOut, $"no response within {ConfigBlock.FormatDuration(target.Timeout)}")
+                : ApplicationStatus.FromException(e);
+        }
+    }
+}

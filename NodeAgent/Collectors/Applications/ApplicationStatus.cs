@@ -1,0 +1,66 @@
+using System.Security.Authentication;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>The outcome of a poll.</summary>
+/// <param name="Message">A single line that states what is wrong and how to fix it.</param>
+/// <param name="Setup">A statement or config block that the user can copy to resolve the state.</param>
+internal sealed record ApplicationStatus(ApplicationState State, string Message = "", string Setup = "")
+{
+    public static ApplicationStatus Ok { get; } = new(ApplicationState.ApplicationOk);
+
+    /// <summary>Gets whether the application failed to respond properly, which sets <c>application.up</c> to 0.</summary>
+    public bool IsDown => State is ApplicationState.ApplicationUnreachable or ApplicationState.ApplicationTimedOut
+        or ApplicationState.ApplicationInvalidResponse or ApplicationState.ApplicationStopped;
+
+    /// <summary>Creates the status for a missing setting, account or password. It does not raise an alert.</summary>
+    public static ApplicationStatus NeedsSetup(string message, string setup = "") =>
+        new(ApplicationState.ApplicationNeedsSetup, message, setup);
+
+    /// <summary>Creates the status for configured credentials that were rejected. It is reported as a collector error.</summary>
+    public static ApplicationStatus LoginRefused(string message, string setup = "") =>
+        new(ApplicationState.ApplicationLoginRefused, message, setup);
+
+    public static ApplicationStatus Unreachable(string message) => new(ApplicationState.ApplicationUnreachable, message);
+
+    public static ApplicationStatus InvalidResponse(string message) => new(ApplicationState.ApplicationInvalidResponse, message);
+
+    /// <summary>Converts a reader's exception. Any error that is not a connection error counts as an invalid response.</summary>
+    public static ApplicationStatus FromException(Exception exception)
+    {
+        var causes = new List<Exception>();
+        for (var cause = exception; cause is not null; cause = cause.InnerException)
+        {
+            causes.Add(cause);
+        }
+
+        return causes.OfType<ApplicationStatusException>().FirstOrDefault()?.Status ?? causes[^1] switch
+        {
+            SecretException e => LoginRefused(e.Message),
+            var e when causes.Exists(c => c is AuthenticationException) => Unreachable($"TLS handshake failed: {e.Message}"),
+            SocketException e => Unreachable(DescribeSocketError(e)),
+            EndOfStreamException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
+                Unreachable("the server closed the connection"),
+            IOException e and not HttpIOException => Unreachable(e.Message),
+            var e => InvalidResponse(e.Message),
+        };
+    }
+
+    private static string DescribeSocketError(SocketException exception) => exception.SocketErrorCode switch
+    {
+        SocketError.ConnectionRefused => "connection refused",
+        SocketError.ConnectionReset or SocketError.Shutdown => "the server closed the connection",
+        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "cannot resolve the host name",
+        SocketError.AccessDenied => "permission denied",
+
+        // .NET reports ENOENT for a Unix socket with this code.
+        SocketError.AddressNotAvailable => "the socket or address does not exist",
+        _ => exception.Message,
+    };
+}
+
+/// <summary>Ends a poll with the given status. Polls that need setup or whose login was refused are retried with backoff.</summary>
+internal sealed class ApplicationStatusException(ApplicationStatus status) : Exception(status.Message)
+{
+    public ApplicationStatus Status => status;
+}

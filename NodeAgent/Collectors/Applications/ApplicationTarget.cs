@@ -1,0 +1,103 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>An application to monitor, either from the config or from discovery.</summary>
+/// <param name="Addresses">
+/// The single configured address, or the reachable listeners of a discovered process: TCP ports in ascending order, then Unix sockets.
+/// </param>
+internal sealed record ApplicationTarget(string Name, ApplicationType Type, ImmutableArray<ApplicationAddress> Addresses)
+{
+    /// <summary>Gets the discovered process, or null if the application is configured. Discovered targets have no credentials.</summary>
+    public DiscoveredProcess? Process { get; init; }
+
+    public string? User { get; init; }
+
+    public Secret? Password { get; init; }
+
+    /// <summary>Gets the bearer token for HTTP requests.</summary>
+    public Secret? Token { get; init; }
+
+    /// <summary>Gets the TLS settings, or null if TLS is not enabled.</summary>
+    public ApplicationTls? Tls { get; init; }
+
+    public TimeSpan Interval { get; init; } = Type.Interval;
+
+    public TimeSpan Timeout { get; init; } = Type.Timeout;
+
+    /// <summary>Gets the result of <see cref="ApplicationType.ReadOptions"/>, or null for a discovered application.</summary>
+    public object? Options { get; init; }
+
+    /// <summary>Formats a setup snippet for agent.conf that configures this application explicitly.</summary>
+    /// <param name="settings">Additional lines, such as <c>user = monitor</c>.</param>
+    public string FormatConfig(string address, params IEnumerable<string> settings) =>
+        $"monitor.agent.applications.{Hocon.HoconPath.Render([Name])} {{\n"
+            + string.Concat(settings.Prepend($"{Type.Name} = \"{address}\"").Select(line => $"  {line}\n"))
+            + "}";
+}
+
+/// <summary>The main process of a discovered application.</summary>
+/// <param name="Program">The program name without its directory.</param>
+/// <param name="StartTicks">The start time in clock ticks since boot, which distinguishes processes that reuse a PID.</param>
+internal sealed record DiscoveredProcess(int Pid, string Program, long StartTicks, ImmutableArray<string> CommandLine)
+{
+    /// <summary>Gets the container name, or null if the process runs on the host.</summary>
+    public string? Container { get; init; }
+
+    /// <summary>Gets the <c>prometheus.io/*</c> labels of the container.</summary>
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = ImmutableDictionary<string, string>.Empty;
+}
+
+/// <param name="CaFile">A PEM file with the trusted CAs, or null to use the system's trusted roots.</param>
+/// <param name="SkipVerify">True to accept any server certificate.</param>
+internal sealed record ApplicationTls(string? CaFile = null, bool SkipVerify = false)
+{
+    /// <summary>Gets a PEM file with the client certificate, or null if none is used.</summary>
+    public string? CertificateFile { get; init; }
+
+    /// <summary>Gets a PEM file with the private key, or null if <see cref="CertificateFile"/> contains the key.</summary>
+    public string? KeyFile { get; init; }
+
+    /// <summary>Creates the options for one handshake. The files are read on each call so that they can be rotated.</summary>
+    /// <exception cref="ApplicationStatusException">A file is unreadable or invalid.</exception>
+    public SslClientAuthenticationOptions CreateOptions(string host, ApplicationContext context)
+    {
+        try
+        {
+            var roots = CaFile is null ? context.TrustedRoots
+                : File.Exists(CaFile) ? new TrustedRootStore(CaFile)
+                : throw new FileNotFoundException($"{CaFile} does not exist");
+            return new SslClientAuthenticationOptions
+            {
+                TargetHost = host,
+                CertificateChainPolicy = roots.GetChainPolicy(),
+                ClientCertificates = CertificateFile is null ? null : [LoadClientCertificate(CertificateFile)],
+                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => SkipVerify
+                    || errors == SslPolicyErrors.None
+                    || (errors == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null
+                        && certificate is X509Certificate2 leaf && roots.VerifyWithAllRoots(chain, leaf))
+                    || RejectCertificate(host, errors),
+            };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new ApplicationStatusException(ApplicationStatus.Unreachable($"cannot load the TLS files: {e.Message}"));
+        }
+    }
+
+    // Returning false would produce an error that only mentions the callback.
+    private static bool RejectCertificate(string host, SslPolicyErrors errors) => throw new AuthenticationException(
+        errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
+            ? "the server certificate has expired or is not trusted; set tls-ca to the certificate of its CA"
+            : $"the server certificate is not valid for {host}");
+
+    // Windows cannot use the ephemeral key of a PEM file for TLS.
+    private X509Certificate2 LoadClientCertificate(string path)
+    {
+        using var certificate = X509Certificate2.CreateFromPemFile(path, KeyFile);
+        return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
+    }
+}

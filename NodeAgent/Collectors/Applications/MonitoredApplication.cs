@@ -1,0 +1,139 @@
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>
+/// Holds the series and status of one application and schedules its polls. All members are called on the sampler's thread and never wait.
+/// </summary>
+internal sealed class MonitoredApplication : IDisposable
+{
+    private const int MaxMessageLength = 500;
+    private const int MaxVersionLength = 60;
+
+    private readonly ApplicationContext _context;
+    private readonly CustomSeriesSet _series = new();
+    private readonly MetricDescriptor _upMetric;
+    private CancellationTokenSource _stopSource = new();
+    private ApplicationPoller? _poller;
+    private Task<PollResult>? _poll;
+    private long _pollStartTick;
+    private long _nextPollTick;
+
+    public MonitoredApplication(ApplicationTarget target, ApplicationContext context)
+    {
+        _context = context;
+        _upMetric = MetricDescriptor.Of(
+            "application.up", "1", MetricKind.Gauge, 0, (ApplicationReading.ApplicationAttribute, target.Name), ("type", target.Type.Name));
+        Target = target;
+        Line = CreateLine(target.Addresses.FirstOrDefault()?.ToString() ?? "", "", context.Time.GetUtcNow().ToUnixTimeMilliseconds());
+    }
+
+    public ApplicationTarget Target { get; private set; }
+
+    public ApplicationStatus Status { get; private set; } = new(ApplicationState.ApplicationPending);
+
+    /// <summary>Gets the entry for the application list. The instance is replaced instead of modified.</summary>
+    public WorkloadLine Line { get; private set; }
+
+    public ImmutableArray<MetricDescriptor> Descriptors => _series.Descriptors;
+
+    /// <summary>Gets the poll in progress, or a completed task if there is none.</summary>
+    public Task PendingPoll => _poll ?? Task.CompletedTask;
+
+    /// <summary>Gets a task that completes when the connection has been closed after <see cref="Dispose"/>.</summary>
+    public Task Closed { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Applies the result of a completed poll, and starts the next poll if it is due.</summary>
+    /// <returns>True if the status or the values were updated.</returns>
+    public bool Update(long tick)
+    {
+        var result = _poll is { IsCompleted: true } ? _poll.GetAwaiter().GetResult() : null;
+        if (result is not null)
+        {
+            _poll = null;
+            _nextPollTick = _pollStartTick + (long)Math.Ceiling(result.Delay.TotalSeconds);
+            Apply(result, tick);
+        }
+
+        if (_poll is null && tick >= _nextPollTick)
+        {
+            var poller = _poller ??= new ApplicationPoller(Target, _context);
+            var token = _stopSource.Token;
+            _pollStartTick = tick;
+            _poll = Task.Run(() => poller.PollAsync(token), CancellationToken.None);
+        }
+
+        return result is not null;
+    }
+
+    public void Write(Span<long> values) => _series.Write(values);
+
+    public ReadingTime GetReadingTime(int column) => _series.GetReadingTime(column);
+
+    /// <summary>Cancels the current poll and closes the connection in the background. A later update reconnects.</summary>
+    public void Dispose()
+    {
+        if (_poller is { } poller)
+        {
+            var (stopSource, poll) = (_stopSource, PendingPoll);
+            Closed = Task.Run(async () =>
+            {
+                using (stopSource)
+                using (poller)
+                {
+                    await stopSource.CancelAsync().ConfigureAwait(false);
+                    await poll.ConfigureAwait(false);
+                }
+            });
+            _stopSource = new CancellationTokenSource();
+        }
+
+        _poller = null;
+        _poll = null;
+        _nextPollTick = 0;
+    }
+
+    private static string FormatState(ApplicationState state) => state switch
+    {
+        ApplicationState.ApplicationOk => "ok",
+        ApplicationState.ApplicationNeedsSetup => "needs setup",
+        ApplicationState.ApplicationLoginRefused => "login refused",
+        ApplicationState.ApplicationUnreachable => "unreachable",
+        ApplicationState.ApplicationTimedOut => "timed out",
+        ApplicationState.ApplicationInvalidResponse => "invalid response",
+        ApplicationState.ApplicationStopped => "stopped",
+        _ => "pending",
+    };
+
+    private void Apply(PollResult result, long tick)
+    {
+        var up = new CustomMetricValue(_upMetric, result.Status.IsDown ? 0 : 1);
+        var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, .. result.Values])]);
+        var message = result.Status.Message.Length == 0 && errors is [var error, ..] ? error : result.Status.Message;
+        var sinceMs = result.Status.State == Status.State ? Line.Application.SinceMs : _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        Status = result.Status with
+        {
+            Message = NameSanitizer.Sanitize(CredentialRedactor.Redact(message).ReplaceLineEndings(" "), MaxMessageLength),
+        };
+        Line = CreateLine(result.Address ?? Line.Application.Address, result.Version ?? Line.Application.Version, sinceMs);
+    }
+
+    private WorkloadLine CreateLine(string address, string version, long sinceMs) => new()
+    {
+        Name = Target.Name,
+        State = FormatState(Status.State),
+        InTrouble = Status.IsDown || Status.State == ApplicationState.ApplicationLoginRefused,
+        Application = new ApplicationInfo
+        {
+            Type = Target.Type.Name,
+            Address = NameSanitizer.Sanitize(address),
+            State = Status.State,
+            Message = Status.Message,
+            Setup = Status.Setup,
+            Version = NameSanitizer.Sanitize(version, MaxVersionLength),
+            Container = Target.Process?.Container ?? "",
+            Discovered = Target.Process is not null,
+            SinceMs = sinceMs,
+        },
+    };
+}

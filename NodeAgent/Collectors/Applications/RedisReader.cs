@@ -1,0 +1,190 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>Reads Redis and Valkey with the INFO command. The connection stays open so that a full server can still be measured.</summary>
+internal sealed class RedisReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
+{
+    private const int DefaultPort = 6379;
+
+    // The default sections of INFO take about 5 KiB.
+    private const int MaxReplyBytes = 1024 * 1024;
+
+    private readonly CounterDelta _hits = new();
+    private readonly CounterDelta _misses = new();
+    private byte[] _buffer = new byte[8192];
+    private Stream? _connection;
+    private ApplicationAddress? _address;
+
+    public static ApplicationType Type { get; } =
+        new("redis", AddressFormats.HostPort | AddressFormats.SocketPath, (target, context) => new RedisReader(target, context))
+        {
+            DefaultPort = DefaultPort,
+            MatchesProgram = name => name is "redis-server" or "valkey-server",
+            MatchesCommandLine = arguments => !arguments.Any(a => a.Contains("sentinel]", StringComparison.Ordinal)),
+        };
+
+    public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        var info = await RequestInfoAsync(reading, cancellationToken).ConfigureAwait(false);
+        var version = info.GetText("redis_version") ?? throw CreateProtocolError();
+
+        // Valkey reports the Redis version that it is compatible with as redis_version.
+        reading.Version = info.GetText("valkey_version") is { } valkeyVersion ? $"Valkey {valkeyVersion}" : version;
+        reading.UptimeSeconds = info.GetNumber("uptime_in_seconds");
+        AddClientMetrics(reading, info);
+        AddMemoryMetrics(reading, info);
+        AddKeyspaceMetrics(reading, info);
+        reading.AddFlag(
+            "redis.persistence.failed", info.GetText("rdb_last_bgsave_status") == "err" || info.GetText("aof_last_write_status") == "err");
+        reading.AddFlag("redis.replication.link_down", info.GetText("master_link_status") == "down");
+    }
+
+    public void Dispose()
+    {
+        _connection?.Dispose();
+        _connection = null;
+    }
+
+    private static void AddClientMetrics(ApplicationReading reading, StatusFields info)
+    {
+        var clients = info.GetNumber("connected_clients");
+        reading.AddGauge("redis.clients.connected", "{client}", clients);
+        reading.AddGauge("redis.clients.blocked", "{client}", info.GetNumber("blocked_clients"));
+        reading.AddRatio("redis.clients.utilization", clients, info.GetNumber("maxclients"));
+        reading.AddCounter("redis.connections.rejected", "{connection}", info.GetNumber("rejected_connections"));
+        reading.AddCounter("redis.commands.processed", "{command}", info.GetNumber("total_commands_processed"));
+    }
+
+    private static void AddMemoryMetrics(ApplicationReading reading, StatusFields info)
+    {
+        var used = info.GetNumber("used_memory");
+        reading.AddGauge("redis.memory.used", "By", used);
+        if (info.GetNumber("maxmemory") is > 0 and var limit)
+        {
+            reading.AddRatio("redis.memory.utilization", used, limit, ("policy", NameSanitizer.Sanitize(
+                info.GetText("maxmemory_policy") ?? "unknown", maxChars: 30)));
+        }
+    }
+
+    private static ApplicationStatusException CreateProtocolError() =>
+        new(ApplicationStatus.InvalidResponse("the response is not a Redis INFO reply; check the address and the tls setting"));
+
+    private void AddKeyspaceMetrics(ApplicationReading reading, StatusFields info)
+    {
+        // Each database that has keys is listed as "db0:keys=1,expires=0,avg_ttl=0".
+        const string KeysPrefix = "keys=";
+        var keys = info.All
+            .Where(f => f.Key.StartsWith("db", StringComparison.Ordinal) && f.Value.StartsWith(KeysPrefix, StringComparison.Ordinal))
+            .Sum(f => StatusFields.ParseNumber(f.Value.Split(',')[0].AsSpan(KeysPrefix.Length)));
+        reading.AddGauge("redis.keys.count", "{key}", keys);
+        reading.AddCounter("redis.keys.evicted", "{key}", info.GetNumber("evicted_keys"));
+        reading.AddCounter("redis.keys.expired", "{key}", info.GetNumber("expired_keys"));
+        var hits = _hits.Update(info.GetNumber("keyspace_hits"));
+        reading.AddRatio("redis.keyspace.hit_ratio", hits, hits + _misses.Update(info.GetNumber("keyspace_misses")));
+    }
+
+    private async Task<StatusFields> RequestInfoAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        var isReused = _connection is not null;
+        try
+        {
+            _address ??= SelectAddress();
+            reading.Address = _address.ToString();
+            if (!isReused)
+            {
+                await ConnectAsync(_address, cancellationToken).ConfigureAwait(false);
+            }
+
+            return StatusFields.Parse(await SendAsync(["INFO"], cancellationToken).ConfigureAwait(false));
+        }
+        catch (IOException) when (isReused)
+        {
+            // The server closes idle connections if its timeout setting is shorter than the poll interval.
+            Dispose();
+            return await RequestInfoAsync(reading, cancellationToken).ConfigureAwait(false);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    // The process title, such as "redis-server *:6379 [cluster]", identifies the client port. A cluster node also listens on a bus port.
+    private ApplicationAddress SelectAddress()
+    {
+        var title = string.Join(' ', target.Process?.CommandLine ?? []) + " ";
+        return target.Addresses.FirstOrDefault(a => title.Contains($":{a.ListenPort} ", StringComparison.Ordinal)) ?? target.Addresses[0];
+    }
+
+    private async Task ConnectAsync(ApplicationAddress address, CancellationToken cancellationToken)
+    {
+        var password = context.ReadSecret(target.Password);
+        _connection = await address.ConnectAsync(target.Tls?.CreateOptions(address.Host, context), cancellationToken).ConfigureAwait(false);
+        if (target.User is not null || password is not null)
+        {
+            await SendAsync(target.User is { } user ? ["AUTH", user, password ?? ""] : ["AUTH", password!], cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Sends a command and returns its string reply. See https://redis.io/docs/latest/develop/reference/protocol-spec/.</summary>
+    private async Task<string> SendAsync(string[] command, CancellationToken cancellationToken)
+    {
+        var connection = _connection!;
+        var request = $"*{command.Length}\r\n{string.Concat(command.Select(a => $"${Encoding.UTF8.GetByteCount(a)}\r\n{a}\r\n"))}";
+        await connection.WriteAsync(Encoding.UTF8.GetBytes(request), cancellationToken).ConfigureAwait(false);
+        var received = 0;
+        int lineLength;
+        while ((lineLength = _buffer.AsSpan(0, received).IndexOf("\r\n"u8)) < 0)
+        {
+            received += received == _buffer.Length || (received > 0 && !"+-$"u8.Contains(_buffer[0]))
+                ? throw CreateProtocolError()
+                : await connection.ReadAtLeastAsync(_buffer.AsMemory(received), 1, true, cancellationToken).ConfigureAwait(false);
+        }
+
+        var line = Encoding.UTF8.GetString(_buffer, 0, lineLength);
+        if (line is ['+' or '-', .. var text])
+        {
+            return line[0] == '+' ? text : throw new ApplicationStatusException(DescribeError(command[0], text));
+        }
+
+        if (line is not ['$', .. var lengthText]
+            || !int.TryParse(lengthText, NumberStyles.None, CultureInfo.InvariantCulture, out var length) || length > MaxReplyBytes)
+        {
+            throw CreateProtocolError();
+        }
+
+        var start = lineLength + 2;
+        var end = start + length + 2;
+        Array.Resize(ref _buffer, Math.Max(_buffer.Length, end));
+        await connection.ReadExactlyAsync(_buffer.AsMemory(received, Math.Max(0, end - received)), cancellationToken).ConfigureAwait(false);
+        return Encoding.UTF8.GetString(_buffer, start, length);
+    }
+
+    private ApplicationStatus DescribeError(string command, string error)
+    {
+        var code = error.Split(' ')[0];
+        var isDiscovered = target.Process is not null;
+        var config = target.FormatConfig($"{_address}", "password = \"file:/etc/clustermonitor/redis-password\"");
+        return code switch
+        {
+            _ when error.StartsWith("ERR max number of clients", StringComparison.Ordinal) =>
+                ApplicationStatus.Unreachable("the server has reached its client limit (maxclients)"),
+            "DENIED" => ApplicationStatus.NeedsSetup(
+                "protected mode blocks the agent; set a password on the server, add it to agent.conf and restart the agent", config),
+            "NOAUTH" or "NOPERM" when isDiscovered =>
+                ApplicationStatus.NeedsSetup("the server requires a password; add it to agent.conf and restart the agent", config),
+            "NOAUTH" => ApplicationStatus.LoginRefused("the server requires a password; add it to agent.conf", config),
+            "NOPERM" => ApplicationStatus.LoginRefused(
+                "the user is not allowed to run INFO", $"ACL SETUSER {target.User ?? "default"} +info"),
+            "WRONGPASS" => ApplicationStatus.LoginRefused("the user or password is incorrect, or the user is disabled"),
+
+            // The error is omitted because an "unknown command" error repeats the arguments, including the password.
+            "ERR" when command == "AUTH" =>
+                ApplicationStatus.LoginRefused("the server rejected AUTH; check the password and whether the server requires one"),
+            _ when error.StartsWith("ERR unknown command", StringComparison.Ordinal) =>
+                ApplicationStatus.NeedsSetup("the INFO command is disabled; remove its rename-command line from the server's config"),
+            _ => ApplicationStatus.InvalidResponse($"the server returned an error: {error}"),
+        };
+    }
+}

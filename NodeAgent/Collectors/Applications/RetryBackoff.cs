@@ -1,0 +1,18 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>Provides retry delays that double after each failure.</summary>
+internal sealed class RetryBackoff(TimeSpan initialDelay, TimeSpan maxDelay)
+{
+    private TimeSpan _delay;
+
+    /// <summary>Creates the backoff for refused logins, which servers log and which can lock an account.</summary>
+    public static RetryBackoff ForLogin() => new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(1));
+
+    public TimeSpan GetNextDelay()
+    {
+        _delay = TimeSpan.FromTicks(Math.Clamp(2 * _delay.Ticks, initialDelay.Ticks, maxDelay.Ticks));
+        return _delay;
+    }
+
+    public void Reset() => _delay = TimeSpan.Zero;
+}
