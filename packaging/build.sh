@@ -190,9 +190,8 @@ archive() {
         if cmp -s "$file" "$same"; then ln -f "$same" "$file"; fi
     done
     cp "$here"/hocon/*.conf "$root/hocon/"
-    cp -r "$here/docs" "$root/"
-    rm -rf "$root/docs/dev"
-    cp "$here"/packaging/{install.sh,command.sh,launcher.sh,service.sh,*.conf,*.service,*.socket} "$root/packaging/"
+    "$here/packaging/copy-docs.sh" "$root/docs"
+    cp "$here"/packaging/{install.sh,copy-docs.sh,command.sh,launcher.sh,service.sh,*.conf,*.service,*.socket} "$root/packaging/"
     cp "$here/LICENSE" "$root/"
     step "pack the archive for $1"
     # With one thread xz makes other bytes than with several.

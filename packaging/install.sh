@@ -89,13 +89,10 @@ LINKS
 }
 # Replaces the manual, so that an upgrade leaves no obsolete pages. Screenshots are omitted to keep an agent-only installation small.
 install_docs() {
-    local excluded=(-path ./dev) page
-    if [[ ! -d $root$lib/Seed && ! -d $root$lib/Tui ]]; then excluded+=(-o -path ./images); fi
+    local images=''
+    if [[ ! -d $root$lib/Seed && ! -d $root$lib/Tui ]]; then images=--no-images; fi
     rm -rf -- "$root$doc"
-    while read -r page; do
-        install -D -m 0644 "$here/docs/$page" "$root$doc/$page"
-    done < <(cd "$here/docs" && find . \( "${excluded[@]}" \) -prune -o -type f -print)
-    install -m 0644 "$here"/hocon/*.conf "$root$doc"
+    bash "$here/packaging/copy-docs.sh" "$root$doc" "$images"
 }
 
 if $uninstall; then
