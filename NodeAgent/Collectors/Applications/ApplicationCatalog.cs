@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
 internal static class ApplicationCatalog
@@ -6,5 +8,7 @@ internal static class ApplicationCatalog
     public static ImmutableArray<ApplicationType> Types { get; } =
     [
         RedisReader.Type,
+        RabbitMqReader.Type,
+        PrometheusReader.Type,
     ];
 }

@@ -1,3 +1,5 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
 /// <summary>
@@ -19,6 +21,8 @@ internal interface IApplicationReader : IDisposable
 internal sealed record ApplicationContext(
     string Root, TimeProvider Time, TrustedRootStore TrustedRoots, Func<string, string?> GetEnvironmentVariable)
 {
+    public ScrapeBudget ScrapeBudget { get; } = new();
+
     /// <summary>Resolves a secret. Call this method for each login so that a rotated secret takes effect without a restart.</summary>
     /// <exception cref="SecretException">The secret is missing or unreadable.</exception>
     public string? ReadSecret(Secret? secret) => secret?.Read(GetEnvironmentVariable, "agent");

@@ -9,9 +9,10 @@ internal sealed class MonitoredApplication : IDisposable
 {
     private const int MaxMessageLength = 500;
     private const int MaxVersionLength = 60;
+    private const int MinSeriesCapacity = 100;
 
     private readonly ApplicationContext _context;
-    private readonly CustomSeriesSet _series = new();
+    private readonly CustomSeriesSet _series = new() { Capacity = MinSeriesCapacity };
     private readonly MetricDescriptor _upMetric;
     private CancellationTokenSource _stopSource = new();
     private ApplicationPoller? _poller;
@@ -108,6 +109,9 @@ internal sealed class MonitoredApplication : IDisposable
     private void Apply(PollResult result, long tick)
     {
         var up = new CustomMetricValue(_upMetric, result.Status.IsDown ? 0 : 1);
+
+        // Without this bound, applications whose labels keep changing would fill the schema with series that no longer have values.
+        _series.Capacity = Math.Max(_series.Capacity, 2 * result.Values.Length);
         var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, .. result.Values])]);
         var message = result.Status.Message.Length == 0 && errors is [var error, ..] ? error : result.Status.Message;
         var sinceMs = result.Status.State == Status.State ? Line.Application.SinceMs : _context.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -22,6 +22,9 @@ internal sealed class CustomSeriesSet
 
     public ImmutableArray<MetricDescriptor> Descriptors { get; private set; } = [];
 
+    /// <summary>Gets or sets the series count above which series without a current value are removed early.</summary>
+    public int Capacity { get; set; } = SeriesBudget.Max.SeriesCount;
+
     /// <summary>Applies the latest values and returns any errors. Series that are not included have no value.</summary>
     /// <param name="sources">
     /// The sources, whose combined size must not exceed <see cref="SeriesBudget.Max"/>. If a series is duplicated, the first occurrence is
@@ -151,7 +154,7 @@ internal sealed class CustomSeriesSet
         var size = SeriesSize.Sum(_seriesByMetric.Keys.Select(SeriesSize.Measure));
         foreach (var series in _seriesByMetric.Values.Where(c => c.LastSeenTick < tick).OrderBy(c => c.LastSeenTick).ToList())
         {
-            if (tick - series.LastSeenTick > RetentionTicks || !size.FitsIn(SeriesBudget.Max))
+            if (tick - series.LastSeenTick > RetentionTicks || size.SeriesCount > Capacity || !size.FitsIn(SeriesBudget.Max))
             {
                 _seriesByMetric.Remove(series.Metric);
                 size -= SeriesSize.Measure(series.Metric);

@@ -17,8 +17,8 @@ internal static partial class OpenMetricsParser
     public const string TooLargeMessage = "input exceeds the maximum size of 1 MiB";
 
     // The seed rejects schemas that exceed these limits.
-    private const int MaxLabels = 16;
-    private const int MaxTextLength = 200;
+    public const int MaxLabels = 16;
+    public const int MaxTextLength = 200;
 
     private const string Whitespace = " \t";
 
@@ -126,13 +126,13 @@ internal static partial class OpenMetricsParser
         return line;
     }
 
-    // Only TYPE and UNIT metadata is used. HELP and other comments are ignored.
-    private static void ReadComment(string line, Dictionary<string, MetricFamily> families)
+    /// <summary>Stores TYPE and UNIT metadata by family name. HELP and other comments are ignored.</summary>
+    public static void ReadComment(string line, Dictionary<string, MetricFamily> families)
     {
         var match = MetadataRegex().Match(line);
         var remaining = line.AsSpan(match.Length);
         if (!match.Success || ReadName(ref remaining, isMetric: true) is not { } name
-            || GetFirstToken(remaining) is not { Length: > 0 } token)
+            || GetFirstToken(remaining).ToString() is not { Length: > 0 } token)
         {
             return;
         }
@@ -143,9 +143,12 @@ internal static partial class OpenMetricsParser
             : family with { Unit = Array.Find(UnitSuffixes, u => u.Name == token).Unit ?? $"{{{Sanitize(token)}}}" };
     }
 
-    // Accepts name{label="value"} VALUE and {"name",label="value"} VALUE, with optional whitespace between tokens. Timestamps and exemplars
-    // are ignored.
-    private static string? ReadSample(string line, Dictionary<string, MetricFamily> families, out CustomMetricValue value)
+    /// <summary>
+    /// Parses <c>name{label="value"} VALUE</c> or <c>{"name",label="value"} VALUE</c>, with optional whitespace between tokens. Timestamps
+    /// and exemplars are ignored.
+    /// </summary>
+    /// <returns>An error message, or null if the line is valid.</returns>
+    public static string? ReadSample(string line, Dictionary<string, MetricFamily> families, out CustomMetricValue value)
     {
         value = default;
         var remaining = line.AsSpan();
@@ -170,7 +173,7 @@ internal static partial class OpenMetricsParser
                 : $"metric name exceeds {MaxTextLength} characters";
         }
 
-        var token = GetFirstToken(remaining);
+        var token = GetFirstToken(remaining).ToString();
         if (ParseNumber(token) is not { } number)
         {
             var hint = token.Contains(',', StringComparison.Ordinal) ? "; use a period as the decimal separator" : "";
@@ -284,24 +287,30 @@ internal static partial class OpenMetricsParser
 
     private static bool IsAtEndOfLabel(ReadOnlySpan<char> remaining) => remaining.TrimStart(Whitespace) is [',' or '}', ..];
 
-    private static string GetFirstToken(ReadOnlySpan<char> text)
+    public static ReadOnlySpan<char> GetFirstToken(ReadOnlySpan<char> text)
     {
         text = text.TrimStart();
-        return (text.IndexOfAny(Whitespace) is >= 0 and var end ? text[..end] : text).ToString();
+        return text.IndexOfAny(Whitespace) is >= 0 and var end ? text[..end] : text;
     }
 
     /// <summary>
     /// Parses a Prometheus sample value such as 1.5e9, +Inf or NaN. Infinite values are converted to NaN. Returns null if the text is
     /// invalid.
     /// </summary>
-    private static double? ParseNumber(string text) => text.ToUpperInvariant() switch
+    public static double? ParseNumber(ReadOnlySpan<char> text)
     {
-        "NAN" or "INF" or "+INF" or "-INF" => double.NaN,
-        _ when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number) => number,
-        _ => null,
-    };
+        if (double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) && double.IsFinite(number))
+        {
+            return number;
+        }
 
-    private static MetricDescriptor CreateDescriptor(string name, List<(string, string)> labels, Dictionary<string, MetricFamily> families)
+        var unsigned = text is ['+' or '-', .. var rest] ? rest : text;
+        return text.Equals("NaN", StringComparison.OrdinalIgnoreCase) || unsigned.Equals("Inf", StringComparison.OrdinalIgnoreCase)
+            ? double.NaN
+            : null;
+    }
+
+    public static MetricDescriptor CreateDescriptor(string name, List<(string, string)> labels, Dictionary<string, MetricFamily> families)
     {
         // Counter samples use the suffix _total. Histogram samples use _bucket, _count and _sum.
         var suffix = name.LastIndexOf('_') is > 0 and var last ? name[last..] : "";
@@ -338,5 +347,5 @@ internal static partial class OpenMetricsParser
     [GeneratedRegex(@"\\.", RegexOptions.CultureInvariant)]
     private static partial Regex EscapeRegex();
 
-    private sealed record MetricFamily(string? Type = null, string? Unit = null);
+    public sealed record MetricFamily(string? Type = null, string? Unit = null);
 }

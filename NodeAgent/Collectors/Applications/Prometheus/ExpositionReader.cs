@@ -1,0 +1,111 @@
+using System.Buffers;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+
+/// <summary>Receives the lines of a response in the Prometheus text format.</summary>
+internal interface IExpositionHandler
+{
+    void ReadSample(in SampleLine sample);
+
+    void ReadComment(ReadOnlySpan<char> line)
+    {
+    }
+
+    void SkipInvalidLine(int lineNumber)
+    {
+    }
+}
+
+/// <summary>Streams a response in the Prometheus or OpenMetrics text format through a fixed-size buffer.</summary>
+internal sealed class ExpositionReader
+{
+    public const int MaxBodyBytes = 16 << 20;
+    public const int MaxLineBytes = 32 << 10;
+
+    // Stops reading a large response early if it is clearly in another format.
+    private const int MaxExcessInvalidLines = 100;
+
+    private readonly IExpositionHandler _handler;
+    private int _lineNumber;
+    private int _sampleCount;
+    private int _invalidCount;
+
+    private ExpositionReader(IExpositionHandler handler) => _handler = handler;
+
+    /// <exception cref="InvalidDataException">The response exceeds a limit, or most of its lines are invalid.</exception>
+    public static async Task ReadAsync(Stream body, IExpositionHandler handler, CancellationToken cancellationToken)
+    {
+        var reader = new ExpositionReader(handler);
+        var bytes = ArrayPool<byte>.Shared.Rent(MaxLineBytes);
+        var chars = ArrayPool<char>.Shared.Rent(MaxLineBytes);
+        try
+        {
+            var totalBytes = 0;
+            var length = 0;
+            while (await body.ReadAsync(bytes.AsMemory(length..MaxLineBytes), cancellationToken).ConfigureAwait(false) is > 0 and var count)
+            {
+                // A read completes without checking the token if data is already buffered.
+                cancellationToken.ThrowIfCancellationRequested();
+                totalBytes += count;
+                if (totalBytes > MaxBodyBytes)
+                {
+                    throw new InvalidDataException($"the response exceeds {MaxBodyBytes >> 20} MiB");
+                }
+
+                length += count;
+                var end = bytes.AsSpan(0, length).LastIndexOf((byte)'\n') + 1;
+                reader.ReadLines(bytes.AsSpan(0, end), chars);
+                bytes.AsSpan(end..length).CopyTo(bytes);
+                length -= end;
+                if (length == MaxLineBytes)
+                {
+                    throw new InvalidDataException($"the response has a line longer than {MaxLineBytes >> 10} KiB");
+                }
+            }
+
+            reader.ReadLines(bytes.AsSpan(0, length), chars);
+            reader.ThrowIfMostlyInvalid(tolerance: 0);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(bytes);
+            ArrayPool<char>.Shared.Return(chars);
+        }
+    }
+
+    private void ReadLines(ReadOnlySpan<byte> bytes, char[] buffer)
+    {
+        ReadOnlySpan<char> text = buffer.AsSpan(0, Encoding.UTF8.GetChars(bytes, buffer));
+        text = _lineNumber == 0 ? text.TrimStart('\uFEFF') : text;
+        while (!text.IsEmpty)
+        {
+            var length = text.IndexOf('\n') is >= 0 and var end ? end + 1 : text.Length;
+            var line = text[..length].Trim();
+            text = text[length..];
+            _lineNumber++;
+            if (line is ['#', ..])
+            {
+                _handler.ReadComment(line);
+            }
+            else if (SampleLine.TryParse(line, out var sample))
+            {
+                _sampleCount++;
+                _handler.ReadSample(sample);
+            }
+            else if (!line.IsEmpty)
+            {
+                _invalidCount++;
+                ThrowIfMostlyInvalid(MaxExcessInvalidLines);
+                _handler.SkipInvalidLine(_lineNumber);
+            }
+        }
+    }
+
+    private void ThrowIfMostlyInvalid(int tolerance)
+    {
+        if (_invalidCount > _sampleCount + tolerance)
+        {
+            throw new InvalidDataException("the response is not in the Prometheus text format; check the path");
+        }
+    }
+}

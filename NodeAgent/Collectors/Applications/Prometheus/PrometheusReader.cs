@@ -1,0 +1,103 @@
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+
+/// <summary>Scrapes an endpoint that serves the Prometheus text format.</summary>
+internal sealed class PrometheusReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
+{
+    private const int MaxFamiliesInMessage = 5;
+    private const int MaxFamilyListLength = 1_500;
+
+    private readonly ScrapeClient _client = new(target, context);
+    private readonly ScrapeParser _parser = new(target.Name, target.Options as FamilyFilter ?? new FamilyFilter([]));
+    private bool _hasSucceeded;
+    private bool _hasLastScrapeFailed;
+
+    public static ApplicationType Type { get; } =
+        new("prometheus", AddressFormats.Url, (target, context) => new PrometheusReader(target, context))
+        {
+            Interval = TimeSpan.FromSeconds(15),
+            Timeout = TimeSpan.FromSeconds(10),
+            MatchesProgram = EndpointLocator.IsExporter,
+            MatchesLabels = EndpointLocator.HasScrapeLabel,
+            IsNamedAfterProgram = true,
+            ReadOptions = block => new FamilyFilter([.. block.GetStrings("keep")]),
+        };
+
+    /// <summary>Gets whether only its name suggests that the process is an endpoint. Such a guess must not raise an alert.</summary>
+    private bool IsUnconfirmed => !_hasSucceeded && target.Process is { } process && !EndpointLocator.HasScrapeLabel(process.Labels);
+
+    public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        var url = EndpointLocator.GetUrl(target);
+        var address = reading.Address = url.GetLeftPart(UriPartial.Path);
+        var limit = context.ScrapeBudget.GetLimit(this);
+        var followsFailure = _hasLastScrapeFailed;
+        _parser.Begin(limit);
+        try
+        {
+            await _client.ScrapeAsync(url, _parser, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            _hasLastScrapeFailed = true;
+            if (_hasSucceeded)
+            {
+                throw;
+            }
+
+            context.ScrapeBudget.SetDemand(this, default);
+            if (IsUnconfirmed && ApplicationStatus.FromException(e) is { IsDown: true } status)
+            {
+                throw new ApplicationStatusException(ApplicationStatus.NeedsSetup(
+                    $"no metrics found ({(e is OperationCanceledException ? "no response" : status.Message)}); "
+                        + "set the URL in agent.conf, or set the application to off",
+                    target.FormatConfig(address)));
+            }
+
+            throw;
+        }
+
+        _hasSucceeded = true;
+        _hasLastScrapeFailed = false;
+        var result = _parser.Complete(followsFailure);
+        context.ScrapeBudget.SetDemand(this, result.Demand);
+        foreach (var value in result.Values)
+        {
+            reading.Add(value.Metric, value.Value);
+        }
+
+        reading.UptimeSeconds = (context.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds - result.StartTime;
+        reading.Status = Describe(result, limit, url.Query.Length == 0 ? address : address + "?QUERY");
+    }
+
+    public void Dispose()
+    {
+        context.ScrapeBudget.Remove(this);
+        _client.Dispose();
+    }
+
+    private ApplicationStatus Describe(ScrapeResult result, SeriesSize limit, string address)
+    {
+        if (result.Omitted.IsEmpty)
+        {
+            var emptyMessage = target.Options is FamilyFilter { HasPatterns: true }
+                ? "no metrics match the keep patterns"
+                : "the endpoint has no application metrics";
+            return ApplicationStatus.Ok with { Message = result.InvalidLines ?? (result.Values.IsEmpty ? emptyMessage : "") };
+        }
+
+        var families = result.Omitted.Select(f => $"{f.Family} ({f.SeriesCount})").ToList();
+        var length = 0;
+        var listedCount = families.TakeWhile(f => (length += f.Length + "# \n".Length) <= MaxFamilyListLength).Count();
+        return new ApplicationStatus(
+            ApplicationState.ApplicationOk,
+            $"{result.Omitted.Sum(f => f.SeriesCount)} series omitted (limit: {limit.SeriesCount} series, {limit.Bytes >> 10} KiB of names "
+                + $"and labels); select metrics with keep. Omitted: {string.Join(", ", Truncate(families, MaxFamiliesInMessage))}",
+            string.Concat(Truncate(families, listedCount).Prepend("Omitted metrics and their series counts:").Select(f => $"# {f}\n"))
+                + target.FormatConfig(address, "keep = [\"PREFIX_*\"]"));
+
+        static IEnumerable<string> Truncate(List<string> items, int count) =>
+            items.Count <= count ? items : items.Take(count).Append($"and {items.Count - count} more");
+    }
+}

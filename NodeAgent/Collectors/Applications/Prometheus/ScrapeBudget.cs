@@ -1,0 +1,48 @@
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+
+/// <summary>
+/// Divides the series limit of a node among its endpoints, so that only the largest lose series. This class is thread-safe.
+/// </summary>
+internal sealed class ScrapeBudget
+{
+    public static readonly SeriesSize MaxPerEndpoint = new(1_000, 256 << 10);
+    public static readonly SeriesSize MaxPerNode = new(2_000, 512 << 10);
+
+    private readonly Dictionary<object, SeriesSize> _demands = [];
+
+    /// <summary>Returns the limit for the next scrape. An endpoint that has not been scraped yet is assumed to need the maximum.</summary>
+    public SeriesSize GetLimit(object endpoint)
+    {
+        lock (_demands)
+        {
+            _demands.TryAdd(endpoint, MaxPerEndpoint);
+            var demands = _demands.Select(entry => entry.Key == endpoint ? MaxPerEndpoint : entry.Value);
+            return Clamp(SeriesBudget.ComputeFairShare([.. demands], MaxPerNode));
+        }
+    }
+
+    public void SetDemand(object endpoint, SeriesSize demand)
+    {
+        lock (_demands)
+        {
+            // A scrape that was abandoned after a timeout can complete after its endpoint has been removed.
+            if (_demands.ContainsKey(endpoint))
+            {
+                _demands[endpoint] = Clamp(demand);
+            }
+        }
+    }
+
+    public void Remove(object endpoint)
+    {
+        lock (_demands)
+        {
+            _demands.Remove(endpoint);
+        }
+    }
+
+    private static SeriesSize Clamp(SeriesSize size) =>
+        new(Math.Min(size.SeriesCount, MaxPerEndpoint.SeriesCount), Math.Min(size.Bytes, MaxPerEndpoint.Bytes));
+}

@@ -1,0 +1,361 @@
+using ClusterMonitor.NodeAgent.Collectors.Custom;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Prometheus;
+
+/// <summary>The series of one scrape.</summary>
+/// <param name="StartTime">The start time of the process in Unix seconds, or NaN if it is not exposed.</param>
+/// <param name="Demand">The size of all selected families, including the omitted ones.</param>
+/// <param name="Omitted">The families that exceed the limit and their series counts, largest first.</param>
+/// <param name="InvalidLines">A description of the lines that were skipped, or null if there are none.</param>
+internal sealed record ScrapeResult(
+    ImmutableArray<CustomMetricValue> Values,
+    double StartTime,
+    SeriesSize Demand,
+    ImmutableArray<(string Family, int SeriesCount)> Omitted,
+    string? InvalidLines);
+
+/// <summary>
+/// Converts the responses of one endpoint to series, one line at a time. Memory use depends on the series limit and not on the response
+/// size. Descriptors are cached between scrapes, so a known series costs a dictionary lookup and no allocation.
+/// </summary>
+/// <param name="application">The value of the <c>application</c> attribute.</param>
+internal sealed class ScrapeParser(string application, FamilyFilter filter) : IExpositionHandler
+{
+    public const int MaxFamilies = 5_000;
+
+    /// <summary>The Unix time at which the process started, which most client libraries expose.</summary>
+    public const string StartTimeMetric = "process_start_time_seconds";
+
+    private const string ApplicationLabel = ApplicationReading.ApplicationAttribute;
+
+    // Metadata directly precedes the samples of its family, so older entries can be discarded.
+    private const int MaxMetadataEntries = 1_000;
+    private const int MaxMetadataLineLength = 2 * OpenMetricsParser.MaxTextLength;
+
+    private static readonly OpenMetricsParser.MetricFamily NoMetadata = new();
+
+    private readonly Dictionary<string, OpenMetricsParser.MetricFamily> _metadata = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ScrapedFamily> _families = new(StringComparer.Ordinal);
+    private readonly List<ScrapedFamily> _keptFamilies = [];
+    private readonly int _applicationLabelBytes = ApplicationLabel.Length + Encoding.UTF8.GetByteCount(application);
+    private string _lastExcludedFamily = "";
+    private SeriesSize _limit;
+    private SeriesSize _keptSize;
+    private int _untrackedSeriesCount;
+    private int _invalidCount;
+    private string? _firstError;
+    private double? _startTime;
+    private double? _previousStartTime;
+
+    /// <summary>Starts a scrape. The previous scrape does not need to be complete.</summary>
+    public void Begin(SeriesSize limit)
+    {
+        _limit = limit;
+        _keptSize = default;
+        _untrackedSeriesCount = _invalidCount = 0;
+        _firstError = null;
+        _startTime = null;
+        _metadata.Clear();
+        _keptFamilies.Clear();
+
+        // Kept families have priority over omitted ones, which keeps the schema stable.
+        var size = SeriesSize.Sum(_families.Values.Where(f => !f.IsOmitted).Select(f => f.Size));
+        foreach (var family in _families.Values.Where(f => f.IsOmitted).OrderBy(f => f.Size.SeriesCount))
+        {
+            family.IsOmitted = !(size + family.Size).FitsIn(limit);
+            size += family.IsOmitted ? default : family.Size;
+        }
+
+        foreach (var (name, family) in _families)
+        {
+            if (family.Size.SeriesCount == 0)
+            {
+                _families.Remove(name);
+            }
+
+            family.BeginScrape();
+        }
+    }
+
+    public void ReadComment(ReadOnlySpan<char> line)
+    {
+        if (line.Length > MaxMetadataLineLength || line.StartsWith("# HELP"))
+        {
+            return;
+        }
+
+        if (_metadata.Count >= MaxMetadataEntries)
+        {
+            _metadata.Clear();
+        }
+
+        OpenMetricsParser.ReadComment(line.ToString(), _metadata);
+    }
+
+    public void ReadSample(in SampleLine sample)
+    {
+        var name = sample.Name;
+        if (name.IsEmpty)
+        {
+            if (ParseDescriptor(sample.Key, out var error) is not { } metric)
+            {
+                AddError(error);
+                return;
+            }
+
+            name = metric.Name;
+        }
+
+        if (name is StartTimeMetric && !double.IsNaN(sample.Value))
+        {
+            _startTime = Math.Max(_startTime ?? 0, sample.Value);
+        }
+
+        if (FindFamily(name) is not { } family)
+        {
+            return;
+        }
+
+        var sizeBefore = family.Size;
+        if (family.IsHistogram)
+        {
+            AddToHistogram(family, name[family.Name.Length..], sample);
+        }
+        else
+        {
+            AddSeries(family, sample);
+        }
+
+        if (!family.IsOmitted && family.Size != sizeBefore)
+        {
+            if (sizeBefore.SeriesCount == 0)
+            {
+                _keptFamilies.Add(family);
+            }
+
+            _keptSize += family.Size - sizeBefore;
+            EnforceLimit();
+        }
+    }
+
+    public void SkipInvalidLine(int lineNumber) => AddError($"syntax error on line {lineNumber}");
+
+    /// <param name="followsFailure">True if the previous scrape failed, in which case the endpoint may have restarted.</param>
+    public ScrapeResult Complete(bool followsFailure)
+    {
+        var hasRestarted = followsFailure || !Nullable.Equals(_startTime, _previousStartTime);
+        _previousStartTime = _startTime;
+        var values = ImmutableArray.CreateBuilder<CustomMetricValue>(_keptSize.SeriesCount);
+        foreach (var family in _keptFamilies)
+        {
+            family.Histogram?.CompleteScrape(values, hasRestarted);
+            foreach (var series in family.Series)
+            {
+                if (series is { Metric: { } metric, Value: { } value })
+                {
+                    values.Add(new CustomMetricValue(metric, value));
+                }
+            }
+        }
+
+        var omitted = _families.Values.Where(f => f.IsOmitted && f.Size.SeriesCount > 0).Select(f => (f.Name, f.Size.SeriesCount));
+        return new ScrapeResult(
+            values.DrainToImmutable(),
+            _startTime ?? double.NaN,
+            SeriesSize.Sum(_families.Values.Select(f => f.Size)),
+            [
+                .. omitted.OrderByDescending(f => f.SeriesCount),
+                .. _untrackedSeriesCount == 0 ? [] : new[] { ("other families", _untrackedSeriesCount) },
+            ],
+            _invalidCount == 0 ? null : $"{Quantity.FormatCount(_invalidCount, "invalid line")} skipped: {_firstError}");
+    }
+
+    // Durations and ratios often start at zero, and deriving their scale from that value would cause a schema change later.
+    private static int ChooseScale(MetricDescriptor metric) => metric.Unit is "s" or "1" ? ApplicationReading.FractionScale : 0;
+
+    private void AddError(string? error)
+    {
+        _invalidCount++;
+        _firstError ??= error;
+    }
+
+    /// <summary>Returns the family of a sample, or null if the sample is not collected.</summary>
+    private ScrapedFamily? FindFamily(ReadOnlySpan<char> name)
+    {
+        var metadataByName = _metadata.GetAlternateLookup<ReadOnlySpan<char>>();
+        if (!metadataByName.TryGetValue(name, out var metadata) && name.LastIndexOf('_') is > 0 and var suffixStart
+            && metadataByName.TryGetValue(name[..suffixStart], out var baseMetadata))
+        {
+            switch (name[suffixStart..])
+            {
+                case "_created" when baseMetadata.Type is "counter" or "histogram" or "summary":
+                    return null;
+                case "_bucket" or "_count" or "_sum" when baseMetadata.Type is "histogram" or "summary":
+                    metadata = baseMetadata;
+                    name = name[..suffixStart];
+                    break;
+                case "_total":
+                    metadata = baseMetadata;
+                    break;
+            }
+        }
+        else if (IsCreationTime(name))
+        {
+            return null;
+        }
+
+        metadata ??= NoMetadata;
+        if (_families.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var family)
+            && (family.Size.SeriesCount > 0 || family.Metadata == metadata))
+        {
+            return family;
+        }
+
+        if (name.SequenceEqual(_lastExcludedFamily))
+        {
+            return null;
+        }
+
+        var familyName = name.ToString();
+        if (!filter.Includes(familyName))
+        {
+            _lastExcludedFamily = familyName;
+            return null;
+        }
+
+        if (family is null && _families.Count >= MaxFamilies)
+        {
+            _untrackedSeriesCount++;
+            return null;
+        }
+
+        return _families[familyName] = new ScrapedFamily(familyName, metadata);
+    }
+
+    /// <summary>In the Prometheus text format, the Python client exposes the creation time of each series as a separate gauge.</summary>
+    private bool IsCreationTime(ReadOnlySpan<char> name)
+    {
+        const string Suffix = "_created";
+        if (!name.EndsWith(Suffix))
+        {
+            return false;
+        }
+
+        var baseName = name[..^Suffix.Length].ToString();
+        return _metadata.GetValueOrDefault(baseName)?.Type is "histogram" or "summary"
+            || _metadata.GetValueOrDefault(baseName + "_total")?.Type == "counter";
+    }
+
+    private void AddSeries(ScrapedFamily family, in SampleLine sample)
+    {
+        var series = family.FindSeries(sample.Key);
+        if (series?.Value is not null)
+        {
+            AddError($"duplicate series in {family.Name}");
+            return;
+        }
+
+        // The key includes punctuation, so its size is an upper bound for the size of the descriptor without its unit.
+        family.Size += new SeriesSize(1, Encoding.UTF8.GetByteCount(sample.Key) + _applicationLabelBytes);
+        if (family.IsOmitted)
+        {
+            return;
+        }
+
+        if (series is null)
+        {
+            series = new ScrapedSeries(ParseDescriptor(sample.Key, out var error), error is null ? null : $"{family.Name}: {error}");
+            family.AddSeries(sample.Key.ToString(), series);
+        }
+
+        series.Value = sample.Value;
+        if (series.Error is not null)
+        {
+            AddError(series.Error);
+        }
+    }
+
+    private void AddToHistogram(ScrapedFamily family, ReadOnlySpan<char> suffix, in SampleLine sample)
+    {
+        if (family.IsOmitted && family.Size.SeriesCount > 0)
+        {
+            return;
+        }
+
+        var histogram = family.Histogram ?? CreateHistogram(family);
+        family.Size = histogram.Size;
+        family.Histogram = family.IsOmitted ? null : histogram;
+        if (suffix is "_count")
+        {
+            histogram.AddCount(sample.Value);
+        }
+        else if (suffix is "_sum")
+        {
+            histogram.AddSum(sample.Value);
+        }
+        else if (OpenMetricsParser.ParseNumber(sample.UpperBound) is { } bound && (!double.IsNaN(bound) || IsInfinity(sample.UpperBound)))
+        {
+            histogram.AddBucket(double.IsNaN(bound) ? double.PositiveInfinity : bound, sample.Value);
+        }
+        else
+        {
+            AddError($"{family.Name}: histogram bucket without a valid le label");
+        }
+
+        static bool IsInfinity(ReadOnlySpan<char> text) => text.TrimStart('+').Equals("Inf", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private FoldedHistogram CreateHistogram(ScrapedFamily family)
+    {
+        (string, string) owner = (ApplicationLabel, application);
+        var sum = OpenMetricsParser.CreateDescriptor(family.Name + "_sum", [owner], _metadata);
+        return new FoldedHistogram(
+            OpenMetricsParser.CreateDescriptor(family.Name + "_count", [owner], _metadata),
+            sum with { Scale = ChooseScale(sum) },
+            [
+                .. FoldedHistogram.Quantiles.Select(quantile => MetricDescriptor.Of(
+                    family.Name, sum.Unit, MetricKind.Gauge, ApplicationReading.FractionScale,
+                    owner, ("quantile", quantile.ToString(CultureInfo.InvariantCulture)))),
+            ]);
+    }
+
+    /// <summary>Parses the name and labels of a series and adds the <c>application</c> attribute.</summary>
+    private MetricDescriptor? ParseDescriptor(ReadOnlySpan<char> key, out string? error)
+    {
+        error = OpenMetricsParser.ReadSample($"{key} 0", _metadata, out var value);
+        if (error is not null)
+        {
+            return null;
+        }
+
+        var metric = value.Metric;
+        if (metric.Attributes.Length >= OpenMetricsParser.MaxLabels)
+        {
+            error = $"too many labels; the maximum is {OpenMetricsParser.MaxLabels - 1}";
+            return null;
+        }
+
+        // Prometheus resolves a conflict with a target label in the same way.
+        var exportedName = "exported_" + ApplicationLabel;
+        while (metric.Attribute(exportedName) is not null)
+        {
+            exportedName = "exported_" + exportedName;
+        }
+
+        var labels = metric.Attributes.Select(label => (label.Key == ApplicationLabel ? exportedName : label.Key, label.Value));
+        return MetricDescriptor.Of(metric.Name, metric.Unit, metric.Kind, ChooseScale(metric), [.. labels, (ApplicationLabel, application)]);
+    }
+
+    /// <summary>Omits the largest families until the rest fit. Of two equal families, the later one is omitted.</summary>
+    private void EnforceLimit()
+    {
+        while (!_keptSize.FitsIn(_limit))
+        {
+            var hasTooManySeries = _keptSize.SeriesCount > _limit.SeriesCount;
+            var largest = Enumerable.Reverse(_keptFamilies).MaxBy(f => hasTooManySeries ? f.Size.SeriesCount : f.Size.Bytes)!;
+            _keptFamilies.Remove(largest);
+            _keptSize -= largest.Size;
+            largest.Omit();
+        }
+    }
+}
