@@ -16,7 +16,8 @@ public sealed class UserStateFolder
     /// <summary>Returns the directory without creating it, or null if the user has no home directory.</summary>
     public static UserStateFolder? Locate(Func<string, string?> getEnvironmentVariable)
     {
-        var parent = getEnvironmentVariable("XDG_STATE_HOME") is { Length: > 0 } stateHome ? stateHome
+        // The XDG Base Directory Specification says to ignore a relative path.
+        var parent = getEnvironmentVariable("XDG_STATE_HOME") is var stateHome && System.IO.Path.IsPathRooted(stateHome) ? stateHome
             : getEnvironmentVariable("HOME") is { Length: > 0 } home ? System.IO.Path.Combine(home, ".local", "state")
             : getEnvironmentVariable("LOCALAPPDATA");
         return System.IO.Path.IsPathRooted(parent) ? new UserStateFolder(System.IO.Path.Combine(parent, UnifiedCli.Name)) : null;

@@ -27,6 +27,14 @@ public sealed class SeedLocatorTests : DataFolderTestBase
     }
 
     [Fact]
+    public void A_relative_XDG_STATE_HOME_is_ignored()
+    {
+        Dictionary<string, string> environment = new() { ["XDG_STATE_HOME"] = "state", ["HOME"] = "/home/ann" };
+
+        Assert.Equal("/home/ann/.local/state/clustermonitor", UserStateFolder.Locate(environment.GetValueOrDefault)?.Path);
+    }
+
+    [Fact]
     public void Commands_that_create_a_data_directory_ignore_the_last_seed() =>
         Assert.True(Load(SeedLookup.RecordedConfig).IsDefault("monitor.data"));
 
