@@ -64,6 +64,14 @@ public static class OptionValidators
         return option;
     }
 
+    /// <summary>Accepts only the given values and offers them in shell completion.</summary>
+    public static Option<T> WithChoices<T>(this Option<T> option, params string[] choices)
+    {
+        option.Validators.Add(CreateValidator(option.Name, OneOf(choices)));
+        option.CompletionSources.Add(choices);
+        return option;
+    }
+
     /// <summary>Creates a validator that checks every value given for an option or argument.</summary>
     /// <param name="name">The option or argument name to use in error messages.</param>
     public static Action<SymbolResult> CreateValidator(string name, Func<string, string?> validate) => result =>

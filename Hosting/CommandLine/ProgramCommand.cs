@@ -41,6 +41,14 @@ public sealed class ProgramCommand
         Bind(option, key, null, validate);
     }
 
+    /// <summary>Adds an option that is bound to a setting, accepts only the given values and offers them in shell completion.</summary>
+    public void AddChoiceOption(string name, string key, string valueName, string description, string[] choices, bool recursive = false)
+    {
+        var option = new Option<string>(name) { HelpName = valueName, Description = description, Recursive = recursive };
+        option.CompletionSources.Add(choices);
+        Bind(option, key, null, OptionValidators.OneOf(choices));
+    }
+
     /// <summary>Adds a repeatable option that is bound to a list or block setting.</summary>
     public void AddListOption(string name, string key, string valueName, string description, Func<string, string?> validate)
     {

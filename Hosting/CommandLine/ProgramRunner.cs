@@ -49,12 +49,12 @@ public sealed class ProgramRunner
                 : "Directory for certificates, history and logs [default: ./data]",
             OptionValidators.ValidateNotEmpty,
             recursive: true);
-        Root.AddOption(
+        Root.AddChoiceOption(
             "--log-level",
             LogFormatter.LevelKey,
             "LEVEL",
             "Log level: debug, info, warning or error [default: info]",
-            OptionValidators.OneOf(LogFormatter.LevelNames.ToArray()),
+            [.. LogFormatter.LevelNames],
             recursive: true);
     }
 

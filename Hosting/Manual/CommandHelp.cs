@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Completions;
 using System.CommandLine.Help;
 
 namespace ClusterMonitor.Hosting.Manual;
@@ -9,14 +10,18 @@ public sealed record CommandExample(string CommandLine, string Description);
 /// <summary>The help information for an option or argument.</summary>
 /// <param name="Name">The name, including the leading dashes for an option.</param>
 /// <param name="ValueName">The value placeholder, such as <c>PORT</c>, or null for a flag.</param>
-internal sealed record ParameterHelp(string Name, string? ValueName, string Description);
+/// <param name="Choices">The values to complete, separated by spaces. A list would not be compared by value.</param>
+internal sealed record ParameterHelp(
+    string Name, string? ValueName, string Description, string Choices, bool IsRequired, bool IsRepeatable);
 
 /// <summary>The help information for a command, used to generate man pages and completion scripts.</summary>
 /// <param name="Path">The subcommand path, such as <c>token create</c>, or an empty string for the root command.</param>
 /// <param name="Options">The command's options, including inherited options.</param>
+/// <param name="IsRunnable">Whether the command can run without a subcommand.</param>
 internal sealed record CommandHelp(
     string Path,
     string Description,
+    bool IsRunnable,
     IReadOnlyList<(string Name, string Description)> Subcommands,
     IReadOnlyList<ParameterHelp> Options,
     IReadOnlyList<ParameterHelp> Arguments)
@@ -31,15 +36,35 @@ internal sealed record CommandHelp(
         yield return new CommandHelp(
             path,
             command.Description ?? "",
+            command.Action is not null,
             [.. subcommands.Select(subcommand => (subcommand.Name, subcommand.Description ?? ""))],
-            [.. options.Select(o => new ParameterHelp(o.Name, IsFlag(o) ? null : o.HelpName ?? "VALUE", o.Description ?? ""))],
-            [.. command.Arguments.Select(a => new ParameterHelp(a.HelpName ?? a.Name, a.Name, a.Description ?? ""))]);
+            [.. options.Select(Describe)],
+            [.. command.Arguments.Select(Describe)]);
         foreach (var help in subcommands.SelectMany(
             subcommand => Walk(subcommand, $"{path} {subcommand.Name}".Trim(), [.. options.Where(o => o.Recursive)])))
         {
             yield return help;
         }
     }
+
+    private static ParameterHelp Describe(Option option) => new(
+        option.Name,
+        IsFlag(option) ? null : option.HelpName ?? "VALUE",
+        option.Description ?? "",
+        IsFlag(option) ? "" : GetChoices(option),
+        option.Required,
+        option.Arity.MaximumNumberOfValues > 1);
+
+    private static ParameterHelp Describe(Argument argument) => new(
+        argument.HelpName ?? argument.Name,
+        argument.Name,
+        argument.Description ?? "",
+        GetChoices(argument),
+        argument.Arity.MinimumNumberOfValues > 0 && !argument.HasDefaultValue,
+        argument.Arity.MaximumNumberOfValues > 1);
+
+    private static string GetChoices(Symbol symbol) =>
+        string.Join(' ', symbol.GetCompletions(CompletionContext.Empty).Select(item => item.Label));
 
     private static bool IsFlag(Option option) =>
         option is HelpOption or VersionOption || option.Arity.MaximumNumberOfValues == 0 || option.ValueType == typeof(bool);

@@ -16,7 +16,12 @@ internal static class HelpCommands
             help.Action = new HelpWithExamplesAction((HelpAction)help.Action!, context.Name, examples);
         }
 
-        var shell = new Argument<string>("SHELL") { Description = string.Join(", ", CompletionScriptGenerator.Shells) };
+        var shell = new Argument<string>("SHELL")
+        {
+            HelpName = "SHELL",
+            Description = string.Join(", ", CompletionScriptGenerator.Shells),
+            CompletionSources = { CompletionScriptGenerator.Shells },
+        };
         shell.Validators.Add(OptionValidators.CreateValidator("SHELL", OptionValidators.OneOf(CompletionScriptGenerator.Shells)));
         var completion = new Command("completion", "Generate a shell completion script")
         {

@@ -10,21 +10,25 @@ internal static class ManPageRenderer
         var page = new StringBuilder();
         var program = commands[0];
         AppendLine(page, $".TH {Escape(names[0]).ToUpperInvariant()} 1 \"\" \"ClusterMonitor {Escape(version)}\" \"ClusterMonitor\"");
+
+        // Hyphenation and justification would alter commands and options that readers copy.
+        AppendLine(page, ".nh");
+        AppendLine(page, ".ad l");
         AppendSection(page, "NAME");
         AppendLine(page, $"{string.Join(", ", names.Select(Escape))} \\- {Escape(program.Description)}");
         AppendSection(page, "SYNOPSIS");
-        foreach (var command in commands.Where(c => c.Subcommands.Count == 0 || c.Path.Length == 0))
+        foreach (var command in commands.Where(c => c.IsRunnable))
         {
             AppendLine(page, $".B {Escape($"{names[0]} {command.Path}".Trim())}");
-            AppendLine(page, string.Join(' ', command.Arguments.Select(a => $"\\fI{Escape(a.Name)}\\fR").Append("[options]")));
+            AppendLine(page, FormatUsage(command));
             AppendLine(page, ".br");
         }
 
         AppendSection(page, "OPTIONS");
         AppendParameters(page, program.Options);
         AppendSection(page, "COMMANDS");
-        var globalOptions = program.Options.ToHashSet();
-        foreach (var command in commands.Skip(1).Where(c => c.Subcommands.Count == 0))
+        var globalOptions = program.Options.Where(option => commands.All(c => c.Options.Contains(option))).ToHashSet();
+        foreach (var command in commands.Skip(1).Where(c => c.IsRunnable))
         {
             AppendLine(page, $".SS {Escape(command.Path)}");
             AppendLine(page, Escape(command.Description));
@@ -45,12 +49,25 @@ internal static class ManPageRenderer
         return page.ToString();
     }
 
+    /// <summary>Lists the options first, because <c>agent job</c> passes everything after its arguments to the job's command.</summary>
+    private static string FormatUsage(CommandHelp command)
+    {
+        var requiredOptions = command.Options.Where(o => o.IsRequired).Select(FormatParameter);
+        var arguments =
+            from argument in command.Arguments
+            let usage = $"\\fI{Escape(argument.Name)}\\fR{(argument.IsRepeatable ? "..." : "")}"
+            select argument.IsRequired ? usage : $"[{usage}]";
+        return string.Join(' ', ["[options]", .. requiredOptions, .. arguments]);
+    }
+
+    private static string FormatParameter(ParameterHelp parameter) =>
+        $"\\fB{Escape(parameter.Name)}\\fR" + (parameter.ValueName is { } name && name != parameter.Name ? $" \\fI{Escape(name)}\\fR" : "");
+
     private static void AppendParameters(StringBuilder page, IEnumerable<ParameterHelp> parameters)
     {
         foreach (var parameter in parameters)
         {
-            var value = parameter.ValueName is { } name && name != parameter.Name ? $" \\fI{Escape(name)}\\fR" : "";
-            AppendEntry(page, $"\\fB{Escape(parameter.Name)}\\fR{value}", parameter.Description);
+            AppendEntry(page, FormatParameter(parameter), parameter.Description);
         }
     }
 
@@ -66,13 +83,14 @@ internal static class ManPageRenderer
     private static void AppendLine(StringBuilder page, string text) => page.Append(text).Append('\n');
 
     /// <summary>
-    /// Escapes text for troff, which would otherwise render a dash as a hyphen and a backtick as an opening quote, and treat a leading dot
-    /// or apostrophe as a request.
+    /// Escapes text for troff, which would otherwise treat a leading dot as a request and render some ASCII characters as typographic
+    /// ones that a shell does not accept. See groff_man_style(7).
     /// </summary>
     private static string Escape(string text)
     {
         var escaped = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)
-            .Replace("`", "\\(ga", StringComparison.Ordinal);
-        return escaped is ['.' or '\'', ..] ? "\\&" + escaped : escaped;
+            .Replace("`", "\\(ga", StringComparison.Ordinal).Replace("'", "\\(aq", StringComparison.Ordinal)
+            .Replace("~", "\\(ti", StringComparison.Ordinal).Replace("^", "\\(ha", StringComparison.Ordinal);
+        return escaped is ['.', ..] ? "\\&" + escaped : escaped;
     }
 }

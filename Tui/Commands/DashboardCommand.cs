@@ -18,12 +18,12 @@ internal static class DashboardCommand
 
     public static void ConfigureDashboard(ProgramCommand command)
     {
-        command.AddOption(
+        command.AddChoiceOption(
             "--colors", "monitor.dashboard.colors", "DEPTH",
-            "Color depth: auto, none, 16, 256 or truecolor [default: auto]", OptionValidators.OneOf(AppearanceSettings.ColorDepths));
-        command.AddOption(
+            "Color depth: auto, none, 16, 256 or truecolor [default: auto]", AppearanceSettings.ColorDepths);
+        command.AddChoiceOption(
             "--glyphs", "monitor.dashboard.glyphs", "TIER",
-            "Glyph set: auto, full, basic or ascii [default: auto]", OptionValidators.OneOf(AppearanceSettings.GlyphTiers));
+            "Glyph set: auto, full, basic or ascii [default: auto]", AppearanceSettings.GlyphTiers);
         command.AddOption(
             "--theme", "monitor.dashboard.theme", "NAME",
             "Color theme: auto, dark, light, contrast, color-blind or a custom theme [default: auto]", OptionValidators.ValidateNotEmpty);

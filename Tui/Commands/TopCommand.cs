@@ -31,9 +31,12 @@ internal static class TopCommand
                 result.AddError($"invalid --count \"{token.Value}\": must be between 1 and {MaxCount}");
             }
         });
-        var aggregation = new Option<string>(
-            "--by")
-        { HelpName = "AGGREGATION", Description = "Aggregation: mean, max, min or last [default: mean]" };
+        var aggregation = new Option<string>("--by")
+        {
+            HelpName = "AGGREGATION",
+            Description = "Aggregation: mean, max, min or last [default: mean]",
+            CompletionSources = { TopAggregations.All.Select(TopAggregations.GetName).ToArray() },
+        };
         var lowest = new Option<bool>("--lowest") { Description = "List the nodes with the lowest values" };
         var json = new Option<bool>("--json") { Description = "Output a JSON object" };
         var rangeOptions = new TimeRangeOptions();

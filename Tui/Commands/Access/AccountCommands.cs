@@ -75,8 +75,8 @@ internal static class AccountCommands
     private static void ConfigureEdit(ProgramCommand command)
     {
         var options = new CredentialOptions(command, "viewer, operator or admin", "End the user's access after this time, for example 30d");
-        var unset = new Option<string[]>("--unset") { HelpName = "KEY", Description = "Remove a limit: nodes, checks or expires" };
-        unset.Validators.Add(OptionValidators.CreateValidator(unset.Name, OptionValidators.OneOf("nodes", "checks", "expires")));
+        var unset = new Option<string[]>("--unset") { HelpName = "KEY", Description = "Remove a limit: nodes, checks or expires" }
+            .WithChoices("nodes", "checks", "expires");
         command.Add(unset);
         command.SetHandler(async run =>
         {

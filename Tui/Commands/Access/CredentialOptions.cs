@@ -15,7 +15,7 @@ internal sealed class CredentialOptions
     public CredentialOptions(ProgramCommand command, string roleDescription, string lifetimeDescription)
     {
         _role = new Option<string>("--role") { HelpName = "ROLE", Description = roleDescription }
-            .WithValidator(text => AccountValidators.Roles.Contains(text) ? null : "must be viewer, operator or admin");
+            .WithChoices([.. AccountValidators.Roles]);
         _lifetime = new Option<string>("--for") { HelpName = "TIME", Description = lifetimeDescription }
             .WithValidator(OptionValidators.ValidateLifetime);
         command.Add(_name, _role, _lifetime, _nodes, _checks);
@@ -40,7 +40,7 @@ internal sealed class CredentialOptions
     {
         HelpName = "PURPOSE",
         Description = $"Restrict the token's use: {string.Join(", ", AccountValidators.TokenPurposes)}",
-    }.WithValidator(OptionValidators.OneOf([.. AccountValidators.TokenPurposes]));
+    }.WithChoices([.. AccountValidators.TokenPurposes]);
 
     public InviteUser CreateInvitation(CommandInvocation run)
     {

@@ -25,7 +25,7 @@ internal static class EnrollmentCommands
             HelpName = "ROLE",
             Description = "agent, viewer, operator, admin or seed. Only an admin can grant the last three, and seed only on the seed host",
             DefaultValueFactory = _ => PeerRoles.Agent,
-        }.WithValidator(OptionValidators.OneOf(PeerRoles.Agent, Viewer, PeerRoles.Operator, PeerRoles.Admin, PeerRoles.Seed));
+        }.WithChoices(PeerRoles.Agent, Viewer, PeerRoles.Operator, PeerRoles.Admin, PeerRoles.Seed);
         create.Add(role);
         ConfigureCreate(create, run => run.Arguments.GetRequiredValue(role) is var name && name == Viewer ? PeerRoles.Dashboard : name);
         AddList(token, "List join tokens", ReadTokensAsync, TokenHeader, FormatRow);

@@ -26,6 +26,7 @@ internal sealed class ReportOptions
         HelpName = "TABLE",
         Description = "Print a CSV table: nodes (default), outages or disks",
         Arity = ArgumentArity.ZeroOrOne,
+        CompletionSources = { "nodes", "outages", "disks" },
     };
 
     private readonly Option<bool> _decimalComma =

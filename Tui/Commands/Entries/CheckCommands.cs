@@ -57,8 +57,7 @@ internal static class CheckCommands
         {
             HelpName = "TYPE",
             Description = $"Type of the check: {string.Join(", ", types)} [default: inferred from TARGET]",
-            Validators = { OptionValidators.CreateValidator("--type", OptionValidators.OneOf(types)) },
-        };
+        }.WithChoices(types);
         verbs.Add("add", "Add a check", [target, verbs.Settings, name, type, verbs.DryRun], session =>
         {
             var arguments = session.Run.Arguments;
