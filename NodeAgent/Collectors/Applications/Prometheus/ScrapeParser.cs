@@ -343,7 +343,8 @@ internal sealed class ScrapeParser(string application, FamilyFilter filter) : IE
         }
 
         var labels = metric.Attributes.Select(label => (label.Key == ApplicationLabel ? exportedName : label.Key, label.Value));
-        return MetricDescriptor.Of(metric.Name, metric.Unit, metric.Kind, ChooseScale(metric), [.. labels, (ApplicationLabel, application)]);
+        return MetricDescriptor.Of(
+            metric.Name, metric.Unit, metric.Kind, ChooseScale(metric), [.. labels, (ApplicationLabel, application)]);
     }
 
     /// <summary>Omits the largest families until the rest fit. Of two equal families, the later one is omitted.</summary>
