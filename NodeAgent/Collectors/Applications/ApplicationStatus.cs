@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using System.Security.Cryptography;
 
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
@@ -38,6 +39,10 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
         {
             SecretException e => LoginRefused(e.Message),
             var e when causes.Exists(c => c is AuthenticationException) => Unreachable($"TLS handshake failed: {e.Message}"),
+
+            // In TLS 1.3, the client learns that its certificate was rejected only when it reads the response.
+            CryptographicException e when causes.Exists(c => c is IOException) =>
+                Unreachable($"TLS error; check whether the server requires tls-certificate: {e.Message}"),
             SocketException e => Unreachable(DescribeSocketError(e)),
             EndOfStreamException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
                 Unreachable("the server closed the connection"),
