@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace ClusterMonitor.Architecture.Tests;
@@ -36,6 +37,25 @@ public sealed class DocumentTests
             .Where(word => word.Contains('/') && TopLevelDirectories.Contains(word.Split('/')[0]) && PathPattern.IsMatch(word))
             .Where(path => !Repository.Exists(path));
         Violations.AssertNone(broken);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("--no-images")]
+    public async Task Links_in_the_installed_manual_point_to_installed_files(string option)
+    {
+        using var folder = new TemporaryFolder();
+        using var process = Process.Start(Path.Combine(RepositoryPaths.Root, "packaging/copy-docs.sh"), [folder.Path, option]);
+        await process.WaitForExitAsync();
+
+        Assert.Equal(0, process.ExitCode);
+        Assert.True(File.Exists(folder.File("reference/commands.md")));
+        Violations.AssertNone(
+            from page in Directory.GetFiles(folder.Path, "*.md", SearchOption.AllDirectories)
+            from link in GetRelativeLinks(page)
+            let target = Path.GetFullPath(link.Path, RepositoryPaths.Root)
+            where !Path.Exists(target)
+            select $"{page}: {target}");
     }
 
     [Fact]
