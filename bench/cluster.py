@@ -22,6 +22,9 @@ PROJECTS = {"Seed": "Seed", "NodeAgent": "NodeAgent", "Tui": "Tui", "Load": "tes
 WHOLE = ("NodeAgent", "Tui")
 COMPILER = ["-p:NativeCompiler=/usr/bin/"] if os.path.exists("/usr/bin/gcc") else []
 
+# Measured agents must not connect to other servers on the machine. Set the variable to "on" to include discovery in a measurement.
+os.environ.setdefault("MONITOR_AGENT_DISCOVERY", "off")
+
 # --built Release: the programs as `dotnet build` left them, which is what a check of every change has at hand.
 BUILT = sys.argv[sys.argv.index("--built") + 1] if "--built" in sys.argv else None
 

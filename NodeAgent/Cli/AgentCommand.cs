@@ -3,6 +3,7 @@ using ClusterMonitor.NodeAgent.Actions;
 using ClusterMonitor.NodeAgent.Checks;
 using ClusterMonitor.NodeAgent.Collectors;
 using ClusterMonitor.NodeAgent.Collectors.Applications;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
 using ClusterMonitor.NodeAgent.Collectors.Custom;
 using ClusterMonitor.NodeAgent.Collectors.Jobs;
 using ClusterMonitor.NodeAgent.Collectors.Linux;
@@ -113,7 +114,7 @@ internal static class AgentCommand
         var machine = CreateLocalMachine(run.Settings, timeProvider, jobs);
         // Do not open the custom metrics socket, because the running agent owns it.
         var customMetrics = CreateCustomMetricsCollector(run.Settings, machine, timeProvider, hasSocket: false);
-        var applications = CreateApplicationCollector(run.Settings, timeProvider, TrustedRootStore.CreateDefault());
+        var applications = CreateApplicationCollector(run.Settings, machine, timeProvider, TrustedRootStore.CreateDefault());
         var collectors = CollectorCatalog.CreateAll(
             machine, additionalCollectors: [customMetrics, new JobCollector(jobs, timeProvider), applications]);
         await SampleCommand.RunAsync(run.Context, collectors, count, json, stopSource.Token).ConfigureAwait(false);
@@ -207,10 +208,16 @@ internal static class AgentCommand
                 timeProvider);
 
     private static ApplicationCollector CreateApplicationCollector(
-        MonitorSettings settings, TimeProvider timeProvider, TrustedRootStore trustedRoots) =>
-        new(
-            ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types),
-            new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable));
+        MonitorSettings settings, IMachine machine, TimeProvider timeProvider, TrustedRootStore trustedRoots)
+    {
+        var applications = ApplicationSettings.FromSettings(settings, ApplicationCatalog.Types);
+        var context = new ApplicationContext(GetHostRoot(settings), timeProvider, trustedRoots, Environment.GetEnvironmentVariable);
+        var discovery = settings.GetBoolean(ApplicationDiscovery.ConfigKey) && applications.IsEnabled && machine is LinuxMachine linux
+            ? ApplicationDiscovery.Create(
+                applications, ApplicationCatalog.Types, context, linux.Containers, ListeningSockets.ReadOpenInodes)
+            : null;
+        return new ApplicationCollector(applications, context, discovery);
+    }
 
     /// <summary>
     /// Creates the collectors and the outbox. If a previous process left undelivered blocks, the agent restores the saved outbox and
@@ -250,7 +257,7 @@ internal static class AgentCommand
         var checks = new AgentCheckRunner(
             prober.ProbeAsync, timeProvider, identity.NodeId.Aggregate(0, (sum, c) => ((sum * 31) + c) % 1000));
         var customMetrics = CreateCustomMetricsCollector(options.Settings, machine, timeProvider, hasSocket: true);
-        var applications = CreateApplicationCollector(options.Settings, timeProvider, trustedRoots);
+        var applications = CreateApplicationCollector(options.Settings, machine, timeProvider, trustedRoots);
         ICollector[] additionalCollectors = [new CheckCollector(checks), customMetrics, new JobCollector(jobs, timeProvider), applications];
         var source = new CollectorSet(
             CollectorCatalog.CreateAll(machine, watchedCommands, runningSystem, additionalCollectors), timeProvider, log);

@@ -207,7 +207,32 @@ internal static class ContainerEngineScanner
             ParseName(entry),
             GetString(entry, "Image"),
             state == "exited" ? $"exited ({ParseExitCode(entry, status)})" : state,
-            ParseHealth(status));
+            ParseHealth(status))
+        {
+            Labels = entry.TryGetProperty("Labels", out var labels) && labels.ValueKind == JsonValueKind.Object
+                ? labels.EnumerateObject()
+                    .Where(l => l.Name.StartsWith("prometheus.io/", StringComparison.Ordinal))
+                    .DistinctBy(l => l.Name)
+                    .ToImmutableDictionary(l => l.Name, l => l.Value.ToString())
+                : ImmutableDictionary<string, string>.Empty,
+            PublishedPorts = entry.TryGetProperty("Ports", out var ports) && ports.ValueKind == JsonValueKind.Array
+                ? ports.EnumerateArray().Select(ParsePublishedPort).OfType<PublishedPort>().ToArray()
+                : [],
+        };
+    }
+
+    /// <summary>Parses a port mapping in the Docker or Podman format. Returns null unless it is a published TCP port.</summary>
+    private static PublishedPort? ParsePublishedPort(JsonElement mapping)
+    {
+        var host = Find("IP", "host_ip") is { Length: > 0 } text and not ("0.0.0.0" or "::") ? text : "127.0.0.1";
+        return Find("Type", "protocol") == "tcp" && IPAddress.TryParse(host, out _)
+            && ushort.TryParse(Find("PrivatePort", "container_port"), out var containerPort)
+            && ushort.TryParse(Find("PublicPort", "host_port"), out var hostPort) && hostPort > 0
+            ? new PublishedPort(containerPort, host, hostPort)
+            : null;
+
+        string Find(string dockerKey, string podmanKey) =>
+            mapping.TryGetProperty(dockerKey, out var value) || mapping.TryGetProperty(podmanKey, out value) ? value.ToString() : "";
     }
 
     /// <summary>

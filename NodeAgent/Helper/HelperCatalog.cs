@@ -17,7 +17,9 @@ internal static class HelperCatalog
     [
         new("containers", ListContainersTask.RunAsync),
         new("disks", ReadDiskHealthTask.RunAsync),
+        new(ReadHaproxyStatsTask.Name, ReadHaproxyStatsTask.RunAsync),
         new("pools", ReadZfsPoolErrorsTask.RunAsync),
+        new(ListSocketsTask.Name, ListSocketsTask.RunAsync),
         new("updates", CountPendingUpdatesTask.RunAsync),
     ];
 

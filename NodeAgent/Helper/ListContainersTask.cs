@@ -28,6 +28,9 @@ internal static class ListContainersTask
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds);
 }
 
+/// <summary>A TCP port of a container that the engine forwards from the host.</summary>
+internal sealed record PublishedPort(int ContainerPort, string Host, int HostPort);
+
 /// <summary>Container information reported by a container engine.</summary>
 /// <param name="Engine">The engine name, either docker or podman.</param>
 /// <param name="Id">The 64-digit hexadecimal container ID.</param>
@@ -53,6 +56,11 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
     /// </summary>
     public bool IsServiceFailure { get; init; }
 
+    /// <summary>Gets the <c>prometheus.io/*</c> labels. Other labels are omitted because they can contain secrets.</summary>
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    public IReadOnlyList<PublishedPort> PublishedPorts { get; init; } = [];
+
     public bool IsLive => State is "running" or "restarting" or "paused";
 
     /// <summary>Gets whether the container has exited. Podman reports "stopped" until it has cleaned up the container.</summary>
@@ -68,6 +76,10 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
         ["health"] = Health,
         ["restarts"] = RestartCount,
         ["service_failure"] = IsServiceFailure ? true : null,
+        ["labels"] = Labels.Count == 0 ? null : new JsonObject(Labels.Select(l => KeyValuePair.Create(l.Key, (JsonNode?)l.Value))),
+        ["ports"] = PublishedPorts.Count == 0
+            ? null
+            : new JsonArray([.. PublishedPorts.Select(p => (JsonNode)new JsonArray(p.ContainerPort, p.Host, p.HostPort))]),
     }.ToJsonString();
 
     public static ContainerInfo FromJson(JsonNode? fields)
@@ -77,6 +89,10 @@ internal sealed record ContainerInfo(string Engine, string Id, string Name, stri
         {
             RestartCount = (long?)fields?["restarts"],
             IsServiceFailure = (bool?)fields?["service_failure"] ?? false,
+            Labels = fields?["labels"]?.AsObject().ToImmutableDictionary(l => l.Key, l => (string?)l.Value ?? "")
+                ?? ImmutableDictionary<string, string>.Empty,
+            PublishedPorts =
+                fields?["ports"]?.AsArray().Select(p => new PublishedPort((int)p![0]!, (string)p[1]!, (int)p[2]!)).ToArray() ?? [],
         };
 
         string GetString(string key) => (string?)fields?[key] ?? "";

@@ -78,6 +78,7 @@ internal sealed partial class RunningProgram : IAsyncDisposable
             startInfo.Environment.Remove(name);
         }
 
+        startInfo.Environment[DiscoveryOptOut.Variable] = "off";
         startInfo.Environment["DOTNET_TieredPGO"] = "0";
         startInfo.Environment["DOTNET_TC_CallCountThreshold"] = "1000"; // Hexadecimal. Cuts a short-lived seed's CPU time by a third.
         startInfo.Environment["TERM"] = "xterm-256color";

@@ -43,6 +43,7 @@ internal sealed class TmuxTerminal : IAsyncDisposable
     {
         var startInfo = new ProcessStartInfo("tmux") { RedirectStandardOutput = true, RedirectStandardError = true };
         startInfo.Environment["LC_ALL"] = "C.UTF-8";
+        startInfo.Environment[DiscoveryOptOut.Variable] = "off";
         startInfo.Environment.Remove("TMUX");
         foreach (var argument in arguments.Prepend(_socket).Prepend("-S"))
         {

@@ -33,7 +33,7 @@ internal static class TestCli
         using var error = new StringWriter { NewLine = "\n" };
         var terminals = TerminalStatus.None with { IsInputTerminal = terminalInput?.Count > 0 };
         var context = new ProgramContext(
-            "Seed", output, error, TimeProvider.System, new Random(1), environment ?? [], terminals)
+            "Seed", output, error, TimeProvider.System, new Random(1), DiscoveryOptOut.CreateEnvironment(environment), terminals)
         {
             ReadLine = _ => terminalInput!.Dequeue(),
         };

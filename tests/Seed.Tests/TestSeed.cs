@@ -17,5 +17,9 @@ internal static class TestSeed
             Web = null,
         };
 
-    public static Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log) => SeedHost.StartAsync(options, log, IgnoreEvents);
+    public static Task<SeedHost> StartAsync(SeedOptions options, ProgramLog log) =>
+        SeedHost.StartAsync(options with { Settings = WithoutDiscovery(options.Settings) }, log, IgnoreEvents);
+
+    /// <summary>Turns application discovery off unless the test has set it.</summary>
+    public static MonitorSettings WithoutDiscovery(MonitorSettings settings) => settings.WithDefault(DiscoveryOptOut.Key, "off", "test");
 }

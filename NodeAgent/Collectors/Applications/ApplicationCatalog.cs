@@ -8,6 +8,9 @@ internal static class ApplicationCatalog
     public static ImmutableArray<ApplicationType> Types { get; } =
     [
         RedisReader.Type,
+        NginxReader.Type,
+        ApacheReader.Type,
+        HaproxyReader.Type,
         RabbitMqReader.Type,
         PrometheusReader.Type,
     ];

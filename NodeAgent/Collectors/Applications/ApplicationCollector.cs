@@ -1,9 +1,17 @@
+using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
+
 namespace ClusterMonitor.NodeAgent.Collectors.Applications;
 
 /// <summary>Reports the metrics and status of applications. All I/O runs in the background, so it never delays a sample.</summary>
-internal sealed class ApplicationCollector(ApplicationSettings settings, ApplicationContext context)
+/// <param name="discovery">The source of discovered applications, or null to monitor only the configured ones.</param>
+internal sealed class ApplicationCollector(ApplicationSettings settings, ApplicationContext context, ApplicationDiscovery? discovery = null)
     : ICollector, ISlowCounterSource, ILiveTable
 {
+    private const int ScanIntervalTicks = 60;
+
+    /// <summary>The scan interval while a discovered application is down, because it may have restarted at another address.</summary>
+    private const int RecoveryScanIntervalTicks = 10;
+
     /// <summary>The time allowed for closing connections at shutdown. Databases log connections that are not closed properly.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromMilliseconds(300);
 
@@ -11,6 +19,11 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     private (MonitoredApplication Application, ImmutableArray<MetricDescriptor> Descriptors)[] _layout = [];
     private (MonitoredApplication Application, int Column)[] _columns = [];
     private volatile WorkloadLine[] _lines = [];
+    private Task<List<DiscoveredApplication>>? _scan;
+    private long _lastScanTick = -ScanIntervalTicks;
+    private bool _hasStoppedProcesses;
+    private bool _isRecovering;
+    private string? _discoveryError;
 
     public string Name => "applications";
 
@@ -20,19 +33,24 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
 
     public bool HasBaseline => true;
 
-    /// <summary>Gets a task that completes when the background work started by the last <see cref="Read"/> has finished.</summary>
-    public Task PendingWork => Task.WhenAll(_applications.Select(a => a.PendingPoll));
+    /// <summary>Gets a task that completes when the work started by the last <see cref="Read"/> has finished or failed.</summary>
+    public Task PendingWork =>
+        Task.WhenAny(Task.WhenAll(_applications.Select(a => a.PendingPoll).Append(_scan ?? Task.CompletedTask)));
 
     /// <summary>Waits for the first poll of each application. If used, this method must be called before <see cref="Read"/>.</summary>
     public async Task LoadAsync()
     {
-        Read(default);
-        await PendingWork.ConfigureAwait(false);
+        // The first round includes the scan, and the second polls the applications that it found.
+        for (var round = 0; round < 2; round++)
+        {
+            Read(default);
+            await PendingWork.ConfigureAwait(false);
+        }
     }
 
     public void Read(in CollectorTick tick)
     {
-        var hasChanged = _lines.Length != _applications.Count;
+        var hasChanged = UpdateDiscovery(tick.Number) || _lines.Length != _applications.Count;
         foreach (var application in _applications)
         {
             hasChanged |= application.Update(tick.Number);
@@ -73,6 +91,59 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
         Task.WaitAny([Task.WhenAll(_applications.Select(a => a.Closed))], CloseTimeout);
     }
 
+    /// <summary>Applies the result of a completed scan, and starts the next scan if it is due.</summary>
+    /// <returns>True if a scan has completed.</returns>
+    private bool UpdateDiscovery(long tick)
+    {
+        if (_scan is { IsCompleted: true } scan)
+        {
+            _scan = null;
+            _discoveryError = scan.Exception?.GetBaseException().Message ?? (discovery!.OmittedCount == 0
+                ? null
+                : $"{discovery.OmittedCount} applications omitted because the limit is {ApplicationDiscovery.MaxApplications}");
+            if (scan.IsCompletedSuccessfully)
+            {
+                ApplyScan(scan.GetAwaiter().GetResult(), tick);
+            }
+
+            return true;
+        }
+
+        var interval = _isRecovering ? RecoveryScanIntervalTicks : ScanIntervalTicks;
+        if (_scan is null && discovery is not null && tick - _lastScanTick >= interval)
+        {
+            _lastScanTick = tick;
+            _scan = Task.Run(discovery.ScanAsync);
+        }
+
+        return false;
+    }
+
+    private void ApplyScan(List<DiscoveredApplication> found, long tick)
+    {
+        _hasStoppedProcesses = found.Exists(f => f.State == ProcessState.Stopped);
+        foreach (var application in _applications.FindAll(a => a.Target.Process is not null))
+        {
+            var match = found.Find(f => f.Target.Name == application.Target.Name && f.Target.Type == application.Target.Type);
+            if (match is { State: ProcessState.Running })
+            {
+                application.UpdateTarget(match.Target);
+                found.Remove(match);
+            }
+            else if (match is { State: ProcessState.Exited } && application.HasResponded)
+            {
+                application.MarkExited(tick);
+            }
+            else
+            {
+                application.Dispose();
+                _applications.Remove(application);
+            }
+        }
+
+        _applications.AddRange(found.Where(f => f.State == ProcessState.Running).Select(f => new MonitoredApplication(f.Target, context)));
+    }
+
     private void UpdateLayout()
     {
         var layout = _applications.Select(a => (Application: a, a.Descriptors)).ToArray();
@@ -87,10 +158,12 @@ internal sealed class ApplicationCollector(ApplicationSettings settings, Applica
     private void UpdateStatus()
     {
         _lines = [.. _applications.Select(a => a.Line)];
+        _isRecovering = _hasStoppedProcesses || _applications.Exists(a => a.IsDown && a.Target.Process is not null);
         string[] errors =
         [
             .. _applications.Where(a => a.Status.State == ApplicationState.ApplicationLoginRefused)
                 .Select(a => $"{a.Target.Name} (login refused: {a.Status.Message})"),
+            .. _discoveryError is null ? [] : new[] { $"application discovery ({_discoveryError})" },
         ];
         Errors = errors.SequenceEqual(Errors) ? Errors : errors;
     }

@@ -41,9 +41,15 @@ internal sealed class ApplicationHttpClient : IDisposable
     }
 
     /// <summary>Returns the response with any status code. The size limit applies only if the content is buffered.</summary>
-    public async Task<HttpResponseMessage> SendAsync(Uri url, HttpCompletionOption completion, CancellationToken cancellationToken)
+    public Task<HttpResponseMessage> SendAsync(Uri url, HttpCompletionOption completion, CancellationToken cancellationToken) =>
+        SendAsync(url, host: null, completion, cancellationToken);
+
+    /// <inheritdoc cref="SendAsync(Uri, HttpCompletionOption, CancellationToken)"/>
+    /// <param name="host">The Host header, or null to use the host of the URL.</param>
+    public async Task<HttpResponseMessage> SendAsync(
+        Uri url, string? host, HttpCompletionOption completion, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, url);
+        using var request = new HttpRequestMessage(HttpMethod.Get, url) { Headers = { Host = host } };
         if (_context.ReadSecret(_target.Token) is { } token)
         {
             request.Headers.Authorization = token.Any(char.IsControl)

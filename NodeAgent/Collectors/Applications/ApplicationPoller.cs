@@ -14,14 +14,10 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     /// <summary>The time that a reader has to react to cancellation before it is abandoned.</summary>
     private static readonly TimeSpan CancellationGracePeriod = TimeSpan.FromSeconds(1);
 
-    // Servers report their uptime in whole seconds, and a response can be delayed.
-    private const double UptimeToleranceSeconds = 2;
-
     private readonly RetryBackoff _loginBackoff = RetryBackoff.ForLogin();
     private readonly RetryBackoff _setupBackoff = new(TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(5));
-    private readonly long _createdTimestamp = context.Time.GetTimestamp();
     private IApplicationReader? _reader;
-    private double _serverStartSeconds = double.NaN;
+    private double _uptimeSeconds = double.NaN;
 
     // Changes whenever the server's counters may have been reset. The initial value differs from that of the poller that this one replaces.
     private int _generation = context.Time.GetTimestamp().GetHashCode();
@@ -29,7 +25,6 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     public async Task<PollResult> PollAsync(CancellationToken cancellationToken)
     {
         var reading = new ApplicationReading(target.Name);
-        var startSeconds = context.Time.GetElapsedTime(_createdTimestamp).TotalSeconds;
         if (await ReadAsync(reading, cancellationToken).ConfigureAwait(false) is { } failure)
         {
             _generation++;
@@ -44,12 +39,12 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
 
         _loginBackoff.Reset();
         _setupBackoff.Reset();
-        if (startSeconds - reading.UptimeSeconds > _serverStartSeconds + UptimeToleranceSeconds)
+        if (reading.UptimeSeconds < _uptimeSeconds)
         {
             _generation++;
         }
 
-        _serverStartSeconds = context.Time.GetElapsedTime(_createdTimestamp).TotalSeconds - reading.UptimeSeconds;
+        _uptimeSeconds = reading.UptimeSeconds;
         var readAt = new ReadingTime((long)context.Time.GetElapsedTime(0).TotalMilliseconds, Generation: _generation);
         var source = new CustomMetricSource(target.Name, [.. reading.Values.Select(v => v with { ReadAt = readAt })]);
         var limited = SeriesBudget.Enforce([source], SeriesBudget.Max)[0];
@@ -71,6 +66,13 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
     /// <summary>Returns the status of a failed read, or null on success.</summary>
     private async Task<ApplicationStatus?> ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
     {
+        if (target is { Addresses.IsEmpty: true, Type.IsAddressOptional: false })
+        {
+            return ApplicationStatus.NeedsSetup(
+                $"{target.Process?.AddressError}; add the address to agent.conf and restart the agent",
+                target.FormatConfig(target.Type.AddressFormats == AddressFormats.Url ? "http://HOST:PORT/PATH" : "HOST:PORT"));
+        }
+
         using var timeout = new CancellationTokenSource(target.Timeout, context.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         Task? read = null;
@@ -94,8 +96,7 @@ internal sealed class ApplicationPoller(ApplicationTarget target, ApplicationCon
 
             var hasTimedOut = isAbandoned || timeout.IsCancellationRequested || e.GetBaseException() is TimeoutException;
             return hasTimedOut && e is not ApplicationStatusException
-                ? new ApplicationStatus(
-                    ApplicationState.ApplicationTimedOut, $"no response within {ConfigBlock.FormatDuration(target.Timeout)}")
+                ? ApplicationStatus.TimedOut(target.Timeout)
                 : ApplicationStatus.FromException(e);
         }
     }

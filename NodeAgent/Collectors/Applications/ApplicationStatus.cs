@@ -24,6 +24,9 @@ internal sealed record ApplicationStatus(ApplicationState State, string Message 
 
     public static ApplicationStatus Unreachable(string message) => new(ApplicationState.ApplicationUnreachable, message);
 
+    public static ApplicationStatus TimedOut(TimeSpan timeout) =>
+        new(ApplicationState.ApplicationTimedOut, $"no response within {ConfigBlock.FormatDuration(timeout)}");
+
     public static ApplicationStatus InvalidResponse(string message) => new(ApplicationState.ApplicationInvalidResponse, message);
 
     /// <summary>Converts a reader's exception. Any error that is not a connection error counts as an invalid response.</summary>

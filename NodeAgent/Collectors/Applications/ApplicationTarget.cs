@@ -49,6 +49,9 @@ internal sealed record DiscoveredProcess(int Pid, string Program, long StartTick
 
     /// <summary>Gets the <c>prometheus.io/*</c> labels of the container.</summary>
     public IReadOnlyDictionary<string, string> Labels { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>Gets the reason why the target has no addresses, or null if it has any or does not listen.</summary>
+    public string? AddressError { get; init; }
 }
 
 /// <param name="CaFile">A PEM file with the trusted CAs, or null to use the system's trusted roots.</param>
@@ -75,11 +78,8 @@ internal sealed record ApplicationTls(string? CaFile = null, bool SkipVerify = f
                 TargetHost = host,
                 CertificateChainPolicy = roots.GetChainPolicy(),
                 ClientCertificates = CertificateFile is null ? null : [LoadClientCertificate(CertificateFile)],
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => SkipVerify
-                    || errors == SslPolicyErrors.None
-                    || (errors == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null
-                        && certificate is X509Certificate2 leaf && roots.VerifyWithAllRoots(chain, leaf))
-                    || RejectCertificate(host, errors),
+                RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                    SkipVerify || VerifyCertificate(host, roots, certificate, chain, errors),
             };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
@@ -88,11 +88,21 @@ internal sealed record ApplicationTls(string? CaFile = null, bool SkipVerify = f
         }
     }
 
-    // Returning false would produce an error that only mentions the callback.
-    private static bool RejectCertificate(string host, SslPolicyErrors errors) => throw new AuthenticationException(
-        errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
-            ? "the server certificate has expired or is not trusted; set tls-ca to the certificate of its CA"
-            : $"the server certificate is not valid for {host}");
+    // Throws instead of returning false, which would produce an error that only mentions the callback.
+    private static bool VerifyCertificate(
+        string host, TrustedRootStore roots, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (certificate is not X509Certificate2 leaf || chain is null
+            || (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && !roots.VerifyWithAllRoots(chain, leaf)))
+        {
+            throw new AuthenticationException(
+                "the server certificate has expired or is not trusted; set tls-ca to the certificate of its CA");
+        }
+
+        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
+            ? throw new AuthenticationException($"the server certificate is not valid for {host}")
+            : true;
+    }
 
     // Windows cannot use the ephemeral key of a PEM file for TLS.
     private X509Certificate2 LoadClientCertificate(string path)

@@ -19,6 +19,7 @@ internal sealed class MonitoredApplication : IDisposable
     private Task<PollResult>? _poll;
     private long _pollStartTick;
     private long _nextPollTick;
+    private bool _hasExited;
 
     public MonitoredApplication(ApplicationTarget target, ApplicationContext context)
     {
@@ -32,6 +33,12 @@ internal sealed class MonitoredApplication : IDisposable
     public ApplicationTarget Target { get; private set; }
 
     public ApplicationStatus Status { get; private set; } = new(ApplicationState.ApplicationPending);
+
+    /// <summary>Gets whether any poll has returned values.</summary>
+    public bool HasResponded { get; private set; }
+
+    /// <summary>Gets whether the application is down. A discovered application counts only after it has responded.</summary>
+    public bool IsDown => Status.IsDown && (HasResponded || Target.Process is null);
 
     /// <summary>Gets the entry for the application list. The instance is replaced instead of modified.</summary>
     public WorkloadLine Line { get; private set; }
@@ -56,7 +63,7 @@ internal sealed class MonitoredApplication : IDisposable
             Apply(result, tick);
         }
 
-        if (_poll is null && tick >= _nextPollTick)
+        if (_poll is null && tick >= _nextPollTick && !_hasExited)
         {
             var poller = _poller ??= new ApplicationPoller(Target, _context);
             var token = _stopSource.Token;
@@ -65,6 +72,30 @@ internal sealed class MonitoredApplication : IDisposable
         }
 
         return result is not null;
+    }
+
+    /// <summary>Reconnects immediately if the discovered process or its addresses have changed.</summary>
+    public void UpdateTarget(ApplicationTarget target)
+    {
+        var current = Target.Process!;
+        var updated = target.Process!;
+        if (_hasExited || (current.Pid, current.StartTicks, current.AddressError) != (updated.Pid, updated.StartTicks, updated.AddressError)
+            || current.Labels.Count != updated.Labels.Count || !Target.Addresses.SequenceEqual(target.Addresses))
+        {
+            Dispose();
+            Target = target;
+            _hasExited = false;
+        }
+    }
+
+    /// <summary>Stops polling, because another process can take over the port.</summary>
+    public void MarkExited(long tick)
+    {
+        Dispose();
+        _hasExited = true;
+        var status = new ApplicationStatus(
+            ApplicationState.ApplicationStopped, $"process {Target.Process!.Pid} has exited and was not restarted");
+        Apply(new PollResult(status, [], null, null, TimeSpan.Zero), tick);
     }
 
     public void Write(Span<long> values) => _series.Write(values);
@@ -76,7 +107,8 @@ internal sealed class MonitoredApplication : IDisposable
     {
         if (_poller is { } poller)
         {
-            var (stopSource, poll) = (_stopSource, PendingPoll);
+            var stopSource = _stopSource;
+            var poll = PendingPoll;
             Closed = Task.Run(async () =>
             {
                 using (stopSource)
@@ -108,17 +140,22 @@ internal sealed class MonitoredApplication : IDisposable
 
     private void Apply(PollResult result, long tick)
     {
-        var up = new CustomMetricValue(_upMetric, result.Status.IsDown ? 0 : 1);
+        var sinceMs = result.Status.State == Status.State ? Line.Application.SinceMs : _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        HasResponded |= !result.Values.IsEmpty;
+        Status = result.Status;
+        var up = new CustomMetricValue(_upMetric, IsDown ? 0 : Status.IsDown ? double.NaN : 1);
 
         // Without this bound, applications whose labels keep changing would fill the schema with series that no longer have values.
         _series.Capacity = Math.Max(_series.Capacity, 2 * result.Values.Length);
         var errors = _series.ApplyValues(tick, [new CustomMetricSource(Target.Name, [up, .. result.Values])]);
-        var message = result.Status.Message.Length == 0 && errors is [var error, ..] ? error : result.Status.Message;
-        var sinceMs = result.Status.State == Status.State ? Line.Application.SinceMs : _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        Status = result.Status with
+        if ((Status.Message.Length > 0 ? Status.Message : errors.FirstOrDefault()) is { } message)
         {
-            Message = NameSanitizer.Sanitize(CredentialRedactor.Redact(message).ReplaceLineEndings(" "), MaxMessageLength),
-        };
+            Status = Status with
+            {
+                Message = NameSanitizer.Sanitize(CredentialRedactor.Redact(message).ReplaceLineEndings(" "), MaxMessageLength),
+            };
+        }
+
         Line = CreateLine(result.Address ?? Line.Application.Address, result.Version ?? Line.Application.Version, sinceMs);
     }
 
@@ -126,7 +163,7 @@ internal sealed class MonitoredApplication : IDisposable
     {
         Name = Target.Name,
         State = FormatState(Status.State),
-        InTrouble = Status.IsDown || Status.State == ApplicationState.ApplicationLoginRefused,
+        InTrouble = IsDown || Status.State == ApplicationState.ApplicationLoginRefused,
         Application = new ApplicationInfo
         {
             Type = Target.Type.Name,

@@ -54,6 +54,7 @@ public sealed class ReferenceConfigTests
         ["monitor.agent.helper"] = "on",
         ["monitor.agent.actions"] = "",
         ["monitor.agent.applications"] = "on",
+        ["monitor.agent.discovery"] = "on",
         ["monitor.agent.metrics"] =
             """["/etc/clustermonitor/metrics", "/var/lib/prometheus/node-exporter", "/var/lib/node_exporter/textfile_collector"]""",
         ["monitor.agent.metrics-textfiles"] = "[]",

@@ -108,7 +108,7 @@ public sealed class AgentCommandTests : IDisposable
     private AgentState CreateState(TimeProvider clock, SavedOutbox? savedOutbox)
     {
         var settings = SettingsLoader.Load(
-            new Dictionary<string, string> { ["MONITOR_DATA"] = _directory.FullName, ["MONITOR_AGENT_SEEDS"] = "s" },
+            DiscoveryOptOut.CreateEnvironment(new() { ["MONITOR_DATA"] = _directory.FullName, ["MONITOR_AGENT_SEEDS"] = "s" }),
             Hocon.HoconObject.Empty);
         var options = AgentOptions.FromSettings(settings, "n1");
         using var identity = AgentIdentity.Open(options.Data, "n1", new Random(1));
@@ -118,7 +118,7 @@ public sealed class AgentCommandTests : IDisposable
     private Task<int> RunAsync(params string[] args)
     {
         var context = new ProgramContext(
-            "NodeAgent", _out, _error, TimeProvider.System, new Random(1), new Dictionary<string, string>(), TerminalStatus.None);
+            "NodeAgent", _out, _error, TimeProvider.System, new Random(1), DiscoveryOptOut.CreateEnvironment(), TerminalStatus.None);
         return AgentCommand.Build(context).RunAsync(args);
     }
 }

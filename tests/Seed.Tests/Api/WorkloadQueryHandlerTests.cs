@@ -28,5 +28,25 @@ public sealed class WorkloadQueryHandlerTests : AkkaTestKit
         Assert.Equal((7001, 5000, "failed"), (list.Total, list.Workloads.Count, list.Workloads[^1].Name));
     }
 
+    [Fact]
+    public void Applications_are_requested_only_from_agents_that_support_them_and_failing_ones_are_listed_first()
+    {
+        var (nodes, membership) = (CreateTestProbe(), CreateTestProbe());
+        var handler = Sys.ActorOf(Props.Create(() => new WorkloadQueryHandler(nodes.Ref, membership.Ref, "seed", TimeProvider.System)));
+        handler.Tell(new WorkloadsQuery { Kind = WorkloadKind.WorkloadApplications }, TestActor);
+        membership.ExpectMsg<FleetStatusQuery>();
+        membership.Reply(new FleetStatus([CreateNode("a")]));
+
+        var request = nodes.ExpectMsg<AgentRequest>();
+        Assert.False(request.IsSupported(new NodeHello { ListsWorkloads = true }));
+        Assert.True(request.IsSupported(new NodeHello { ListsApplications = true }));
+        nodes.Reply(new WorkloadList
+        {
+            Workloads = { new WorkloadLine { Name = "ok" }, new WorkloadLine { Name = "down", InTrouble = true } },
+        });
+
+        Assert.Equal(["down", "ok"], ExpectMsg<WorkloadList>().Workloads.Select(w => w.Name));
+    }
+
     private static FleetNode CreateNode(string id) => new() { NodeId = id, Standing = new NodeStanding { State = AvailabilityUp } };
 }

@@ -15,6 +15,7 @@ public abstract class UnifiedCliTestBase : DataFolderTestBase, IAsyncLifetime
     {
         ["MONITOR_SEED_PORT"] = "0",
         ["MONITOR_SEED_AGENT"] = "off",
+        [DiscoveryOptOut.Variable] = "off",
     };
 
     public virtual async Task InitializeAsync()

@@ -107,7 +107,7 @@ public abstract class MultiSeedTestBase : DataFolderTestBase
         "test", output, _writer, TimeProvider.System, new Random(4), new Dictionary<string, string>(), TerminalStatus.None);
 
     private static MonitorSettings LoadSettings(params (string Key, string Value)[] environment) =>
-        SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty);
+        TestSeed.WithoutDiscovery(SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty));
 
     private protected async Task WaitUntilAsync(string description, Func<Task<bool>> condition)
     {

@@ -146,6 +146,7 @@ public sealed class CompositionRootTests : DataFolderTestBase
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["MONITOR_NAME"] = "seed-1",
+            [DiscoveryOptOut.Variable] = "off",
             ["MONITOR_SEED_PORT"] = "0",
             ["MONITOR_SEED_WEB_PORT"] = webPort.ToString(CultureInfo.InvariantCulture),
         };

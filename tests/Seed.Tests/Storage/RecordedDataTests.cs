@@ -166,7 +166,7 @@ public sealed partial class RecordedDataTests : IDisposable
     private Dictionary<string, string> Environment => _store.Length == 0 ? [] : new() { ["MONITOR_SEED_STORE"] = _store };
 
     private static MonitorSettings LoadSettings(params (string Key, string Value)[] environment) =>
-        SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty);
+        TestSeed.WithoutDiscovery(SettingsLoader.Load(environment.ToDictionary(e => e.Key, e => e.Value), HoconObject.Empty));
 
     private static async Task WaitUntilAsync(string description, Func<Task<bool>> condition)
     {

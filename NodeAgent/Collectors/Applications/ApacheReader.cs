@@ -1,0 +1,78 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>Reads the machine-readable page of Apache's mod_status. See https://httpd.apache.org/docs/2.4/mod/mod_status.html.</summary>
+internal sealed class ApacheReader : IApplicationReader
+{
+    private const string AutoQuery = "?auto";
+
+    private readonly StatusPageClient _client;
+    private readonly CounterDelta _requests = new();
+    private readonly CounterDelta _durationMs = new();
+
+    private ApacheReader(ApplicationTarget target, ApplicationContext context)
+    {
+        var access = target.Process?.Container is null ? "local" : "ip 127.0.0.1 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16";
+        var notFound = ApplicationStatus.NeedsSetup(
+            "/server-status is not enabled or denies the agent; load mod_status, add the snippet to the config and reload Apache",
+            $"<Location /server-status>\n    SetHandler server-status\n    Require {access}\n</Location>");
+        _client = new StatusPageClient(
+            target.Addresses is [{ Url: { Query: "" } url }]
+                ? target with { Addresses = [ApplicationAddress.FromUrl(new Uri(url, AutoQuery))] }
+                : target,
+            context,
+            text => text.Contains("\nScoreboard: ", StringComparison.Ordinal),
+            () => StatusPageClient.GetDefaultCandidates(target, "/server-status" + AutoQuery),
+            notFound)
+        {
+            // With the prefork and worker MPMs, an idle connection occupies a worker.
+            ClosesConnection = true,
+        };
+    }
+
+    public static ApplicationType Type { get; } = new("apache", AddressFormats.Url, (target, context) => new ApacheReader(target, context))
+    {
+        DefaultPort = 80,
+        MatchesProgram = name => name is "apache2" or "httpd" or "httpd-prefork" or "httpd-worker" or "httpd-event",
+    };
+
+    public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        var status = StatusFields.Parse(await _client.ReadAsync(reading, cancellationToken).ConfigureAwait(false));
+        reading.Version = status.GetText("ServerVersion")?.Split('/', ' ').ElementAtOrDefault(1);
+        reading.UptimeSeconds = status.GetNumber("ServerUptimeSeconds");
+
+        var busy = status.GetNumber("BusyWorkers");
+        reading.AddGauge("apache.workers.count", "{worker}", busy, ("state", "busy"));
+        reading.AddGauge("apache.workers.count", "{worker}", status.GetNumber("IdleWorkers"), ("state", "idle"));
+
+        // The scoreboard has one character for each worker that MaxRequestWorkers allows.
+        reading.AddRatio("apache.workers.utilization", busy, status.GetText("Scoreboard")!.Length);
+        AddRequestMetrics(reading, status);
+        if (status.GetNumber("ConnsTotal") is >= 0 and var connections)
+        {
+            reading.AddGauge("apache.connections.active", "{connection}", connections);
+            reading.AddGauge("apache.connections.async", "{connection}", status.GetNumber("ConnsAsyncWriting"), ("state", "writing"));
+            reading.AddGauge("apache.connections.async", "{connection}", status.GetNumber("ConnsAsyncKeepAlive"), ("state", "keepalive"));
+            reading.AddGauge("apache.connections.async", "{connection}", status.GetNumber("ConnsAsyncClosing"), ("state", "closing"));
+        }
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private void AddRequestMetrics(ApplicationReading reading, StatusFields status)
+    {
+        var requests = status.GetNumber("Total Accesses");
+        if (double.IsNaN(requests))
+        {
+            reading.Status = ApplicationStatus.NeedsSetup(
+                "request totals are disabled; add the snippet to the config and reload Apache", "ExtendedStatus On");
+            return;
+        }
+
+        var recentRequests = _requests.Update(requests);
+        var recentSeconds = _durationMs.Update(status.GetNumber("Total Duration")) / 1000;
+        reading.AddCounter("apache.requests", "{request}", requests);
+        reading.AddCounter("apache.traffic", "By", status.GetNumber("Total kBytes") * 1024);
+        reading.AddGauge("apache.request.duration", "s", recentRequests > 0 ? recentSeconds / recentRequests : double.NaN);
+    }
+}

@@ -1,0 +1,177 @@
+using ClusterMonitor.NodeAgent.Collectors.Linux.Cgroups;
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
+
+internal enum ProcessState
+{
+    Running,
+
+    /// <summary>The process was stopped on purpose, or its failure is reported by the rules for units and containers.</summary>
+    Stopped,
+
+    /// <summary>The process exited, and nothing indicates that this was intended.</summary>
+    Exited,
+}
+
+internal sealed record DiscoveredApplication(ApplicationTarget Target, ProcessState State);
+
+/// <summary>Tracks applications across scans, so that each keeps its name when it restarts. Scans must not overlap.</summary>
+internal sealed class ApplicationDiscovery(ProcessFinder finder, AddressResolver resolver, ApplicationSettings settings, TimeProvider time)
+{
+    public const string ConfigKey = "monitor.agent.discovery";
+
+    /// <summary>Any local user can start processes that look like applications.</summary>
+    public const int MaxApplications = 50;
+
+    private static readonly TimeSpan StoppedRetention = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ExitedRetention = TimeSpan.FromHours(1);
+
+    private readonly List<TrackedApplication> _tracked = [];
+
+    /// <summary>Gets the number of applications that the last scan omitted because of <see cref="MaxApplications"/>.</summary>
+    public int OmittedCount { get; private set; }
+
+    /// <param name="readOpenInodes">Returns the socket inodes of a process directory in /proc, or throws if access is denied.</param>
+    public static ApplicationDiscovery Create(
+        ApplicationSettings settings,
+        ImmutableArray<ApplicationType> types,
+        ApplicationContext context,
+        ContainerNameResolver containers,
+        Func<string, HashSet<long>> readOpenInodes) =>
+        new(
+            new ProcessFinder(context.Root, types, containers, context.Time),
+            new AddressResolver(context.Root, new HelperClient(context.Root, context.Time), readOpenInodes),
+            settings,
+            context.Time);
+
+    public async Task<List<DiscoveredApplication>> ScanAsync()
+    {
+        var processes = await finder.FindAsync().ConfigureAwait(false);
+        processes.RemoveAll(p => settings.IgnoredNames.Contains(p.Type.Name) || settings.IgnoredNames.Contains(GetBaseName(p)));
+        OmittedCount = Math.Max(0, processes.Count - MaxApplications);
+        processes.RemoveRange(processes.Count - OmittedCount, OmittedCount);
+        var addresses = await resolver.ResolveAsync(processes).ConfigureAwait(false);
+        Update(
+        [
+            .. processes.Zip(addresses, (process, resolved) => new Instance(process, resolved))
+                .Where(i => !i.Addresses.IsEmpty || i.Resolved.Error is not null || i.Type.IsAddressOptional),
+        ]);
+        return
+        [
+            .. _tracked.Where(t => !settings.IgnoredNames.Contains(t.Name) && !settings.Targets.Any(target => IsConfiguredAs(t, target)))
+                .Select(t => new DiscoveredApplication(CreateTarget(t), t.State)),
+        ];
+    }
+
+    private static string GetBaseName(RecognizedProcess found) => NameSanitizer.Sanitize(
+        found.Process.Container ?? (found.Type.IsNamedAfterProgram ? found.Process.Program : found.Type.Name),
+        ApplicationSettings.MaxNameLength);
+
+    private static ApplicationTarget CreateTarget(TrackedApplication application)
+    {
+        var instance = application.Instance;
+        return new ApplicationTarget(application.Name, instance.Type, instance.Addresses)
+        {
+            Process = instance.Found.Process with { AddressError = instance.Resolved.Error },
+        };
+    }
+
+    private static bool IsConfiguredAs(TrackedApplication application, ApplicationTarget target)
+    {
+        var configured = target.Addresses[0];
+        return target.Type == application.Instance.Type && (target.Name == application.Name || application.Instance.Addresses.Any(
+            a => a.SocketPath == configured.SocketPath && a.Port == configured.Port
+                && (a.Host == configured.Host || (IsLoopback(a.Host) && IsLoopback(configured.Host)))));
+
+        static bool IsLoopback(string host) => host is "localhost" or "127.0.0.1" or "::1";
+    }
+
+    // An empty cgroup means that the unit or container has stopped as a whole, so its manager knows whether that was a failure.
+    private static ProcessState ClassifyExit(RecognizedProcess found) =>
+        found.IsInteractive || (found.CgroupDirectory is { } directory && CgroupProcessReader.GetFirstPid(directory) is null)
+            ? ProcessState.Stopped
+            : ProcessState.Exited;
+
+    private void Update(List<Instance> instances)
+    {
+        var unmatched = _tracked.ToList();
+        Match((a, b) => a.Found.Process.Pid == b.Found.Process.Pid && a.Found.Process.StartTicks == b.Found.Process.StartTicks);
+        Match((a, b) => a.Addresses.Any(x => b.Addresses.Any(y => x.ListenPort == y.ListenPort && x.SocketPath == y.SocketPath)));
+        Match((_, _) => true);
+        foreach (var application in unmatched)
+        {
+            application.State = application.State == ProcessState.Stopped ? ProcessState.Stopped : ClassifyExit(application.Instance.Found);
+            application.ExitTimestamp ??= time.GetTimestamp();
+            var retention = application.State == ProcessState.Stopped ? StoppedRetention : ExitedRetention;
+            if (time.GetElapsedTime(application.ExitTimestamp.Value) >= retention || _tracked.Count > 2 * MaxApplications)
+            {
+                _tracked.Remove(application);
+            }
+        }
+
+        foreach (var instance in instances.OrderByDescending(i => i.UsesDefaultPort))
+        {
+            var hasSiblings = instances.Count(instance.IsSameKind) > 1;
+            _tracked.Add(new TrackedApplication(ChooseName(instance, hasSiblings), instance));
+        }
+
+        void Match(Func<Instance, Instance, bool> isSame)
+        {
+            foreach (var instance in instances.ToList())
+            {
+                if (unmatched.Find(t => t.Instance.IsSameKind(instance) && isSame(t.Instance, instance)) is { } application)
+                {
+                    application.Instance = instance;
+                    application.State = ProcessState.Running;
+                    application.ExitTimestamp = null;
+                    unmatched.Remove(application);
+                    instances.Remove(instance);
+                }
+            }
+        }
+    }
+
+    /// <summary>
+    /// Instances that are found together are named by port, so that their names do not depend on the order in which they started.
+    /// </summary>
+    private string ChooseName(Instance instance, bool hasSiblings)
+    {
+        var baseName = GetBaseName(instance.Found);
+        var usedNames =
+            settings.Targets.Where(t => t.Type != instance.Type).Select(t => t.Name).Concat(_tracked.Select(t => t.Name)).ToList();
+        if (!usedNames.Contains(baseName) && (!hasSiblings || instance.UsesDefaultPort || instance.Port is null))
+        {
+            return baseName;
+        }
+
+        var suffix = hasSiblings || _tracked.Exists(t => t.Instance.IsSameKind(instance))
+            ? $"{instance.Port ?? instance.Found.Process.Pid}"
+            : instance.Type.Name;
+        return NameSanitizer.MakeUnique($"{baseName}-{suffix}", usedNames);
+    }
+
+    private sealed record Instance(RecognizedProcess Found, ResolvedAddresses Resolved)
+    {
+        public ApplicationType Type => Found.Type;
+
+        public ImmutableArray<ApplicationAddress> Addresses => Resolved.Addresses;
+
+        public int? Port => Addresses is [{ SocketPath: null } first, ..] ? first.ListenPort : null;
+
+        public bool UsesDefaultPort => Addresses.Any(a => a.ListenPort == Type.DefaultPort);
+
+        public bool IsSameKind(Instance other) => Type == other.Type && GetBaseName(Found) == GetBaseName(other.Found);
+    }
+
+    private sealed class TrackedApplication(string name, Instance instance)
+    {
+        public string Name => name;
+
+        public Instance Instance { get; set; } = instance;
+
+        public ProcessState State { get; set; }
+
+        public long? ExitTimestamp { get; set; }
+    }
+}

@@ -1,0 +1,172 @@
+using ClusterMonitor.NodeAgent.Helper;
+
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>
+/// Reads HAProxy's statistics from a stats socket or a stats page. See section 9 of https://docs.haproxy.org/3.0/management.html.
+/// </summary>
+internal sealed class HaproxyReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
+{
+    /// <summary>Each backend has 15 series, including rates.</summary>
+    public const int MaxBackends = 60;
+
+    /// <summary>Each request to the helper starts a process.</summary>
+    private static readonly TimeSpan HelperInterval = TimeSpan.FromSeconds(30);
+
+    private Dictionary<string, (CounterDelta Responses, CounterDelta Errors)> _totals = [];
+    private ApplicationHttpClient? _httpClient;
+
+    public static ApplicationType Type { get; } = new(
+        "haproxy",
+        AddressFormats.SocketPath | AddressFormats.HostPort | AddressFormats.Url,
+        (target, context) => new HaproxyReader(target, context))
+    {
+        MatchesProgram = name => name == "haproxy",
+        IsAddressOptional = true,
+    };
+
+    public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        var response = target.Process is { } process
+            ? await ReadDiscoveredAsync(process, reading, cancellationToken).ConfigureAwait(false)
+            : await ReadConfiguredAsync(target.Addresses[0], cancellationToken).ConfigureAwait(false);
+        var headerIndex = response.IndexOf(ReadHaproxyStatsTask.StatsHeader, StringComparison.Ordinal);
+        if (headerIndex < 0)
+        {
+            throw new InvalidDataException("the response does not contain HAProxy statistics; check the URL");
+        }
+
+        var info = StatusFields.Parse(response.AsSpan(0, headerIndex));
+        reading.Version = info.GetText("Version");
+        reading.UptimeSeconds = info.GetNumber("Uptime_sec");
+        if (info.GetNumber("CurrConns") is >= 0 and var connections)
+        {
+            reading.AddGauge("haproxy.connections.count", "{connection}", connections);
+            reading.AddRatio("haproxy.connections.utilization", connections, info.GetNumber("Maxconn"));
+            reading.AddCounter("haproxy.requests", "{request}", info.GetNumber("CumReq"));
+        }
+
+        AddBackends(reading, ParseRows(response[(headerIndex + "# ".Length)..]));
+    }
+
+    public void Dispose() => _httpClient?.Dispose();
+
+    private static List<Row> ParseRows(string csv)
+    {
+        var lines = csv.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var columns = lines[0].Split(',').Index().DistinctBy(c => c.Item).ToDictionary(c => c.Item, c => c.Index, StringComparer.Ordinal);
+
+        // Only the check descriptions can contain quoted commas, and they follow the columns that are used.
+        return [.. lines.Skip(1).Select(line => new Row(columns, line.Split(',')))];
+    }
+
+    private async Task<string> ReadConfiguredAsync(ApplicationAddress address, CancellationToken cancellationToken)
+    {
+        if (address.Url is { } url)
+        {
+            _httpClient ??= new ApplicationHttpClient(target, context, ReadHaproxyStatsTask.MaxResponseLength);
+            var csvUrl = url.PathAndQuery.Contains(";csv", StringComparison.Ordinal) ? url : new Uri($"{url.AbsoluteUri};csv");
+            return Encoding.UTF8.GetString(await _httpClient.GetAsync(csvUrl, cancellationToken).ConfigureAwait(false));
+        }
+
+        using var connection =
+            await address.ConnectAsync(target.Tls?.CreateOptions(address.Host, context), cancellationToken).ConfigureAwait(false);
+        return await ReadHaproxyStatsTask.QueryAsync(connection, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<string> ReadDiscoveredAsync(DiscoveredProcess process, ApplicationReading reading, CancellationToken token)
+    {
+        reading.Address = "stats socket";
+        string? response;
+        try
+        {
+            response = await ReadHaproxyStatsTask.ReadAsync(context.Root, process.Pid, process.Container is not null, token)
+                .ConfigureAwait(false);
+        }
+        catch (UnauthorizedAccessException e)
+        {
+            reading.MinInterval = HelperInterval;
+            response = await ReadThroughHelperAsync(process, e.Message, token).ConfigureAwait(false);
+        }
+
+        return response is { Length: > 0 } ? response : throw new ApplicationStatusException(ApplicationStatus.NeedsSetup(
+            "no stats socket is configured; add the snippet to haproxy.cfg and reload HAProxy",
+            "global\n    stats socket /run/haproxy.sock mode 600 level user"));
+    }
+
+    private async Task<string> ReadThroughHelperAsync(DiscoveredProcess process, string accessError, CancellationToken token)
+    {
+        var helper = new HelperClient(context.Root, context.Time);
+        var response = new StringBuilder();
+        try
+        {
+            string[] arguments = [$"{process.Pid}", process.Container is null ? "host" : ReadHaproxyStatsTask.ContainerArgument];
+            await foreach (var line in helper.StreamAsync(ReadHaproxyStatsTask.Name, arguments, token).ConfigureAwait(false))
+            {
+                response.Append(line).Append('\n');
+            }
+
+            return response.ToString();
+        }
+        catch (IOException e) when (!helper.IsAvailable || e.Message.Contains(HelperServer.RefusedPrefix, StringComparison.Ordinal))
+        {
+            throw new ApplicationStatusException(ApplicationStatus.NeedsSetup(
+                $"{accessError.TrimEnd('.')}; enable the helper's haproxy task, or add the snippet to haproxy.cfg and reload HAProxy",
+                "global\n    stats socket /run/haproxy-monitor.sock mode 660 group clustermonitor level user"));
+        }
+    }
+
+    private void AddBackends(ApplicationReading reading, List<Row> rows)
+    {
+        var servers = rows.Where(r => r.GetText("type") == "2").ToLookup(r => r.GetText("pxname"));
+
+        // A backend without servers only serves a stats page or fixed responses.
+        var backends = rows.Where(r => r.GetText("type") == "1" && servers.Contains(r.GetText("pxname"))).ToList();
+        var previousTotals = _totals;
+        _totals = [];
+        foreach (var backend in backends.Take(MaxBackends))
+        {
+            var name = NameSanitizer.Sanitize(backend.GetText("pxname"), ApplicationSettings.MaxNameLength);
+            _totals[name] = previousTotals.TryGetValue(name, out var totals) ? totals : (new CounterDelta(), new CounterDelta());
+            AddBackend(reading, name, backend, [.. servers[backend.GetText("pxname")].Select(s => s.GetText("status").Split(' ')[0])]);
+        }
+
+        if (backends.Count > MaxBackends)
+        {
+            var omitted = string.Join(", ", backends.Skip(MaxBackends).Select(b => b.GetText("pxname")));
+            reading.Status = ApplicationStatus.Ok with { Message = $"only {MaxBackends} backends are reported; omitted: {omitted}" };
+        }
+    }
+
+    /// <param name="serverStates">The first word of each server's status. "no" stands for "no check".</param>
+    private void AddBackend(ApplicationReading reading, string name, Row row, string[] serverStates)
+    {
+        var backend = ("backend", name);
+        var requests = row.GetNumber("req_tot") is >= 0 and var httpRequests ? httpRequests : row.GetNumber("stot");
+        reading.AddFlag("haproxy.backend.up", row.GetText("status") != "DOWN", backend);
+        reading.AddGauge("haproxy.backend.servers", "{server}", serverStates.Count(s => s is "UP" or "no"), backend, ("state", "up"));
+        reading.AddGauge("haproxy.backend.servers", "{server}", serverStates.Count(s => s == "DOWN"), backend, ("state", "down"));
+        reading.AddGauge("haproxy.backend.sessions", "{session}", row.GetNumber("scur"), backend);
+        reading.AddGauge("haproxy.backend.queued", "{request}", row.GetNumber("qcur"), backend);
+        reading.AddCounter("haproxy.backend.requests", "{request}", requests, backend);
+        reading.AddCounter("haproxy.backend.connection_errors", "{error}", row.GetNumber("econ"), backend);
+        reading.AddCounter("haproxy.backend.io", "By", row.GetNumber("bin"), backend, ("direction", "receive"));
+        reading.AddCounter("haproxy.backend.io", "By", row.GetNumber("bout"), backend, ("direction", "transmit"));
+        if (row.GetNumber("hrsp_5xx") is >= 0 and var errors)
+        {
+            // A request is counted when it starts and its response when it ends, so the ratio is based on responses only.
+            string[] statusClasses = ["1xx", "2xx", "3xx", "4xx", "5xx", "other"];
+            var responses = statusClasses.Sum(statusClass => row.GetNumber($"hrsp_{statusClass}"));
+            var totals = _totals[name];
+            reading.AddRatio("haproxy.backend.error_ratio", totals.Errors.Update(errors), totals.Responses.Update(responses), backend);
+            reading.AddGauge("haproxy.backend.response_time", "s", row.GetNumber("rtime") / 1000, backend);
+        }
+    }
+
+    private readonly record struct Row(Dictionary<string, int> Columns, string[] Fields)
+    {
+        public string GetText(string column) => Columns.TryGetValue(column, out var index) && index < Fields.Length ? Fields[index] : "";
+
+        public double GetNumber(string column) => StatusFields.ParseNumber(GetText(column));
+    }
+}

@@ -1,0 +1,82 @@
+namespace ClusterMonitor.NodeAgent.Collectors.Applications;
+
+/// <summary>Reads the page of nginx's stub_status module. See https://nginx.org/en/docs/http/ngx_http_stub_status_module.html.</summary>
+internal sealed class NginxReader(ApplicationTarget target, ApplicationContext context) : IApplicationReader
+{
+    private const int MaxCandidates = 48;
+
+    private const string HostSetup = """
+        server {
+            listen 127.0.0.1:18080;
+            location = /stub_status { stub_status; access_log off; }
+        }
+        """;
+
+    private const string ContainerSetup = """
+        server {
+            listen 18080;
+            allow 127.0.0.1; allow 10.0.0.0/8; allow 172.16.0.0/12; allow 192.168.0.0/16; deny all;
+            location = /stub_status { stub_status; access_log off; }
+        }
+        """;
+
+    private readonly StatusPageClient _client = new(
+        target,
+        context,
+        text => text.StartsWith("Active connections:", StringComparison.Ordinal),
+        () => GetCandidates(target, context),
+        ApplicationStatus.NeedsSetup(
+            "stub_status is not enabled or denies the agent; save the snippet as /etc/nginx/conf.d/status.conf and reload nginx",
+            target.Process?.Container is null ? HostSetup : ContainerSetup));
+
+    private double _accepted = double.NaN;
+    private double _difference;
+    private double _dropped;
+
+    public static ApplicationType Type { get; } = new("nginx", AddressFormats.Url, (target, context) => new NginxReader(target, context))
+    {
+        DefaultPort = 80,
+        MatchesProgram = name => name is "nginx" or "openresty",
+    };
+
+    public async Task ReadAsync(ApplicationReading reading, CancellationToken cancellationToken)
+    {
+        var text = await _client.ReadAsync(reading, cancellationToken).ConfigureAwait(false);
+        var numbers = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
+            .Select(word => StatusFields.ParseNumber(word))
+            .Where(double.IsFinite)
+            .ToList();
+
+        // Tengine adds a fourth total, request_time.
+        if (numbers is not [var active, var accepted, var handled, var requests, .., var readingCount, var writing, var waiting])
+        {
+            throw new InvalidDataException("the stub_status page is incomplete");
+        }
+
+        reading.AddCounter("nginx.requests", "{request}", requests);
+        reading.AddCounter("nginx.connections.accepted", "{connection}", accepted);
+        reading.AddCounter("nginx.connections.dropped", "{connection}", CountDropped(accepted, handled));
+        reading.AddGauge("nginx.connections.active", "{connection}", active);
+        reading.AddGauge("nginx.connections.count", "{connection}", readingCount, ("state", "reading"));
+        reading.AddGauge("nginx.connections.count", "{connection}", writing, ("state", "writing"));
+        reading.AddGauge("nginx.connections.count", "{connection}", waiting, ("state", "waiting"));
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    // The agent cannot read the files of a container, so it tries the paths that are common in documentation and images.
+    private static IEnumerable<StatusPage> GetCandidates(ApplicationTarget target, ApplicationContext context) =>
+        (target.Process!.Container is null ? NginxConfig.FindStatusPages(context.Root, target)?.Distinct().Take(MaxCandidates) : null)
+            ?? StatusPageClient.GetDefaultCandidates(target, "/stub_status", "/nginx_status", "/basic_status");
+
+    // nginx increments the two totals separately, so they differ briefly while another worker accepts a connection. Only a difference
+    // that persists for two polls is counted.
+    private double CountDropped(double accepted, double handled)
+    {
+        var difference = Math.Max(0, accepted - handled);
+        _dropped = accepted >= _accepted ? Math.Max(_dropped, Math.Min(difference, _difference)) : difference;
+        _accepted = accepted;
+        _difference = difference;
+        return _dropped;
+    }
+}

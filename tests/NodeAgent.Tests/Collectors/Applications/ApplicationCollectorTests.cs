@@ -1,0 +1,99 @@
+using static ClusterMonitor.Messages.ApplicationState;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
+
+public sealed class ApplicationCollectorTests
+{
+    [Fact]
+    public async Task Reader_that_blocks_does_not_delay_samples_and_times_out()
+    {
+        using var release = new ManualResetEventSlim();
+        var type = DelegateReader.CreateType("test", (_, _, _) =>
+        {
+            release.Wait(CancellationToken.None);
+            return Task.CompletedTask;
+        });
+        using var agent = new ApplicationHarness("app { test = db.test, timeout = 100ms }", [type]);
+        agent.Sample();
+        Assert.Equal(ApplicationPending, agent.Info.State);
+
+        await agent.Collector.PendingWork;
+        agent.Sample();
+        Assert.Equal((ApplicationTimedOut, "no response within 100ms"), (agent.Info.State, agent.Info.Message));
+        Assert.Equal(0, agent.GetValue("application.up"));
+        release.Set();
+    }
+
+    [Theory]
+    [InlineData("redis = \"127.0.0.1:PORT\"")]
+    [InlineData("haproxy = \"127.0.0.1:PORT\"")]
+    [InlineData("nginx = \"http://127.0.0.1:PORT/\"")]
+    [InlineData("apache = \"https://127.0.0.1:PORT/\"")]
+    public async Task Server_that_hangs_times_out(string address)
+    {
+        await using var server = new ScriptedServer(connection => connection.StallAsync());
+        using var agent = new ApplicationHarness(
+            $"app {{ {address.Replace("PORT", $"{server.Port}", StringComparison.Ordinal)}, timeout = 200ms }}");
+        await agent.TickAsync(2);
+        Assert.Equal(ApplicationTimedOut, agent.Info.State);
+    }
+
+    [Fact]
+    public async Task Restart_between_polls_has_no_rate_even_if_the_counter_is_higher()
+    {
+        var polls = new Queue<(double Uptime, double Total)>([(100, 10), (110, 30), (4, 500), (14, 550)]);
+        var type = DelegateReader.CreateType("test", (_, reading, _) =>
+        {
+            (reading.UptimeSeconds, var total) = polls.Dequeue();
+            reading.AddCounter("test.requests", "{request}", total);
+            return Task.CompletedTask;
+        });
+        using var agent = new ApplicationHarness("app { test = db.test, interval = 10s }", [type]);
+        await agent.TickAsync(2);
+        foreach (var rate in new[] { 2, double.NaN, 5 })
+        {
+            await agent.TickAsync(10);
+            Assert.Equal(rate, agent.GetValue("test.requests.rate", "app"));
+        }
+    }
+
+    [Fact]
+    public async Task Unreadable_secret_is_reported_without_connecting()
+    {
+        await using var server = new ScriptedServer(connection => connection.StallAsync());
+        using var agent = new ApplicationHarness($"app {{ redis = \"127.0.0.1:{server.Port}\", password = \"env:UNSET\" }}");
+        await agent.TickAsync(2);
+        Assert.Equal(["app (login refused: secret env:UNSET is empty or not set; set it on the agent host)"], agent.Collector.Errors);
+        Assert.Equal(0, server.ConnectionCount);
+    }
+
+    [Theory]
+    [InlineData("on", true)]
+    [InlineData("off", false)]
+    [InlineData("{}", true)]
+    public void Setting_is_a_switch_or_a_block(string value, bool isEnabled) =>
+        Assert.Equal(isEnabled, ApplicationHarness.LoadSettings(value).IsEnabled);
+
+    [Theory]
+    [InlineData("maybe", "applications must be on, off, or a block of applications")]
+    [InlineData("{ a {} }", "applications.a: missing address; set one of ")]
+    [InlineData("{ a.reddis = b }", "did you mean")]
+    [InlineData("{ a { redis = b, nginx = \"http://b\" } }", "set only one of redis, nginx")]
+    [InlineData("{ a { redis = b, pasword = c } }", "unknown key \"monitor.agent.applications.a.pasword\"")]
+    [InlineData("{ a.redis = \"redis://:hunter2@b\" }", "a.redis must be HOST:PORT or the absolute path of a socket")]
+    [InlineData("{ a.nginx = \"b:80\" }", "a.nginx must be an http or https URL")]
+    [InlineData("{ a.nginx = \"http://u:hunter2@b\" }", "must not contain credentials")]
+    [InlineData("{ a { nginx = \"http://b\", password = hunter2 } }", "missing key \"user\"")]
+    [InlineData("{ a { nginx = \"http://b\", user = u, token = hunter2 } }", "either token or user")]
+    [InlineData("{ a { nginx = \"http://b\", tls-ca = /ca.pem } }", "require an https URL")]
+    [InlineData("{ a { redis = b, tls-key = /key.pem } }", "missing key \"tls-certificate\"")]
+    [InlineData("{ a { redis = b, password = \"file:relative\" } }", "must be a secret reference")]
+    [InlineData("{ a { redis = b, interval = 5 } }", "between 1s and 1h")]
+    public void Invalid_setting_is_reported_with_its_position_and_without_secrets(string value, string message)
+    {
+        var error = Assert.Throws<UserError>(() => ApplicationHarness.LoadSettings(value));
+        Assert.Contains("agent.conf:1:", error.Message, StringComparison.Ordinal);
+        Assert.Contains(message, error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", error.Message, StringComparison.Ordinal);
+    }
+}

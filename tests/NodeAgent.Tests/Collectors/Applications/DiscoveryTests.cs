@@ -1,0 +1,228 @@
+using System.Collections.Concurrent;
+using ClusterMonitor.NodeAgent.Collectors.Applications;
+using ClusterMonitor.NodeAgent.Collectors.Applications.Discovery;
+using ClusterMonitor.NodeAgent.Helper;
+using ClusterMonitor.NodeAgent.Tests.Helper;
+using static ClusterMonitor.Messages.ApplicationState;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
+
+/// <summary>The readers in these tests record their addresses instead of connecting to them.</summary>
+public sealed class DiscoveryTests : IDisposable
+{
+    private readonly DiscoveryHost _host = new();
+    private readonly ConcurrentBag<string> _polledAddresses = [];
+    private bool _isResponding = true;
+
+    public void Dispose() => _host.Dispose();
+
+    [Fact]
+    public async Task Host_without_applications_has_no_series_and_creates_no_reader()
+    {
+        _host.AddProcess(10, "cupsd", "0.0.0.0:6379 0.0.0.0:9100");
+        _host.AddProcess(11, "cache-server", "");
+        using var agent = await StartAgentAsync();
+        Assert.Empty(agent.Lines);
+        Assert.Empty(agent.Schema.Descriptors);
+        Assert.Empty(agent.Collector.Errors);
+        Assert.Empty(_polledAddresses);
+    }
+
+    [Fact]
+    public async Task Only_the_sockets_of_recognized_main_processes_are_used()
+    {
+        _host.AddProcess(10, "cupsd", "0.0.0.0:631");
+        _host.AddProcess(20, "cache-server", "0.0.0.0:7001");
+        _host.AddProcess(21, "cache-server", "0.0.0.0:7002", parent: 20);
+        _host.AddProcess(30, "prometheus-queue-exporter", "192.0.2.7:9500");
+        using var agent = await StartAgentAsync();
+        Assert.Equal(["cache 127.0.0.1:7001", "prometheus-queue-exporter 192.0.2.7:9500"], Describe(agent));
+        Assert.All(agent.Lines, line => Assert.True(line.Application.Discovered));
+    }
+
+    [Fact]
+    public async Task Application_that_starts_later_is_found_within_90_seconds_and_names_are_stable()
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7002");
+        _host.AddProcess(21, "cache-server", "127.0.0.1:6379");
+        using var agent = await StartAgentAsync();
+        _host.RemoveProcess(20);
+        _host.AddProcess(22, "cache-server", "127.0.0.1:7001");
+        _host.AddProcess(23, "cache-server", "127.0.0.1:7002");
+        await agent.TickAsync(62);
+        Assert.Equal(["cache 127.0.0.1:6379", "cache-7001 127.0.0.1:7001", "cache-7002 127.0.0.1:7002"], Describe(agent));
+    }
+
+    [Theory]
+    [InlineData("cache = off", "")]
+    [InlineData("cache-7002 = off", "cache-7001")]
+    [InlineData("sessions.cache = \"localhost:7002\"", "cache-7001 sessions")]
+    [InlineData("cache-7001.cache = \"db.test:1\"", "cache-7001 cache-7002")]
+    public async Task Config_entry_hides_or_replaces_a_discovered_application(string config, string names)
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
+        _host.AddProcess(21, "cache-server", "127.0.0.1:7002");
+        using var agent = await StartAgentAsync(config);
+        Assert.Equal(names, string.Join(' ', agent.Lines.Select(line => line.Name)));
+    }
+
+    [Fact]
+    public async Task Unprivileged_agent_asks_the_helper_once_for_the_sockets()
+    {
+        _host.IsPrivileged = false;
+        _host.AddProcess(10, "cupsd", "0.0.0.0:631");
+        _host.AddProcess(20, "cache-server", "0.0.0.0:7001");
+        using var helper = new FakeHelperHost(_host.Root, "sockets");
+        using var agent = await StartAgentAsync();
+        await agent.TickAsync(130);
+        Assert.Equal(["cache 127.0.0.1:7001"], Describe(agent));
+        Assert.True(SpinWait.SpinUntil(() => helper.ResponseCount == 1, TimeSpan.FromSeconds(10)));
+        await Assert.ThrowsAsync<HelperException>(() => new HelperClient(_host.Root, TimeProvider.System).RequestAsync("sockets", "../1"));
+    }
+
+    [Fact]
+    public async Task Unprivileged_agent_without_the_helper_shows_the_config_to_add()
+    {
+        _host.IsPrivileged = false;
+        _host.AddProcess(20, "cache-server", "0.0.0.0:6379");
+        using var agent = await StartAgentAsync();
+        Assert.Equal((ApplicationNeedsSetup, 1), (agent.Info.State, agent.GetValue("application.up")));
+        Assert.StartsWith("cannot determine the ports of process 20", agent.Info.Message, StringComparison.Ordinal);
+        Assert.Equal("monitor.agent.applications.cache {\n  cache = \"HOST:PORT\"\n}", agent.Info.Setup);
+        Assert.Empty(_polledAddresses);
+    }
+
+    [Fact]
+    public async Task Container_is_reached_at_its_bridge_address_or_published_port()
+    {
+        _host.AddContainer(20, "cache-server", "0.0.0.0:6379", "172.17.0.5", CreateContainer('a', "bridged"));
+        _host.AddContainer(21, "cache-server", "0.0.0.0:6379", "10.0.2.100", CreateContainer('b', "published") with
+        {
+            PublishedPorts = [new PublishedPort(6379, "127.0.0.1", 16379)],
+        });
+        _host.AddContainer(22, "cache-server", "0.0.0.0:6379", "10.0.2.100", CreateContainer('c', "rootless"));
+        _host.AddContainer(23, "cache-server", "127.0.0.1:6379", "172.17.0.6", CreateContainer('d', "unexposed"));
+        _host.AddContainer(24, "java", "0.0.0.0:8080", "172.17.0.7", CreateContainer('e', "labeled") with
+        {
+            Labels = new Dictionary<string, string> { ["prometheus.io/scrape"] = "true" },
+        });
+        _host.AddContainer(25, "java", "0.0.0.0:8080", "172.17.0.8", CreateContainer('f', "unlabeled"));
+        using var agent = await StartAgentAsync();
+        Assert.Equal(
+            ["bridged 172.17.0.5:6379", "labeled 172.17.0.7:8080", "published 127.0.0.1:16379", "rootless ", "unexposed "],
+            Describe(agent));
+        Assert.All(agent.Lines, line => Assert.Equal(line.Name, line.Application.Container));
+        Assert.Equal(ApplicationNeedsSetup, agent.Lines[^1].Application.State);
+    }
+
+    [Fact]
+    public void Labels_and_ports_survive_the_helper_protocol()
+    {
+        var container = CreateContainer('a', "shop") with
+        {
+            Labels = new Dictionary<string, string> { ["prometheus.io/port"] = "8080" },
+            PublishedPorts = [new PublishedPort(8080, "127.0.0.1", 80)],
+        };
+        var parsed = Assert.Single(EngineReport.Parse(new EngineReport([container]).ToLines()).Containers);
+        Assert.Equal(container.Labels.ToList(), parsed.Labels.ToList());
+        Assert.Equal(container.PublishedPorts, parsed.PublishedPorts);
+    }
+
+    [Fact]
+    public async Task Unexpected_exit_is_reported_until_a_restart_or_for_an_hour()
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001", cgroup: "system.slice/supervisor.service");
+        using var agent = await StartAgentAsync();
+        await ExitAsync(agent, 20);
+        Assert.Equal((ApplicationStopped, 0), (agent.Info.State, agent.GetValue("application.up")));
+        _polledAddresses.Clear();
+        await agent.TickAsync(30);
+        Assert.Empty(_polledAddresses);
+
+        _isResponding = true;
+        _host.AddProcess(21, "cache-server", "127.0.0.1:7005");
+        await agent.TickAsync(13);
+        Assert.Equal(["cache 127.0.0.1:7005"], Describe(agent));
+        Assert.Equal(1, agent.GetValue("application.up"));
+
+        await ExitAsync(agent, 21);
+        await agent.TickAsync(3500);
+        Assert.Equal(ApplicationStopped, agent.Info.State);
+        await agent.TickAsync(120);
+        Assert.Empty(agent.Lines);
+    }
+
+    [Theory]
+    [InlineData("system.slice/cache.service", 0)]
+    [InlineData("", 34816)]
+    public async Task Application_whose_unit_stopped_or_that_ran_in_a_terminal_is_removed(string cgroup, int terminal)
+    {
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001", cgroup: cgroup, terminal: terminal);
+        using var agent = await StartAgentAsync();
+        File.Delete($"{_host.Root}/sys/fs/cgroup/{cgroup}/cgroup.procs");
+        await ExitAsync(agent, 20);
+        Assert.Empty(agent.Lines);
+        Assert.Empty(agent.Schema.Descriptors);
+    }
+
+    [Fact]
+    public async Task Application_is_down_only_after_it_has_responded()
+    {
+        _isResponding = false;
+        _host.AddProcess(20, "cache-server", "127.0.0.1:7001");
+        using var agent = await StartAgentAsync();
+        Assert.Equal((ApplicationUnreachable, double.NaN), (agent.Info.State, agent.GetValue("application.up")));
+        Assert.False(agent.Lines[0].InTrouble);
+
+        _isResponding = true;
+        await agent.TickAsync(5);
+        _isResponding = false;
+        await agent.TickAsync(5);
+        Assert.Equal((true, 0), (agent.Lines[0].InTrouble, agent.GetValue("application.up")));
+    }
+
+    [Fact]
+    public async Task Applications_over_the_limit_are_reported()
+    {
+        for (var i = 0; i < ApplicationDiscovery.MaxApplications + 2; i++)
+        {
+            _host.AddProcess(100 + i, "cache-server", $"127.0.0.1:{7000 + i}");
+        }
+
+        using var agent = await StartAgentAsync();
+        Assert.Equal(ApplicationDiscovery.MaxApplications, agent.Lines.Count);
+        Assert.Equal(["application discovery (2 applications omitted because the limit is 50)"], agent.Collector.Errors);
+    }
+
+    private static ContainerInfo CreateContainer(char digit, string name) => new("docker", new string(digit, 64), name, "", "running", "");
+
+    private static string[] Describe(ApplicationHarness agent) =>
+        [.. agent.Lines.Select(line => $"{line.Name} {line.Application.Address}")];
+
+    private Task ExitAsync(ApplicationHarness agent, int pid)
+    {
+        _host.RemoveProcess(pid);
+        _isResponding = false;
+        return agent.TickAsync(20);
+    }
+
+    private async Task<ApplicationHarness> StartAgentAsync(string config = "")
+    {
+        var cache = DelegateReader.CreateType("cache", (target, reading, _) =>
+        {
+            _polledAddresses.Add(reading.Address = target.Addresses[0].ToString());
+            reading.AddGauge("test.value", "1", _isResponding ? 1 : throw new IOException("connection refused"));
+            return Task.CompletedTask;
+        });
+        var exporter = cache with
+        {
+            Name = "exporter",
+            MatchesProgram = name => name.EndsWith("exporter", StringComparison.Ordinal),
+            MatchesLabels = labels => labels.ContainsKey("prometheus.io/scrape"),
+            IsNamedAfterProgram = true,
+        };
+        var agent = new ApplicationHarness(config, [cache with { MatchesProgram = name => name == "cache-server" }, exporter], _host);
+        await agent.TickAsync(3);
+        return agent;
+    }
+}

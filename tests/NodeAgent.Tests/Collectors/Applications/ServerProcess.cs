@@ -1,0 +1,85 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+
+namespace ClusterMonitor.NodeAgent.Tests.Collectors.Applications;
+
+/// <summary>A real server that runs in the foreground for the duration of a test.</summary>
+internal sealed class ServerProcess : IDisposable
+{
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly Process _process;
+    private readonly StringBuilder _output = new();
+
+    /// <summary>Starts the server and waits until it listens on the port.</summary>
+    public ServerProcess(int port, string program, params string[] arguments)
+    {
+        _process = Process.Start(CreateStartInfo(program, arguments))!;
+        _process.OutputDataReceived += AppendOutput;
+        _process.ErrorDataReceived += AppendOutput;
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
+        WaitForPort(port);
+    }
+
+    public int Pid => _process.Id;
+
+    public static int GetFreePort()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        return ((IPEndPoint)listener.LocalEndpoint).Port;
+    }
+
+    /// <summary>Runs a client program and returns its output.</summary>
+    public static string Run(string program, params string[] arguments)
+    {
+        using var process = Process.Start(CreateStartInfo(program, arguments))!;
+        var output = process.StandardOutput.ReadToEnd();
+        var error = process.StandardError.ReadToEnd();
+        process.WaitForExit();
+        Assert.True(process.ExitCode == 0, $"{program} failed: {error}");
+        return output;
+    }
+
+    public void WaitForPort(int port)
+    {
+        var hasStarted = SpinWait.SpinUntil(
+            () => _process.WaitForExit(20) || IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(e => e.Port == port),
+            StartTimeout);
+        if (!hasStarted || _process.HasExited)
+        {
+            Kill();
+            Assert.Fail($"{_process.StartInfo.FileName} is not listening on port {port}: {_output}");
+        }
+    }
+
+    public void Kill()
+    {
+        _process.Kill(entireProcessTree: true);
+        _process.WaitForExit();
+    }
+
+    public void Dispose()
+    {
+        Kill();
+        _process.Dispose();
+    }
+
+    private static ProcessStartInfo CreateStartInfo(string program, string[] arguments) =>
+        new(FactRequiresAttribute.FindExecutable(program) ?? program, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+
+    private void AppendOutput(object sender, DataReceivedEventArgs line)
+    {
+        lock (_output)
+        {
+            _output.AppendLine(line.Data);
+        }
+    }
+}
