@@ -48,7 +48,7 @@ public sealed class LayeringTests
         ("Seed.Api", "Common Storage Auth Audit Metrics Alerts Membership Nodes Fleet Actions Configuration.Store"),
         ("Seed.Certificates", "Common Storage Auth Nodes Api"),
         ("Seed.Clustering.Sharding", "Common Storage Metrics Membership Nodes Fleet"),
-        ("Seed.Configuration", "Common Outbound Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
+        ("Seed.Configuration", "Common Maintenance Notifications Alerts Certificates Storage Auth Configuration.Store Checks"),
         ("Seed.Web", "Common Outbound Notifications Storage Storage.Legacy Auth Audit Auth.Accounts "
             + "Configuration.Store Reports Configuration Configuration.Shared"),
         ("Seed.Storage.Backup", "Common Storage Metrics Certificates Clustering.Sharding Audit Configuration.Store"),

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using ClusterMonitor.Seed.Outbound;
 using static ClusterMonitor.Seed.Configuration.Store.SharedFile;
 
 namespace ClusterMonitor.Seed.Configuration.Mirroring;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterMonitor.Seed.Configuration.Store;
-using ClusterMonitor.Seed.Outbound;
 using ClusterMonitor.Seed.Storage;
 using Microsoft.Extensions.Logging;
 
