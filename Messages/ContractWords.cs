@@ -63,6 +63,7 @@ public static class ContractWords
         CheckKind.Process => "process",
         CheckKind.Command => "command",
         CheckKind.Version => "version",
+        CheckKind.Snmp => "snmp",
         _ => "unknown",
     };
 }

@@ -82,8 +82,9 @@ internal readonly partial record struct CheckTarget(CheckKind Kind, string Text,
                     ? (null, "must not contain credentials because the URL is visible to all users; use headers "
                         + "{ Authorization = … } instead")
                     : (new CheckTarget(kind, text, url.IdnHost.Trim('[', ']')), "");
-            case CheckKind.Tcp or CheckKind.Tls:
-                return HostPort.TryParse(text, kind == CheckKind.Tls ? 443 : null, out var endpoint, out var parseError)
+            case CheckKind.Tcp or CheckKind.Tls or CheckKind.Snmp:
+                int? defaultPort = kind switch { CheckKind.Tls => 443, CheckKind.Snmp => 161, _ => null };
+                return HostPort.TryParse(text, defaultPort, out var endpoint, out var parseError)
                     ? (new CheckTarget(kind, endpoint.ToString(), endpoint.Host), "")
                     : (null, parseError);
             case CheckKind.Dns or CheckKind.Ping:

@@ -39,6 +39,7 @@ internal sealed class ProbeDispatcher
             [CheckKind.Process] = new(() => new ProcessProber(machine)),
             [CheckKind.Command] = new(() => new CommandProber(permissions.Commands, machine.Programs)),
             [CheckKind.Version] = new(() => new VersionProber(dialer)),
+            [CheckKind.Snmp] = new(() => new SnmpProber(dialer, timeProvider)),
         };
     }
 

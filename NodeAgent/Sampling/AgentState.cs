@@ -147,6 +147,7 @@ internal sealed class AgentState(AgentProfile profile, ISampleSource source, Out
             ListsWorkloads = Machine is not null,
             ListsApplications = Applications is not null,
             TakesActions = ActionRunner is not null,
+            PollsDevices = CheckRunner is not null,
         };
         hello.Labels.Add(profile.Labels);
         hello.FailedCollectors.Add(Source.Failures);

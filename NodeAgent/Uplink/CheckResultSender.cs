@@ -14,24 +14,24 @@ internal sealed class CheckResultSender(AgentState state, UplinkSettings setting
         _lastSentRoundTripUs = 0;
     }
 
-    /// <summary>Returns the results since the previous call, or null if there is nothing new to send.</summary>
-    public ChecksSeen? GetNextBatch()
+    /// <summary>Returns the messages for the results since the previous call.</summary>
+    public List<ChecksSeen> GetNextBatches()
     {
         var results = state.CheckRunner?.GetUnsentResults(settings.SeedKey, ref _sentCursor) ?? [];
         var roundTripUs = settings.GetRoundTripUs();
         if (results.Count == 0 && roundTripUs == _lastSentRoundTripUs)
         {
-            return null;
+            return [];
         }
 
-        var batch = new ChecksSeen
-        {
-            NodeId = state.Profile.NodeId,
-            Incarnation = state.Profile.Incarnation,
-            RoundTripUs = roundTripUs == _lastSentRoundTripUs ? 0 : roundTripUs,
-        };
-        batch.Results.Add(results);
+        var batch = CreateBatch(results.Where(result => result.Device is null));
+        batch.RoundTripUs = roundTripUs == _lastSentRoundTripUs ? 0 : roundTripUs;
         _lastSentRoundTripUs = roundTripUs;
-        return batch;
+
+        // Send each reading separately, because the readings of many devices could exceed the maximum frame size.
+        return [batch, .. results.Where(result => result.Device is not null).Select(result => CreateBatch([result]))];
     }
+
+    private ChecksSeen CreateBatch(IEnumerable<CheckResult> results) =>
+        new() { NodeId = state.Profile.NodeId, Incarnation = state.Profile.Incarnation, Results = { results } };
 }

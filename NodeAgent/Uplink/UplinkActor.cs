@@ -278,7 +278,7 @@ internal sealed class UplinkActor : ReceiveActor, IWithTimers
 
         AnnounceSchema(sample.Schema);
         _seed.Tell(_state.CreateLiveSample(sample, GetNowMs()), Self);
-        if (_checkResultSender.GetNextBatch() is { } checkResults)
+        foreach (var checkResults in _checkResultSender.GetNextBatches())
         {
             _seed.Tell(checkResults, Self);
         }

@@ -89,6 +89,13 @@ internal sealed class AlertEngine
 
     public void Apply(NodeStatusChanged changed, ClockReading now)
     {
+        if (changed.Status is { State: AvailabilityState.AvailabilityLeft } left && DeviceNode.IsDeviceId(changed.NodeId))
+        {
+            // A device leaves only when an operator pauses, renames or removes its check.
+            RemoveNode(changed.NodeId, left.Reason, now);
+            return;
+        }
+
         if (changed.Identity is { } identity)
         {
             Evaluator.UpdateIdentity(changed.NodeId, identity, now);
@@ -101,7 +108,8 @@ internal sealed class AlertEngine
         }
     }
 
-    public void Apply(CheckStatusChanged change, ClockReading now) => _hasChanges |= Evaluator.UpdateCheckStatus(change, now);
+    public void Apply(CheckStatusChanged change, ClockReading now) =>
+        _hasChanges |= !change.IsDevice && Evaluator.UpdateCheckStatus(change, now);
 
     /// <summary>Removes all checks that are not in the given list and resolves their alerts.</summary>
     public void Apply(ChecksConfigured knownChecks, ClockReading now)
@@ -117,16 +125,11 @@ internal sealed class AlertEngine
         ResolveWhere(a => pausedIds.Contains(a.NodeId), ChecksConfigured.PausedReason, now);
         ResolveWhere(
             a => a.NodeId.StartsWith(AlertSubject.CheckPrefix, StringComparison.Ordinal) && !ids.Contains(a.NodeId),
-            "check removed",
+            ChecksConfigured.RemovedReason,
             now);
     }
 
-    public void RemoveNode(string nodeId, ClockReading now)
-    {
-        Evaluator.RemoveNode(nodeId);
-        _bootTimes.Remove(nodeId);
-        ResolveWhere(a => a.NodeId == nodeId, "node removed", now);
-    }
+    public void RemoveNode(string nodeId, ClockReading now) => RemoveNode(nodeId, "node removed", now);
 
     /// <param name="diskUsed">The used fraction of the seed's disk, from 0 to 1, or NaN if unknown.</param>
     public void RecordSeedMetrics(double diskUsed, ClockReading now, bool isDatabaseUp = true, IReadOnlyList<string>? configProblems = null)
@@ -262,6 +265,13 @@ internal sealed class AlertEngine
         }
 
         return response;
+    }
+
+    private void RemoveNode(string nodeId, string reason, ClockReading now)
+    {
+        Evaluator.RemoveNode(nodeId);
+        _bootTimes.Remove(nodeId);
+        ResolveWhere(a => a.NodeId == nodeId, reason, now);
     }
 
     private void ResolveAfterRuleChange(AlertInfo alert, ClockReading now)

@@ -60,6 +60,7 @@ internal sealed class WorkloadQueryHandler : ReceiveActor
         if (query.Node.Length == 0)
         {
             var availableNodes = allNodes
+                .Where(n => !DeviceNode.IsDeviceId(n.NodeId))
                 .Where(n => n.Standing.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect);
             return MergeResponses(
                 await Task.WhenAll(availableNodes.Select(n => QueryNodeAsync(n, query.Kind))).ConfigureAwait(false), query.Kind);

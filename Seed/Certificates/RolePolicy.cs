@@ -59,7 +59,7 @@ internal static class RolePolicy
             SchemaAnnounced => id,
             _ => null,
         };
-        return messageNodeId is null ? DenyMessage(peer, message)
+        return messageNodeId is null || DeviceNode.IsDeviceId(id) ? DenyMessage(peer, message)
             : messageNodeId == id && (peer.NodeId.Length == 0 || peer.NodeId == id) ? null
             : new AccessDenied(
                 $"agent is not authorized to send {message.GetType().Name} for another node",

@@ -23,6 +23,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
     private string _storedCheckWarning = "";
     private IReadOnlyList<string> _seedsWithDifferentConfig = [];
     private ChecksConfigured? _configuredChecks;
+    private DevicesConfigured? _configuredDevices;
 
     public ChecksActor(ChecksSettings settings, ChecksDependencies dependencies)
         : base(SeedPaths.Checks, settings.Persistence, dependencies.Clock)
@@ -118,6 +119,7 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
                     break;
                 default:
                     RecordLiveness();
+                    PublishDevices();
                     break;
             }
         });
@@ -144,8 +146,8 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
             _ => Sender.Tell(_mesh?.CreateFrame(Now)
                 ?? (object)new QueryRefused { Text = "the latency mesh is disabled (monitor.seed.mesh = off)" }));
         Receive<EventsQuery>(query => Sender.Tell(QueryEvents(query)));
-        Receive<FleetStatusQuery>(
-            query => Sender.Tell(new FleetStatus([.. _engine.Services.Values.Select(s => s.ToNode(query.TimeMs))])));
+        Receive<FleetStatusQuery>(query => Sender.Tell(
+            new FleetStatus([.. _engine.Services.Values.Where(s => !s.Check.IsDevice).Select(s => s.ToNode(query.TimeMs))])));
         Receive<ScopeMatchQuery>(query => Sender.Tell(new ScopeMatches(_engine.Services.Values
             .Where(s => query.Matches(s.Check.Name, s.Check.Labels))
             .ToDictionary(s => s.Check.Name, s => s.Check.Name, StringComparer.Ordinal))));
@@ -239,8 +241,11 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
 
             _configError = _dependencies.File.Error;
             var paused = _dependencies.File.PausedNames;
-            _configuredChecks = new ChecksConfigured([.. _engine.UpdateChecks(checks, paused, Now, _dependencies.File.IsComplete)], paused);
+            var names = _engine.UpdateChecks(checks, paused, Now, _dependencies.File.IsComplete);
+            _configuredChecks = new ChecksConfigured([.. names.Except(checks.Where(c => c.IsDevice).Select(c => c.Name))], paused);
+            _configuredDevices = _engine.GetConfiguredDevices(names);
             _dependencies.Alerts.Tell(_configuredChecks, Self);
+            _dependencies.Membership.Tell(_configuredDevices, Self);
             ReportStoredCheckWarnings(_dependencies.File.Warnings);
         }
         catch (HoconException e)
@@ -292,7 +297,21 @@ internal sealed class ChecksActor : WriteBehindActor<ChecksState>
         {
             var status = service.ToStatus(Now.WallMs);
             var statusChanged = new CheckStatusChanged(service.Check.Name, service.Check.Labels, service.HostNode?.NodeId ?? "", status);
-            _dependencies.Alerts.Tell(statusChanged with { Warning = service.Warning }, Self);
+            _dependencies.Alerts.Tell(statusChanged with { Warning = service.Warning, IsDevice = service.Check.IsDevice }, Self);
+            if (service.Check.IsDevice)
+            {
+                _dependencies.Membership.Tell(service.TakeDeviceStatus(), Self);
+            }
+        }
+    }
+
+    /// <summary>Repeats the state of all devices, which the membership actor loses if it restarts.</summary>
+    private void PublishDevices()
+    {
+        if (_configuredDevices is { } devices)
+        {
+            _dependencies.Membership.Tell(devices, Self);
+            PublishStatuses(_engine.Services.Values.Where(s => s.Check.IsDevice));
         }
     }
 

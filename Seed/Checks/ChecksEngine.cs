@@ -80,7 +80,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 var renamed = checks.FirstOrDefault(
                     c => !_services.ContainsKey(c.Name) && c.Task.Kind == task?.Kind && c.Task.Target == task.Target);
                 var reason = isPaused ? ChecksConfigured.PausedReason
-                    : renamed is null ? "check removed" : $"check renamed to {renamed.Name}";
+                    : renamed is null ? ChecksConfigured.RemovedReason : $"check renamed to {renamed.Name}";
                 RecordTransition(name, AvailabilityState.AvailabilityLeft, reason, "", now.WallMs, renamed?.Name);
             }
         }
@@ -108,6 +108,12 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
             }
 
             service.Check = check;
+            if (check.IsDevice)
+            {
+                // Publish the device's address and labels even if its state does not change.
+                _changedServices.Add(service);
+            }
+
             IncrementVersion(service);
         }
 
@@ -143,11 +149,24 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                     ExcludeLocation(service, locationState, now);
                 }
 
+                if (result is { Outcome: CheckOutcome.Good, Device: { } reading } && report.NodeId == service.PollerId)
+                {
+                    service.PendingValues = new DeviceValues { Reading = reading, ExpiresMs = now.WallMs + service.Check.MaxResultAgeMs };
+                    _changedServices.Add(service);
+                }
+
+                _needsReassignment |= service.NeedsPollerFailover;
                 IncrementVersion(service);
                 Evaluate(service, now);
             }
         }
     }
+
+    /// <param name="names">The result of <see cref="UpdateChecks"/>, which can include checks whose type is unknown.</param>
+    public DevicesConfigured GetConfiguredDevices(IEnumerable<string> names) => new(
+        names.Where(name => _services.GetValueOrDefault(name)?.Check.IsDevice ?? true).Select(DeviceNode.GetId).ToHashSet(),
+        state.Services.Where(s => s.Value.State == AvailabilityState.AvailabilityLeft)
+            .ToDictionary(s => DeviceNode.GetId(s.Key), s => s.Value.Transitions[^1].Reason));
 
     public void ApplyMaintenance(MonitoredService service, SetMaintenance set, ClockReading now) => ApplyMaintenance(
         service,
@@ -223,7 +242,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
     {
         var tasks = _checks
             .SelectMany(check =>
-                CheckAssignmentPlanner.CreateTasks(check, _assignments[check.Name])
+                CheckAssignmentPlanner.CreateTasks(check, _assignments[check.Name], _services[check.Name].PollerId)
                     .Concat(CheckAssignmentPlanner.CreateTasks(check, GetRetryingLocations(check))))
             .Concat(trials.SelectMany(trial => trial.Locations.Select(location => (location.NodeId, trial.Task))))
             .ToLookup(t => t.NodeId, t => t.Task, StringComparer.Ordinal);
@@ -245,7 +264,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
         return events;
     }
 
-    /// <summary>Returns the checks whose state, reason or warning has changed since the last call.</summary>
+    /// <summary>Returns the checks whose state, reason, warning or reading has changed since the last call.</summary>
     public IReadOnlyList<MonitoredService> DrainChangedServices()
     {
         MonitoredService[] services = [.. _changedServices.Where(s => _services.ContainsKey(s.Check.Name))];
@@ -337,6 +356,7 @@ internal sealed class ChecksEngine(ChecksState state, string seedName, string lo
                 locationState.Location = _locations.Find(locationState.Location.NodeId)!;
             }
 
+            service.SelectPoller(!previous.Keys.ToHashSet().SetEquals(service.LocationStates.Select(v => v.Location.NodeId)));
             service.HostNode = _locations.FindHostNode(service.Check);
             IncrementVersion(service);
         }

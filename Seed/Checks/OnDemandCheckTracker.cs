@@ -1,5 +1,6 @@
 using ClusterMonitor.Seed.Checks.Definitions;
 using ClusterMonitor.Seed.Checks.Placement;
+using ClusterMonitor.Seed.Checks.Quorum;
 
 namespace ClusterMonitor.Seed.Checks;
 
@@ -31,7 +32,7 @@ internal sealed class OnDemandCheckTracker
         {
             if (_runs.TryGetValue(result.Check, out var trial))
             {
-                trial.Results[report.NodeId] = result;
+                trial.Results[report.NodeId] = LocationState.Redact(result, trial.Task.Kind);
             }
         }
     }

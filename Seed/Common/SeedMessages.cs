@@ -176,11 +176,13 @@ internal sealed record MaintenanceDue(
         new() { NodeId = id, FromMs = nowMs, ToMs = ToMs, Why = Reason, Who = ScheduleUserPrefix + ScheduleName };
 }
 
-/// <summary>Lists all enabled checks. Alerts for any other check are resolved.</summary>
+/// <summary>Lists all enabled checks except those of devices. Alerts for any other check are resolved.</summary>
 internal sealed record ChecksConfigured(IReadOnlyCollection<string> Names, IReadOnlyCollection<string> PausedNames)
 {
     /// <summary>The reason stored in the check history to distinguish a paused check from a removed check.</summary>
     public const string PausedReason = "check paused";
+
+    public const string RemovedReason = "check removed";
 }
 
 /// <summary>Published whenever the state of a check changes.</summary>
@@ -191,6 +193,9 @@ internal sealed record CheckStatusChanged(string Name, IReadOnlyDictionary<strin
     /// The check's current warning. The value is empty if the check has no warning, and null if the warning status is unknown.
     /// </summary>
     public CheckWarning? Warning { get; init; }
+
+    /// <summary>True if the check polls a device. Rules then apply to the device's node only, so that an outage raises one alert.</summary>
+    public bool IsDevice { get; init; }
 }
 
 /// <summary>

@@ -198,7 +198,7 @@ internal sealed class FleetTable
         public long LatestVersion { get; set; }
         public CpuTrail CpuHistory { get; set; } = new();
 
-        public bool IsConnected => Identity is not null
+        public bool IsConnected => Identity is { IsDevice: false }
             && Status?.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilityJoining
                 or AvailabilityState.AvailabilitySuspect;
 

@@ -79,6 +79,27 @@ internal static class AdmissionPolicy
             }
             : null;
 
+    /// <param name="node">The node that currently has the ID or name.</param>
+    /// <param name="requestAddress">
+    /// The address of the connecting agent, or null if the request came from another seed. Two processes cannot share a port, so a previous
+    /// agent at the same address is treated as disconnected.
+    /// </param>
+    public static NodeRegistration CreateRegistration(NodeRecord node, Address? requestAddress, bool isAlive)
+    {
+        var isConnected = isAlive && (requestAddress?.Host is null || !requestAddress.Equals(node.Address));
+        var holdsName = isConnected || node.Observations.ObservingSeed is not null
+            || (node.Observations.IsAwaitingContact
+                && node.Observations.EvaluatedState is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUp);
+        return new NodeRegistration(
+            node.Hello.NodeId,
+            node.Hello.Address,
+            node.Observations.Incarnation,
+            node.Hello.StartedMs,
+            isConnected,
+            holdsName,
+            node.ReplacedIncarnations);
+    }
+
     /// <summary>
     /// Incarnations are unordered, and a host's clock can move backward between starts. An incarnation is therefore stale only if it has
     /// been replaced, or if the current incarnation is connected and started later.

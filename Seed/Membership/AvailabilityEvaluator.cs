@@ -11,6 +11,11 @@ internal static class AvailabilityEvaluator
     public static (AvailabilityState State, string Reason) Evaluate(
         NodeObservations node, ClockReading now, FailureDetectionTimeouts timing)
     {
+        if (node.IsDevice)
+        {
+            return node.CheckState is { } check ? (check.State, check.Reason) : (node.EvaluatedState, node.EvaluatedReason);
+        }
+
         if (node.HasLeft)
         {
             return (AvailabilityLeft, ShutdownReason);
@@ -60,6 +65,11 @@ internal static class AvailabilityEvaluator
     {
         var isUnavailable = node.EvaluatedState is AvailabilitySuspect or AvailabilityUnreachable or AvailabilityDown or AvailabilityLeft
             || (node.EvaluatedState == AvailabilityUnknown && node.State == AvailabilityExpectedOff);
+        if (node is { IsDevice: true, EvaluatedState: AvailabilityLeft })
+        {
+            return (AvailabilityLeft, node.EvaluatedReason);
+        }
+
         if (isUnavailable && node.IsInMaintenance(now.WallMs))
         {
             var reasonSuffix = node.MaintenanceReason.Length > 0 ? ": " + node.MaintenanceReason : "";

@@ -71,7 +71,7 @@ internal sealed partial class AvailabilityTracker
             // Ignore the removal if the node has been seen since the command was issued.
             if (state.Find(removal.NodeId) is { } node && !IsAlive(node, now) && node.Observations.ObservingSeed is null
                 && node.Observations.LastContactMs < removal.TimeMs
-                && node.FirstSeenMs < removal.TimeMs)
+                && node.FirstSeenMs < removal.TimeMs && !node.IsActiveDevice)
             {
                 RemoveNode(removal, effects);
                 removedNodeIds.Add(removal.NodeId);

@@ -32,6 +32,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
 
     public MembershipState State => state;
 
+    public DeviceTracker Devices => field ??= new(this);
+
     public void SetTiming(FailureDetectionTimeouts timing) => stateMachine.Timing = timing;
 
     /// <summary>
@@ -44,9 +46,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
     public MembershipEffects Start(ClockReading now, long? activeSinceMs = null)
     {
         var isTakeover = activeSinceMs <= state.LastSeedActivityMs && now.WallMs - state.LastSeedActivityMs < MaxFailoverMs;
-        NodeInput input = isTakeover
-            ? new NodeInput.OwnershipTransferred()
-            : new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
+        NodeInput outage = new NodeInput.SeedOffline(state.LastSeedActivityMs, Math.Max(now.WallMs, state.LastSeedActivityMs));
         _lastActivity = now;
         var effects = new MembershipEffects();
         foreach (var node in state.Nodes.Values)
@@ -57,7 +57,8 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
                 _members.Bind(address, node.Hello.NodeId);
             }
 
-            ApplyInput(node, input, now, effects);
+            // The results of checks do not survive a takeover.
+            ApplyInput(node, isTakeover && !node.IsDevice ? new NodeInput.OwnershipTransferred() : outage, now, effects);
             effects.MarkIdentityChanged(node.Hello.NodeId);
         }
 
@@ -165,6 +166,13 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         AreAllNodesHealthy = true;
         foreach (var node in state.Nodes.Values)
         {
+            if (node.IsDevice)
+            {
+                // A device has no timeouts, but its maintenance window can end.
+                ApplyInput(node, NodeInput.Tick.Instance, now, effects);
+                continue;
+            }
+
             // A recent sample proves liveness, so the link does not need to be checked.
             var hasRecentSample = now.MonotonicMs - node.Observations.LastSampleMonotonicMs <= stateMachine.Timing.SuspectAfterMs / 2;
             if (hasRecentSample && node.Observations is { State: AvailabilityState.AvailabilityUp, IsSameAgentProcess: true })
@@ -278,7 +286,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return evidence;
     }
 
-    private MembershipEffects BeginUpdate(ClockReading now)
+    public MembershipEffects BeginUpdate(ClockReading now)
     {
         var effects = new MembershipEffects();
         var elapsedMs = now.MonotonicMs - _lastActivity.MonotonicMs;
@@ -308,7 +316,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         return effects;
     }
 
-    private void ApplyInput(NodeRecord node, NodeInput input, ClockReading now, MembershipEffects effects)
+    public void ApplyInput(NodeRecord node, NodeInput input, ClockReading now, MembershipEffects effects)
     {
         var step = stateMachine.Apply(node.Observations, input, now);
         node.Observations = step.Observations;
@@ -338,7 +346,7 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
         }
     }
 
-    private void RegisterNode(
+    public void RegisterNode(
         NodeHello hello, NodeHello? previousHello, Address? previousAddress, ClockReading now, MembershipEffects effects)
     {
         var previousNameOwner = state.FindByName(hello.Name) is { } owner && owner.Hello.NodeId != hello.NodeId ? owner : null;
@@ -393,31 +401,9 @@ internal sealed partial class AvailabilityTracker(MembershipState state, NodeSta
             effects);
     }
 
-    /// <param name="node">The node that currently has the ID or name.</param>
-    /// <param name="requestAddress">
-    /// The address of the connecting agent, or null if the request came from another seed. Two processes cannot share a port, so a previous
-    /// agent at the same address is treated as disconnected.
-    /// </param>
-    private NodeRegistration? CreateRegistration(NodeRecord? node, Address? requestAddress, ClockReading now)
-    {
-        if (node is null)
-        {
-            return null;
-        }
-
-        var isConnected = IsAlive(node, now) && (requestAddress?.Host is null || !requestAddress.Equals(node.Address));
-        var holdsName = isConnected || node.Observations.ObservingSeed is not null
-            || (node.Observations.IsAwaitingContact
-                && node.Observations.EvaluatedState is AvailabilityState.AvailabilityUnknown or AvailabilityState.AvailabilityUp);
-        return new NodeRegistration(
-            node.Hello.NodeId,
-            node.Hello.Address,
-            node.Observations.Incarnation,
-            node.Hello.StartedMs,
-            isConnected,
-            holdsName,
-            node.ReplacedIncarnations);
-    }
+    // A device never prevents an agent from using a name.
+    private NodeRegistration? CreateRegistration(NodeRecord? node, Address? requestAddress, ClockReading now) =>
+        node is null or { IsDevice: true } ? null : AdmissionPolicy.CreateRegistration(node, requestAddress, IsAlive(node, now));
 
     private NodeRegistered CreateRegisteredEvent(NodeHello hello, ClockReading now) =>
         new() { Hello = hello, TimeMs = now.WallMs, AssignedLabels = { (_assignedLabels ?? AssignedLabels.Empty).Get(hello.Name) } };

@@ -161,6 +161,15 @@ internal sealed partial class MembershipActor : WriteBehindActor<MembershipState
             PublishClockSkew(sample);
         });
         Receive<AdmitAgent>(HandleAdmission);
+        Receive<DevicesConfigured>(devices => ApplyEffects(_tracker.Devices.HandleDevicesConfigured(devices, Now)));
+        Receive<DeviceStatusChanged>(device =>
+        {
+            ApplyEffects(_tracker.Devices.HandleDeviceStatus(device, Now), announceNodes: true);
+            if (device.Values is { } values)
+            {
+                _dependencies.Nodes.Tell(new DeviceValuesReceived(device.NodeId, values), Self);
+            }
+        });
         Receive<ReadinessQuery>(HandleReadyQuery);
         Receive<PeerRejected>(r => ApplyEffects(_tracker.HandlePeerRejected(r, Now)));
         Receive<MemberStatusChanged>(n => _tracker.Members.SetStatus(n.Address, n.Status, n.IsSeed));

@@ -78,12 +78,14 @@ internal sealed class MembershipQueries(AvailabilityTracker tracker)
         }
         : null;
 
-    /// <summary>Returns an error if the node cannot be removed because its agent is still connected; otherwise, null.</summary>
-    public QueryRefused? Validate(NodeRecord node, ClockReading now) => tracker.IsAlive(node, now)
+    /// <summary>Returns an error if the node cannot be removed because it is still monitored; otherwise, null.</summary>
+    public QueryRefused? Validate(NodeRecord node, ClockReading now) => tracker.IsAlive(node, now) || node.IsActiveDevice
         ? new QueryRefused
         {
             Reason = QueryRefusal.Conflict,
-            Text = $"cannot remove {node.Hello.Name} while it is connected; stop the agent on that node first",
+            Text = node.IsDevice
+                ? $"cannot remove {node.Hello.Name} while it is polled; remove its check first"
+                : $"cannot remove {node.Hello.Name} while it is connected; stop the agent on that node first",
         }
         : null;
 

@@ -45,6 +45,9 @@ internal abstract record NodeInput
     /// </summary>
     internal sealed record PeerObservation(string? SeedName, bool HasLeft, ulong Incarnation) : NodeInput;
 
+    /// <summary>The state of the check that polls a device.</summary>
+    internal sealed record CheckState(AvailabilityState State, string Reason) : NodeInput;
+
     /// <summary>Triggers re-evaluation of timeouts when there is no other input.</summary>
     internal sealed record Tick : NodeInput
     {

@@ -13,6 +13,12 @@ internal sealed record NodeObservations
     /// <summary>The ID of the current agent process, or 0 if no agent has connected yet.</summary>
     public ulong Incarnation { get; init; }
 
+    /// <summary>Whether the node is a device, whose state is derived from <see cref="CheckState"/> alone.</summary>
+    public bool IsDevice { get; init; }
+
+    /// <summary>The state of the device's check, or null if it has not been reported since the seed started.</summary>
+    public NodeInput.CheckState? CheckState { get; init; }
+
     /// <summary>The displayed state. Unspecified before the first transition.</summary>
     public AvailabilityState State { get; init; }
 

@@ -9,9 +9,9 @@ internal sealed class NodeRecord
     public NodeRecord(NodeHello hello, long firstSeenMs)
     {
         Hello = hello;
-        Address = ParseAddress(hello.Address);
+        Address = ParseAddress(hello);
         FirstSeenMs = firstSeenMs;
-        Observations = new NodeObservations { NodeId = hello.NodeId, Name = hello.Name };
+        Observations = new NodeObservations { NodeId = hello.NodeId, Name = hello.Name, IsDevice = IsDevice };
     }
 
     /// <summary>Restores a record from a snapshot.</summary>
@@ -30,6 +30,11 @@ internal sealed class NodeRecord
 
     /// <summary>The agent's last handshake message, excluding the schema, which is stored by the node aggregate.</summary>
     public NodeHello Hello { get; private set; }
+
+    public bool IsDevice => DeviceNode.IsDeviceId(Hello.NodeId);
+
+    /// <summary>Whether the node is a device whose check is enabled.</summary>
+    public bool IsActiveDevice => IsDevice && Observations.EvaluatedState != AvailabilityState.AvailabilityLeft;
 
     /// <summary>The labels assigned to the node on the seed.</summary>
     public ImmutableSortedDictionary<string, string> AssignedLabels { get; set; } = Common.AssignedLabels.NoLabels;
@@ -66,7 +71,7 @@ internal sealed class NodeRecord
         }
 
         Hello = hello;
-        Address = ParseAddress(hello.Address);
+        Address = ParseAddress(hello);
         Observations = Observations with { Name = hello.Name };
     }
 
@@ -74,7 +79,7 @@ internal sealed class NodeRecord
     public void ReleaseName()
     {
         Hello = Hello.Clone();
-        Hello.Name = $"{Hello.Name}~{Hello.NodeId[..Math.Min(8, Hello.NodeId.Length)]}";
+        Hello.Name += IsDevice ? DeviceNode.ConflictSuffix : $"~{Hello.NodeId[..Math.Min(8, Hello.NodeId.Length)]}";
         Observations = Observations with { Name = Hello.Name };
     }
 
@@ -83,7 +88,7 @@ internal sealed class NodeRecord
     {
         var last = History.Transitions.Count == 0 ? null : History.Transitions[^1];
         var maintenance = History.MaintenanceWindows.LastOrDefault();
-        var hasLeft = History.GetLeftAtMs() is not null;
+        var hasLeft = !IsDevice && History.GetLeftAtMs() is not null;
         Observations = Observations with
         {
             Incarnation = Hello.Incarnation,
@@ -125,6 +130,8 @@ internal sealed class NodeRecord
             MemoryBytes = Hello.MemoryBytes,
             BootedMs = Hello.BootedMs,
             StartedMs = Hello.StartedMs,
+            PollsDevices = Hello.PollsDevices,
+            IsDevice = IsDevice,
         };
         identity.Labels.Add(Hello.Labels);
         identity.Labels.MergeFrom(AssignedLabels);
@@ -169,11 +176,11 @@ internal sealed class NodeRecord
         };
     }
 
-    private static Address? ParseAddress(string text)
+    private static Address? ParseAddress(NodeHello hello)
     {
         try
         {
-            return text.Length == 0 ? null : Address.Parse(text);
+            return hello.Address.Length == 0 || DeviceNode.IsDeviceId(hello.NodeId) ? null : Address.Parse(hello.Address);
         }
         catch (Exception e) when (e is UriFormatException or FormatException or ArgumentException)
         {

@@ -57,12 +57,12 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
             }
         }
 
-        updated = ClearObsoleteFlags(updated);
+        updated = ClearObsoleteFlags(input is NodeInput.CheckState ? updated with { EvaluatedReason = reason } : updated);
         var (displayState, displayReason) = AvailabilityEvaluator.GetDisplayState(updated, now);
-        if (input is NodeInput.MaintenanceScheduled && displayState == updated.State
-            && displayState == AvailabilityState.AvailabilityExpectedOff)
+        if (input is NodeInput.CheckState
+            || (input is NodeInput.MaintenanceScheduled && displayState == AvailabilityState.AvailabilityExpectedOff))
         {
-            // Update the reason because it includes the maintenance end time, which has changed.
+            // The reason includes the result of the check or the maintenance end time, which may have changed.
             updated = updated with { Reason = displayReason };
         }
 
@@ -177,6 +177,8 @@ internal sealed class NodeStateMachine(string seedName, FailureDetectionTimeouts
 
     private NodeObservations UpdateObservations(NodeObservations current, NodeInput input, ClockReading now) => input switch
     {
+        NodeInput.CheckState check => current with { CheckState = check, Incarnation = DeviceNode.Incarnation },
+        NodeInput.SampleReceived when current.IsDevice => current with { LastSampleMs = now.WallMs },
         NodeInput.SampleReceived s when s.Incarnation == current.Incarnation && !current.HasLeft => ApplySample(current, now),
         NodeInput.FrameReceived s when s.AtMonotonicMs > current.LastContactMonotonicMs && current.IsSameAgentProcess =>
             RecordContact(current, s.AtMonotonicMs, now),

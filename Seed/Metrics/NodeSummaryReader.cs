@@ -25,7 +25,8 @@ internal sealed class NodeSummaryReader
         _cpuColumns = SummaryColumn.Cpu.ColumnsOf(schema);
         _containerColumns = [.. Enumerable.Range(0, schema.Count).Where(i => schema.Descriptors[i].Name == "container.cpu.time")];
         _applicationCount = schema.Descriptors.Count(d => d.Name == "application.up");
-        _allColumns = [.. _sourceColumns.SelectMany(c => c).Distinct().Order()];
+        _allColumns = [.. _sourceColumns.SelectMany(c => c).SelectMany(c => new[] { c, schema.Rates.Of(c) }).Where(c => c >= 0)
+            .Distinct().Order()];
     }
 
     public static NodeSummaryReader ForSchema(MetricSchema schema) => ReadersBySchema.GetValue(schema, s => new NodeSummaryReader(s));
@@ -102,18 +103,12 @@ internal sealed class NodeSummaryReader
 
     private double SumRates(int[] columns, Sample sample, Sample? previous)
     {
-        if (previous is null)
-        {
-            return double.NaN;
-        }
-
         var rates = new RateSum();
         foreach (var column in columns)
         {
             if (sample.Values[column] != MetricValue.Missing)
             {
-                rates.Add(CounterRate.CalculatePerSecond(
-                    _schema.Descriptors[column], previous.Values[column], sample.Values[column], sample.TimeMs - previous.TimeMs));
+                rates.Add(CounterRate.GetDisplayValue(_schema, column, sample, previous));
             }
         }
 

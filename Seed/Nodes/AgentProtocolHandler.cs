@@ -146,7 +146,10 @@ internal sealed class AgentProtocolHandler(
         if (_delayedSample is { } delayed)
         {
             _delayedSample = null;
-            PublishSample(delayed.Sample, delayed.From);
+            if (delayed.Sample.Incarnation == Incarnation)
+            {
+                PublishSample(delayed.Sample, delayed.From);
+            }
         }
     }
 
@@ -248,9 +251,10 @@ internal sealed class AgentProtocolHandler(
         _sampleBuffer.Tail.RemoveIncarnation(incarnation);
     }
 
-    private void PublishSample(LiveSample sample, IActorRef sender)
+    /// <summary>Adds a sample to the live tail and sends it to the subscribers.</summary>
+    public void PublishSample(LiveSample sample, IActorRef sender)
     {
-        if (sample.Incarnation != Incarnation || store.Schemas.Find(sample.SchemaHash) is not { } schema
+        if (store.Schemas.Find(sample.SchemaHash) is not { } schema
             || _sampleBuffer.Add(sample, schema, store.Schemas.GetSummaryReader(sample.SchemaHash)!) is not { } vitals)
         {
             return;

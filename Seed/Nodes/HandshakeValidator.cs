@@ -20,6 +20,11 @@ internal static partial class HandshakeValidator
             return "node ID must be 1 to 64 letters, digits, '-' or '_'; delete the agent data directory to generate a new ID";
         }
 
+        if (DeviceNode.IsDeviceId(hello.NodeId))
+        {
+            return "node ID is reserved for devices; delete the agent data directory to generate a new ID";
+        }
+
         if (hello.Name.Length is 0 or > MaxNameLength)
         {
             return $"node name must be between 1 and {MaxNameLength} characters; specify a different name with --name";

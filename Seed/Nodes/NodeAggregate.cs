@@ -18,6 +18,7 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
     private readonly PendingAgentRequests _pendingRequests = new();
     private readonly AgentProtocolHandler _protocolHandler;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private DeviceSampler? _deviceSampler;
 
     /// <param name="schemas">The pool that deduplicates schemas across nodes.</param>
     public NodeAggregate(
@@ -73,6 +74,10 @@ internal sealed class NodeAggregate : ReceiveActor, IWithTimers, IWithUnboundedS
             response.Allowed ?? response.Output ?? (IMessage)new QueryRefused { Text = response.Refused },
             Self));
         Receive<ChecksSeen>(_protocolHandler.ForwardCheckResults);
+        Receive<DeviceValues>(values =>
+            (_deviceSampler ??= new DeviceSampler(_nodeId, _store, _protocolHandler, _dependencies.Clock, Timers, _log)).Update(values));
+        Receive<DeviceSampler.SampleDue>(_ => _deviceSampler?.TakeSample());
+        Receive<AgentTerminated>(_ => _deviceSampler!.Stop(), _ => _deviceSampler is not null);
         Receive<AgentTerminated>(gone => _protocolHandler.OnAgentTerminated(gone.Incarnation));
         Receive<AgentDisconnected>(cutOff => _protocolHandler.SealTail(cutOff.Incarnation));
     }

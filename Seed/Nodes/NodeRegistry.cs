@@ -148,7 +148,16 @@ internal sealed class NodeRegistry : ReceiveActor
             if (_nodes.TryGetValue(gone.NodeId, out var node))
             {
                 node.Admission = node.Admission?.Hello.Incarnation == gone.Incarnation ? null : node.Admission;
+                node.DeviceValues = null;
                 node.Aggregate?.Tell(gone, Self);
+            }
+        });
+        Receive<DeviceValuesReceived>(received =>
+        {
+            if (_nodes.TryGetValue(received.NodeId, out var node))
+            {
+                node.DeviceValues = received.Values;
+                node.Aggregate?.Tell(received.Values, Self);
             }
         });
         Receive<AgentDisconnected>(cutOff =>
@@ -327,6 +336,11 @@ internal sealed class NodeRegistry : ReceiveActor
             // The reply gives the agent the new aggregate's address.
             node.Aggregate.Tell(admission, Self);
         }
+
+        if (node.DeviceValues is { } values)
+        {
+            node.Aggregate.Tell(values, Self);
+        }
     }
 
     /// <summary>Publishes a single warning that summarizes the storage failures of all nodes.</summary>
@@ -350,6 +364,9 @@ internal sealed class NodeRegistry : ReceiveActor
         public IActorRef? Aggregate { get; set; }
 
         public AgentAdmitted? Admission { get; set; }
+
+        /// <summary>The latest reading of a device, which is resent if its aggregate moves to another seed.</summary>
+        public DeviceValues? DeviceValues { get; set; }
 
         public bool HasProcessWatches { get; set; }
 

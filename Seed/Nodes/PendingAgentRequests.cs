@@ -40,7 +40,8 @@ internal sealed class PendingAgentRequests
     {
         if (agent is null)
         {
-            replyTo.Tell(new QueryRefused { Reason = QueryRefusal.NoAgent, Text = "the agent is not connected" }, self);
+            var text = DeviceNode.IsDeviceId(request.NodeId) ? "an SNMP device has no agent" : "the agent is not connected";
+            replyTo.Tell(new QueryRefused { Reason = QueryRefusal.NoAgent, Text = text }, self);
             return;
         }
 

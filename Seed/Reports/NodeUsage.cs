@@ -54,7 +54,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
         {
             var increases = seriesPoints
                 .Where(r => r.First.Name == NetworkIoMetric && r.First.Attribute("direction") == direction)
-                .Select(r => CalculateIncrease(r.Second, fromMs, toMs))
+                .Select(r => CalculateIncrease(r.Second, fromMs, toMs, restartsAtZero: !DeviceNode.IsDeviceId(history.NodeId)))
                 .Where(bytes => !double.IsNaN(bytes))
                 .ToList();
             return increases.Count == 0 ? double.NaN : increases.Sum();
@@ -66,8 +66,11 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
     /// reset, the counter is assumed to start at 0, and the increase before the reset is estimated from the rates for that hour. Partial
     /// hours are prorated.
     /// </summary>
+    /// <param name="restartsAtZero">
+    /// False for a device, whose totals restart at the device's own counter value when another agent starts polling it.
+    /// </param>
     /// <returns>The increase, or NaN if there is no data.</returns>
-    public static double CalculateIncrease(IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs)
+    public static double CalculateIncrease(IReadOnlyList<HistoryPoint> hours, long fromMs, long toMs, bool restartsAtZero = true)
     {
         var sum = 0.0;
         var previousValue = double.NaN;
@@ -82,7 +85,7 @@ internal sealed record NodeUsage(IReadOnlyList<ReportedDisk> Disks, double Recei
             // Estimate the increase from the rates if there is no previous value. An hour that spans multiple schemas stores the highest
             // counter value, so a reset is not visible until the next hour. Subtract the excess in that hour to avoid counting it twice.
             var rateEstimate = hour.Mean * hour.Count;
-            var counterDelta = double.IsNaN(previousValue)
+            var counterDelta = double.IsNaN(previousValue) || (!restartsAtZero && hour.Last < previousValue)
                 ? rateEstimate
                 : hour.Last >= previousValue ? hour.Last - previousValue : Math.Max(0, hour.Last - excess);
             var increase = rateEstimate > counterDelta + ToleranceBytes ? rateEstimate : counterDelta;

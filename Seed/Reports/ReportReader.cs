@@ -28,7 +28,11 @@ internal sealed class ReportReader(ReportSources sources)
 
         var (nodes, checks) = await GetTimelinesAsync(new StateTimelinesQuery(fromMs, toMs)).ConfigureAwait(false);
         nodes = new StateTimelines([.. nodes.Timelines.Where(t => scope.ContainsNode(t.Id))]);
-        checks = new StateTimelines([.. checks.Timelines.Where(t => scope.ContainsCheck(t.Id))]);
+
+        // A device is listed as a node only, so that its outages are counted once.
+        var nodeIds = nodes.Timelines.Select(t => t.Id).ToHashSet(StringComparer.Ordinal);
+        checks = new StateTimelines(
+            [.. checks.Timelines.Where(t => scope.ContainsCheck(t.Id) && !nodeIds.Contains(DeviceNode.GetId(t.Id)))]);
         var alerts = await AskAsync<AlertsAnswer>(
             sources.Alerts, new AlertsQuery { FromMs = 0, ToMs = nowMs + 1, Limit = int.MaxValue }).ConfigureAwait(false);
         var activeNodes = nodes.Timelines.Where(l => l.Spans.Count > 0).ToList();

@@ -16,7 +16,7 @@ public sealed class LayeringTests
         ("NodeAgent.Actions", "Helper"),
         ("NodeAgent.Collectors", "Helper"),
         ("NodeAgent.Snmp", "Collectors"),
-        ("NodeAgent.Checks", "Collectors"),
+        ("NodeAgent.Checks", "Collectors Snmp"),
         ("NodeAgent.Profile", "Collectors"),
         ("NodeAgent.Buffering", "Profile"),
         ("NodeAgent.Sampling", "Actions Collectors Checks Profile Buffering"),

@@ -59,4 +59,24 @@ public sealed class ChecksPageTests : WebUiTestBase
         await AssertAccessibleAsync();
         Assert.All(BrowserErrors, error => Assert.Matches("status of (400|401|404|412)", error));
     }
+
+    [FactRequires("chromium snmpd")]
+    public async Task An_operator_adds_a_device_and_opens_its_node()
+    {
+        await using var device = await SnmpDevice.StartAsync();
+        await StartAsync($"port = {MonitoredFleet.GetFreePort()}");
+        await SignInAsync("operator");
+
+        await NavigateAsync("checks");
+        await ClickButtonAsync("Add check");
+        await FillAsync(("check-type", "snmp"), ("$name", "switch-1"), ("snmp", device.Address), ("snmp-version", "3"), ("every", "2s"));
+        await FillAsync(("user", "monitor"), ("auth-protocol", "sha256"), ("auth-password", "secret-1"), ("privacy-password", "secret-2"));
+        await AssertAccessibleAsync();
+        await ClickAsync("dialog .primary");
+        await WaitForTextAsync("#locations", "polled");
+        await WaitForExpressionAsync("!document.body.innerHTML.includes('secret-1')");
+
+        await NavigateAsync("node?name=switch-1");
+        await WaitForTextAsync("main", SnmpDevice.Description);
+    }
 }

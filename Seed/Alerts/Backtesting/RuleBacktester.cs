@@ -60,10 +60,10 @@ internal sealed class RuleBacktester(INodeHistory history)
         foreach (var node in matchingNodes)
         {
             var replay = new RuleReplayer(ResolveRule(rule, node)!);
-            replay.Add(query.FromMs, states.GetValueOrDefault(node.NodeId, AvailabilityState.AvailabilityUnknown));
+            replay.Add(query.FromMs, GetReplayState(node, states.GetValueOrDefault(node.NodeId, AvailabilityState.AvailabilityUnknown)));
             foreach (var change in changes[node.NodeId])
             {
-                replay.Add(change.TimeMs, change.To);
+                replay.Add(change.TimeMs, GetReplayState(node, change.To));
             }
 
             replay.AdvanceTo(query.ToMs);
@@ -72,6 +72,10 @@ internal sealed class RuleBacktester(INodeHistory history)
 
         return ReplayAnswerBuilder.Build(rule, query, query.FromMs, matchingNodes, resultsByNode);
     }
+
+    /// <summary>Pausing or removing the check of a device resolves its alerts instead of raising one.</summary>
+    private static AvailabilityState GetReplayState(FleetNode node, AvailabilityState state) =>
+        node.Identity.IsDevice && state == AvailabilityState.AvailabilityLeft ? AvailabilityState.AvailabilityUp : state;
 
     private static Rule? ResolveRule(Rule rule, FleetNode node) => rule.ResolveFor(node.Identity.Name, node.Identity.Labels);
 

@@ -62,6 +62,8 @@ internal sealed record KnownMetric(string Name, string Unit, params string[] Att
         new("hw.errors", "{error}/s", "device", "serial", "type"),
         CreateRatio("hw.physical_disk.endurance_utilization", "device", "serial", "state"),
         new("hw.fan.speed", "rpm", "device", "type"),
+        CreateRatio("hw.network.up", "device"),
+        new("hw.network.bandwidth.limit", "By/s", "device"),
         new("hw.power", "W", "device", "type"),
         CreateRatio("hw.battery.charge", "device", "type"),
         new("hw.battery.time_left", "s", "device", "type"),

@@ -25,4 +25,10 @@ internal sealed record Check(string Name, CheckTask Task)
     public string DisplayTarget { get; } = CheckTarget.Redact(Task.Target);
 
     public string Host { get; init; } = "";
+
+    /// <summary>Whether the check polls a device, which also appears as a node.</summary>
+    public bool IsDevice => Task.Kind == CheckKind.Snmp;
+
+    /// <summary>The age at which a result is stale: two intervals, the timeout and a grace period for delivery.</summary>
+    public long MaxResultAgeMs => (2L * Task.IntervalMs) + Task.TimeoutMs + 10_000;
 }

@@ -72,20 +72,35 @@ internal static class CheckReader
         {
             LocationSelector = from,
             LocationCount = locationCount,
-            Quorum = fields.GetInt32("quorum", IsPerNodeCheck(target.Kind) ? 1 : 2, min: 1),
+            Quorum = fields.GetInt32("quorum", GetDefaultQuorum(target.Kind, locationCount), min: 1),
             MaxResponseTimeMs = fields.Contains("slower-than") ? ReadDurationMs(fields, "slower-than", 0, 1, task.TimeoutMs) : 0,
             HostNodeName = fields.GetOptionalString("runs-on") ?? "",
             Labels = fields.GetDictionary("labels"),
             Host = target.Host,
         };
         fields.RejectUnknownKeys();
+        if (check.IsDevice && LabelParser.Validate(check.Labels) is { } labelError)
+        {
+            throw fields.CreateError("labels", $"must be valid node labels: {labelError}");
+        }
+
         return check.Quorum <= locationCount
             ? ApplyRevisionAndDefaults(check, fields.Contains("min-days-valid"))
             : throw fields.CreateError("quorum", $"({check.Quorum}) must not exceed the number of locations ({locationCount})");
     }
 
-    private static CheckTask CreateTask(string name, CheckTarget target) =>
-        new() { Check = name, Kind = target.Kind, Target = target.Text, IntervalMs = 10_000, TimeoutMs = 5_000 };
+    private static CheckTask CreateTask(string name, CheckTarget target) => new()
+    {
+        Check = name,
+        Kind = target.Kind,
+        Target = target.Text,
+        IntervalMs = target.Kind == CheckKind.Snmp ? 30_000 : 10_000,
+        TimeoutMs = target.Kind == CheckKind.Snmp ? 10_000 : 5_000,
+    };
+
+    /// <summary>Devices often accept SNMP from only a few addresses, so a device is down only if all of its locations fail.</summary>
+    private static int GetDefaultQuorum(CheckKind kind, int locationCount) =>
+        kind == CheckKind.Snmp ? locationCount : IsPerNodeCheck(kind) ? 1 : 2;
 
     private static Check ApplyRevisionAndDefaults(Check check, bool hasMinDaysValid)
     {

@@ -27,6 +27,9 @@ internal static class ExpectationReader
                     : throw fields.CreateError(
                         "match", $"has invalid value \"{fields.GetOptionalString("match")}\"; expected \"all\" or \"any\"");
                 break;
+            case CheckKind.Snmp:
+                task.Snmp = SnmpOptionsReader.Read(fields);
+                break;
             case CheckKind.Version:
                 task.Version = ReadText(fields, "current-version") is { Length: > 0 } currentVersion
                     ? currentVersion

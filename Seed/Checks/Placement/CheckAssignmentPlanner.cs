@@ -65,13 +65,19 @@ internal static class CheckAssignmentPlanner
     /// <summary>
     /// Creates the task for each location. Start offsets are staggered across locations and checks to spread probes over the interval.
     /// </summary>
-    public static IEnumerable<(string NodeId, CheckTask Task)> CreateTasks(Check check, ImmutableArray<ProbeLocation> locations)
+    /// <param name="pollerId">The location that reads the metrics of a device, or null if there is none.</param>
+    public static IEnumerable<(string NodeId, CheckTask Task)> CreateTasks(
+        Check check, ImmutableArray<ProbeLocation> locations, string? pollerId = null)
     {
         var interval = (ulong)check.Task.IntervalMs;
         var baseOffset = StableHash.Compute(check.Name) % interval;
         return locations.Select((location, index) => (
             location.NodeId,
-            new CheckTask(check.Task) { OffsetMs = (int)((baseOffset + ((ulong)index * interval / (ulong)locations.Length)) % interval) }));
+            new CheckTask(check.Task)
+            {
+                OffsetMs = (int)((baseOffset + ((ulong)index * interval / (ulong)locations.Length)) % interval),
+                Poll = location.NodeId == pollerId,
+            }));
     }
 
     private static ulong CombineHashes(ulong checkHash, ulong locationHash)

@@ -7,6 +7,12 @@ internal sealed record ProbeLocation(
 {
     public NodeStanding Status { get; init; } = new();
 
+    /// <summary>Whether the node is a device, which can host the target of a check but cannot run checks.</summary>
+    public bool IsDevice => DeviceNode.IsDeviceId(NodeId);
+
+    /// <summary>Whether the agent supports SNMP checks.</summary>
+    public bool PollsDevices { get; init; }
+
     public bool CanProbe => Status.State is AvailabilityState.AvailabilityUp or AvailabilityState.AvailabilitySuspect;
 
     public bool IsUnavailable => Status.State is AvailabilityState.AvailabilityUnreachable or AvailabilityState.AvailabilityDown;

@@ -15,7 +15,8 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
     private readonly Dictionary<string, Dictionary<string, Rejection>> _rejectionsByCheck = new(StringComparer.Ordinal);
     private bool _areIndexesCurrent;
 
-    public IReadOnlyCollection<ProbeLocation> All => _locations.Values;
+    /// <summary>All nodes that have an agent.</summary>
+    public IEnumerable<ProbeLocation> All => _locations.Values.Where(p => !p.IsDevice);
 
     /// <summary>
     /// The number of remote agents if all of them are unavailable; otherwise, 0. At least two agents are required, because the loss of a
@@ -40,6 +41,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
                 Labels = identity.Labels.ToImmutableSortedDictionary(StringComparer.Ordinal),
                 Incarnation = identity.Incarnation,
                 Host = ParseHost(identity.Address),
+                PollsDevices = identity.PollsDevices,
             };
         }
 
@@ -74,7 +76,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         }
 
         // An address shared by several nodes, such as 127.0.0.1, cannot identify a node.
-        foreach (var hostGroup in _locations.Values.Where(p => p.Status.State != AvailabilityState.AvailabilityLeft).GroupBy(p => p.Host))
+        foreach (var hostGroup in All.Where(p => p.Status.State != AvailabilityState.AvailabilityLeft).GroupBy(p => p.Host))
         {
             if (hostGroup.Take(2).ToList() is [var singleNode])
             {
@@ -82,7 +84,7 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
             }
         }
 
-        var remoteNodes = _locations.Values
+        var remoteNodes = All
             .Where(p => p.Name != localNodeName
                 && p.Status.State is not (AvailabilityState.AvailabilityLeft or AvailabilityState.AvailabilityExpectedOff))
             .ToList();
@@ -98,6 +100,11 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         if (check.HostNodeName.Length > 0)
         {
             return _byName.GetValueOrDefault(check.HostNodeName);
+        }
+
+        if (check.IsDevice)
+        {
+            return Find(DeviceNode.GetId(check.Name));
         }
 
         // Node names may omit the domain, so try each prefix of the host name.
@@ -129,17 +136,20 @@ internal sealed class ProbeLocationRegistry(string localNodeName)
         .OrderBy(p => p.NodeId, StringComparer.Ordinal);
 
     public bool CanRun(Check check, ProbeLocation location, ClockReading now) =>
-        FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs;
+        (location.PollsDevices || !check.IsDevice)
+            && (FindRejection(check, location) is not { } rejection || now.MonotonicMs >= rejection.RetryAtMonotonicMs);
 
     public IEnumerable<PlaceSeen> GetRejectedResults(Check check) =>
         GetLocationsWithRejection(check).Select(location => FindRejection(check, location)!.Result);
 
     public string GetNoLocationReason(Check check) =>
-        All.Count == 0 ? "no agent has reported yet"
+        !All.Any() ? "no agent has reported yet"
         : GetRejectedResults(check).FirstOrDefault() is { } rejected
             ? $"no agent can run this check: {rejected.Node}: {rejected.Last?.Reason}"
-        : All.Any(p => p.CanProbe && check.LocationSelector.Matches(p.Name, p.Labels))
+        : All.Any(p => p.CanProbe && (p.PollsDevices || !check.IsDevice) && check.LocationSelector.Matches(p.Name, p.Labels))
             ? $"the selected agents already run {CheckAssignmentPlanner.MaxChecksPerAgent} checks each; add agents or reduce \"locations\""
+        : All.Any(p => p.CanProbe && check.LocationSelector.Matches(p.Name, p.Labels))
+            ? "the selected agents do not support SNMP; upgrade them"
         : All.Any(p => check.LocationSelector.Matches(p.Name, p.Labels)) ? "none of the selected agents is up"
         : "no node matches the check's \"from\" setting";
 

@@ -38,7 +38,7 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
             return false;
         }
 
-        LastResult = result;
+        LastResult = Redact(result, check.Task.Kind);
         var isSlow = result.Outcome == CheckOutcome.Good && check.MaxResponseTimeMs > 0 && GetDurationMs(result) > check.MaxResponseTimeMs;
         _consecutiveFailures = isSlow
             ? _consecutiveFailures + 1
@@ -60,12 +60,15 @@ internal sealed class LocationState(ProbeLocation location, ClockReading now)
         return true;
     }
 
+    /// <summary>Returns true if the location has stopped reporting, so that the check should be reassigned.</summary>
+    public bool IsStale(Check check, ClockReading currentTime) => currentTime.MonotonicMs - _lastReportMonotonicMs > check.MaxResultAgeMs;
+
     /// <summary>
-    /// Returns true if the location has not reported for more than two probe intervals plus the timeout and a grace period. The check
-    /// should then be reassigned.
+    /// Returns a result that is safe to show to viewers. The revision of a device's check is a hash that could be used to guess its
+    /// community.
     /// </summary>
-    public bool IsStale(Check check, ClockReading currentTime) =>
-        currentTime.MonotonicMs - _lastReportMonotonicMs > (2L * check.Task.IntervalMs) + check.Task.TimeoutMs + 10_000;
+    public static CheckResult Redact(CheckResult result, CheckKind kind) =>
+        kind == CheckKind.Snmp || result.Device is not null ? new CheckResult(result) { Device = null, Revision = 0 } : result;
 
     public string GetFailureReason(Check check) => Status == PlaceSays.Slow
         ? $"response time {Quantity.Say(GetDurationMs(LastResult!) / 1000.0, "s")} exceeds the threshold of "

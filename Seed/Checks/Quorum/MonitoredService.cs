@@ -28,6 +28,36 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
     /// <summary>The version of the latest change visible to dashboards.</summary>
     public long Version { get; set; }
 
+    /// <summary>The ID of the node whose agent reads the device's metrics, or null if there is none.</summary>
+    public string? PollerId { get; private set; }
+
+    /// <summary>The reading that has not been published yet, or null if there is none.</summary>
+    public DeviceValues? PendingValues { get; set; }
+
+    /// <summary>Whether the device responds to another location but not to its poller.</summary>
+    public bool NeedsPollerFailover => LocationStates.Exists(v => v.Location.NodeId == PollerId && v.Status == PlaceSays.Bad)
+        && LocationStates.Exists(v => v.Status == PlaceSays.Good);
+
+    /// <summary>
+    /// Selects the highest-ranked location that can reach the device. The selection is otherwise kept until the locations change, because a
+    /// different poller needs two readings before it can report rates.
+    /// </summary>
+    public void SelectPoller(bool haveLocationsChanged)
+    {
+        PollerId = !Check.IsDevice ? null
+            : NeedsPollerFailover ? LocationStates.Find(v => v.Status == PlaceSays.Good)!.Location.NodeId
+            : haveLocationsChanged ? (LocationStates.Find(v => !v.IsFailing) ?? LocationStates.FirstOrDefault())?.Location.NodeId
+            : PollerId;
+    }
+
+    /// <summary>Returns the status of the device, including any pending reading, which is then cleared.</summary>
+    public DeviceStatusChanged TakeDeviceStatus()
+    {
+        var status = new DeviceStatusChanged(Check.Name, Check.Task.Target, Check.Labels, history.State, Reason) { Values = PendingValues };
+        PendingValues = null;
+        return status;
+    }
+
     /// <summary>
     /// Returns the check's state and availability as a node status, so that alerts and dashboards can handle checks and nodes uniformly.
     /// </summary>
@@ -63,7 +93,7 @@ internal sealed class MonitoredService(Check check, AvailabilityHistory history)
             Target = Check.DisplayTarget,
             Standing = ToStatus(nowMs),
             IntervalMs = Check.Task.IntervalMs,
-            Agree = Check.Quorum,
+            Agree = Check.Quorum == int.MaxValue ? LocationStates.Count : Check.Quorum,
             SlowerThanMs = Check.MaxResponseTimeMs,
             Machine = HostNode?.Name ?? "",
             Labels = { Check.Labels },

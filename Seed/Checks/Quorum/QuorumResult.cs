@@ -82,7 +82,7 @@ internal readonly record struct QuorumResult(AvailabilityState State, string Rea
         {
             { Status.MaintenanceUntilMs: > 0 } nodeInMaintenance =>
                 new(AvailabilityExpectedOff, $"node {nodeInMaintenance.Name} is in maintenance; {reason}"),
-            { IsUnavailable: true } unavailableNode =>
+            { IsUnavailable: true } unavailableNode when unavailableNode.NodeId != DeviceNode.GetId(service.Check.Name) =>
                 new(AvailabilityDown, $"node {unavailableNode.Name} is {unavailableNode.Status.State.Word()}; {reason}"),
             _ => new(AvailabilityDown, reason),
         };

@@ -80,6 +80,9 @@ internal sealed class ShardedNode : ReceiveActor
                     JoinDelay = TimeSpan.FromMilliseconds(command.Admitted.JoinAfterMs),
                 });
                 break;
+            case NodeOrder.OrderOneofCase.Device:
+                _aggregate.Tell(command.Device);
+                break;
             case NodeOrder.OrderOneofCase.Gone:
                 _aggregate.Tell(new AgentTerminated(id, command.Gone));
                 break;

@@ -63,6 +63,7 @@ internal sealed class ShardedNodeProxy : ReceiveActor, IWithTimers
                 JoinAfterMs = (int)admitted.JoinDelay.TotalMilliseconds,
             },
         }));
+        Receive<DeviceValues>(values => SendOrBuffer(new NodeOrder { Device = values }));
         Receive<AgentTerminated>(gone => SendOrBuffer(new NodeOrder { Gone = gone.Incarnation }));
         Receive<AgentDisconnected>(cutOff => SendOrBuffer(new NodeOrder { CutOff = cutOff.Incarnation }));
         Receive<JournalWritabilityChanged>(writable => SendOrBuffer(new NodeOrder { Writable = writable.IsWritable }));

@@ -15,7 +15,7 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
         .. Enum.GetValues<CheckKind>().Where(kind => kind != CheckKind.Unspecified).Select(kind => kind.Word()),
         "enabled", "every", "timeout", "from", "locations", "quorum", "slower-than", "runs-on", "labels", "min-days-valid",
         "tls-skip-verify", "name", "type", "server", "values", "match", "current-version", "text", "json", "method", "min-size", "max-size",
-        "response-headers", "status",
+        "response-headers", "status", "snmp-version", "user", "auth-protocol", "privacy-protocol",
     ];
 
     public string Name => ChecksFile.Kind;
@@ -25,7 +25,8 @@ internal sealed class ChecksKind(ConfigFileCache<Dictionary<string, HoconObject>
     public Permission WritePermission => Permission.Configure;
 
     /// <summary>Includes <c>any-chain</c>, the legacy name of <c>tls-skip-verify</c>.</summary>
-    public IEnumerable<string> DestinationKeys => ["http", "version", "tls-skip-verify", "any-chain"];
+    public IEnumerable<string> DestinationKeys =>
+        ["http", "version", "tls-skip-verify", "any-chain", "snmp", "auth-protocol", "privacy-protocol"];
 
     public IReadOnlyDictionary<string, HoconObject> GetFileEntries(ConfigSnapshot snapshot) => file.Get();
 

@@ -51,7 +51,10 @@ internal static class CheckCommands
     private static void AddAddCommand(EntryVerbs verbs)
     {
         string[] types = [.. CheckTarget.Kinds.Select(kind => kind.Key)];
-        var target = new Argument<string>("TARGET") { Description = "Target to check: a URL, HOST:PORT (TCP) or HOST (ping)" };
+        var target = new Argument<string>("TARGET")
+        {
+            Description = "Target to check: a URL, HOST:PORT (TCP), HOST (ping), or an SNMP device if community or user is set",
+        };
         var name = new Option<string?>("--name") { HelpName = "NAME", Description = "Name of the check [default: the host name]" };
         var type = new Option<string?>("--type")
         {
@@ -69,7 +72,9 @@ internal static class CheckCommands
     private static async Task<int> AddAsync(EntrySession session, string address, string? type, string? name, List<EntryChange> changes)
     {
         var (parsed, error) = type is null
-            ? CheckTarget.ParseAddress(address)
+            ? changes.Exists(change => change.Path is ["community" or "user"])
+                ? CheckTarget.Parse(CheckKind.Snmp, address)
+                : CheckTarget.ParseAddress(address)
             : CheckTarget.Parse(CheckTarget.Kinds.Single(kind => kind.Key == type).Kind, address);
         var target = parsed ?? throw new UsageError($"invalid target \"{CheckTarget.RedactInvalid(address)}\": {error}");
         var body = EntryChange.ApplyAll([EntryChange.Set(target.Kind.Word(), address), .. changes], HoconObject.Empty);

@@ -13,7 +13,7 @@ internal sealed class ConfigEntryForm : ConfigChangeForm
     private readonly List<(FormField Field, string InitialText)> _settings = [];
     private readonly FormField _name = new("name", "", "Letters, digits, '.', '-' and '_'");
     private readonly FormField _type = new("type", "http", "Left, Right or Space selects the type") { Options = ConfigKind.CheckTypes };
-    private readonly FormField _target = new("target", "", "URL for http, HOST:PORT for tcp and tls, HOST for dns and ping");
+    private readonly FormField _target = new("target", "", "URL for http, HOST:PORT for tcp and tls, HOST for dns, ping and snmp");
     private readonly FormField _other = new("other keys", "", "Any other settings in HOCON: labels.team = web");
 
     /// <param name="item">The entry to edit, or null to add a check.</param>
@@ -22,10 +22,16 @@ internal sealed class ConfigEntryForm : ConfigChangeForm
         _kind = kind;
         _item = item;
         var body = item is null ? HoconObject.Empty : ConfigValueText.GetEffectiveBody(item);
-        foreach (var key in body.Fields.Select(f => f.Key).Union(kind.CommonKeys.Select(k => k.Key)))
+        string[] snmpKeys = item is null || body.TryGet(ConfigKind.SnmpType, out _) ? [.. ConfigKind.SnmpKeys.Select(k => k.Key)] : [];
+        foreach (var key in body.Fields.Select(f => f.Key).Union(snmpKeys).Union(kind.CommonKeys.Select(k => k.Key)))
         {
             var text = ConfigValueText.Format(body.Find([key]));
-            _settings.Add((new FormField(key, text, GetHint(key)), text));
+            var field = new FormField(key, text, GetHint(key))
+            {
+                IsMasked = ConfigKind.IsSecret(key),
+                IsApplicable = () => item is not null || !snmpKeys.Contains(key) || _type.Text == ConfigKind.SnmpType,
+            };
+            _settings.Add((field, text));
         }
 
         FormField[] identity = item is null ? [_name, _type, _target] : [];
@@ -40,9 +46,10 @@ internal sealed class ConfigEntryForm : ConfigChangeForm
 
     public override IReadOnlyList<FormAction> Actions { get; }
 
-    private IEnumerable<FormField> ChangedFields => _settings.Where(s => s.Field.Text != s.InitialText).Select(s => s.Field);
+    private IEnumerable<FormField> ChangedFields =>
+        _settings.Where(s => s.Field.Text != s.InitialText && s.Field.IsApplicable()).Select(s => s.Field);
 
-    private string GetHint(string key) => _kind.CommonKeys.FirstOrDefault(k => k.Key == key).Hint ?? key switch
+    private string GetHint(string key) => _kind.CommonKeys.Concat(ConfigKind.SnmpKeys).FirstOrDefault(k => k.Key == key).Hint ?? key switch
     {
         "above" or "below" => "Threshold, such as 90%, 50MB or 16",
         "clear" => "Recovery threshold. The default moves with the threshold",

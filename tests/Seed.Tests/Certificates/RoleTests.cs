@@ -35,6 +35,16 @@ public sealed class RoleTests : TrustTestBase
     }
 
     [Fact]
+    public async Task An_agent_that_joined_with_the_id_of_a_device_cannot_send_its_samples()
+    {
+        var id = DeviceNode.GetId("switch-1");
+        var agent = await Seed.JoinAndStartPeerAsync("web-1", id, PeerRoles.Agent);
+        var refused = await agent.ActorSelection(Seed.GetActorPath($"nodes/{id}"))
+            .Ask<QueryRefused>(new LiveSample { NodeId = id }, Timeout);
+        Assert.Equal(QueryRefusal.NotAuthorized, refused.Reason);
+    }
+
+    [Fact]
     public async Task Rejects_a_hello_whose_name_or_node_id_does_not_match_the_certificate()
     {
         var agent = await Seed.JoinAndStartPeerAsync("web-1", "id-1", PeerRoles.Agent);

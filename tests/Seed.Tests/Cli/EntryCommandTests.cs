@@ -30,6 +30,19 @@ public sealed class EntryCommandTests : UnifiedCliTestBase
         Assert.Empty(await RunSuccessfullyAsync("check", "list", "--json"));
     }
 
+    [Fact]
+    public async Task A_community_adds_a_device_and_is_never_shown_or_sent_to_another_address()
+    {
+        await RunSuccessfullyAsync("check", "add", "switch.example", "community=0123456");
+        var shown = await RunSuccessfullyAsync("check", "show", "switch.example");
+        Assert.Matches("(?s)snmp switch.example:161.*<secret>", shown);
+        Assert.DoesNotContain("123456", shown, StringComparison.Ordinal);
+
+        var (code, _, error) = await RunAsync("check", "edit", "switch.example", "snmp=other.example");
+        Assert.NotEqual(ExitCodes.Success, code);
+        Assert.Contains("snmp has changed", error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("check add shop.example/cart", "must start with https://")]
     [InlineData("check add https://shop.example/ every=often", "every")]

@@ -18,6 +18,11 @@ public sealed class NodeUsageTests
             [CreatePoint(9, 3_000_000_000), CreatePoint(10, 3_000_000_030), CreatePoint(11, 5)], 10 * HourMs, 12 * HourMs));
 
     [Fact]
+    public void Uses_the_rates_for_the_hour_in_which_the_total_of_a_device_decreases() =>
+        Assert.Equal(3_600, NodeUsage.CalculateIncrease(
+            [CreatePoint(9, 9e12), CreatePoint(10, 4e12)], 10 * HourMs, 11 * HourMs, restartsAtZero: false));
+
+    [Fact]
     public void Includes_growth_during_a_gap_in_readings() =>
         Assert.Equal(900, NodeUsage.CalculateIncrease(
             [CreatePoint(9, 100), CreatePoint(10, 200), CreatePoint(40, 1_000)], 10 * HourMs, 48 * HourMs));

@@ -129,6 +129,21 @@ public sealed class ConfigFormTests : ViewTestBase
     }
 
     [Theory]
+    [InlineData("snmp", "snmp = sw, community = \"[secret\"")]
+    [InlineData("ping", "ping = sw")]
+    public void Only_a_device_has_credentials(string type, string expected)
+    {
+        Type("7N");
+        Set("name", "switch-1");
+        Set("target", "sw");
+        Set("community", "[secret");
+        Set("type", type);
+        var community = _state.Form!.Fields.Single(f => f.Label == "community");
+        Assert.Equal((true, type == "snmp"), (community.IsMasked, community.IsApplicable()));
+        AssertBody(expected, Run<PutConfig>("Save", new ConfigResult()));
+    }
+
+    [Theory]
     [InlineData("""{"v":{"a.b":["!nfs*","null",1.5,"","${x}"],"n":null}}""")]
     [InlineData("""{"v":[{"rules":"filesystem-*","same":["node"]}]}""")]
     public void Lists_and_objects_survive_formatting_and_parsing(string json)

@@ -56,7 +56,25 @@ const FORMS = {
     ],
     advanced: [{ path: 'text', label: 'Text before the version' }, { path: 'json.path', label: 'JSON path', placeholder: 'tag_name' }],
   },
+  snmp: {
+    fields: [
+      { path: 'snmp', label: 'Device address', placeholder: '192.0.2.1 or switch.example:161', required: true },
+      { path: 'snmp-version', label: 'SNMP version', type: 'select', options: [['2c', 'v2c'], ['3', 'v3'], ['1', 'v1']] },
+      { path: 'community', label: 'Community', type: 'secret', required: true },
+      { path: 'user', label: 'User', required: true },
+      {
+        path: 'auth-protocol', label: 'Authentication protocol', type: 'select',
+        options: [['', 'Default (SHA-1)'], ['md5', 'MD5'], ['sha1', 'SHA-1'], ['sha256', 'SHA-256'], ['sha384', 'SHA-384'],
+          ['sha512', 'SHA-512']],
+      },
+      { path: 'auth-password', label: 'Authentication password', type: 'secret' },
+      { path: 'privacy-password', label: 'Privacy password', type: 'secret', hint: 'Enables AES-128 encryption' },
+    ],
+  },
 };
+
+/** @type {Record<string, string>} The defaults that differ for SNMP checks. */
+const SNMP_PLACEHOLDERS = { every: '30s', timeout: '10s', quorum: 'All locations' };
 
 /** @type {FieldSpec} */
 const INTERVAL_FIELD = { path: 'every', label: 'Interval', placeholder: '10s' };
@@ -102,21 +120,44 @@ function isLabelSelector(from) {
 }
 
 /**
+ * Shows only the credential fields of the selected SNMP version.
+ * @param {HTMLElement} section
+ */
+function bindSnmpVersion(section) {
+  const version = /** @type {HTMLSelectElement} */ (find('[name="snmp-version"]', section));
+  const update = () => FORMS.snmp.fields.slice(2).forEach(({ path }) => {
+    const field = /** @type {HTMLElement} */ (find(`[name="${path}"]`, section).parentElement);
+    field.hidden = (path === 'community') === (version.value === '3');
+  });
+  version.addEventListener('change', update);
+  update();
+}
+
+/**
  * Opens the dialog that adds or edits a check.
  * @param {ConfigEntry} [entry]
  * @returns {Promise<ConfigEntry | null>} The saved entry.
  */
 export function openCheckEditor(entry) {
-  const values = entry?.body ?? {};
+  const values = { ...entry?.body.user !== undefined && { 'snmp-version': '3' }, ...entry?.body };
   const initialKind = Object.keys(FORMS).find(kind => values[kind] !== undefined) ?? 'http';
-  const kindSelect = h('select', {}, Object.entries(KINDS).map(([kind, label]) =>
+  const kindSelect = h('select', { name: 'check-type' }, Object.entries(KINDS).map(([kind, label]) =>
     h('option', { value: kind, selected: kind === initialKind }, label)));
   const sections = Object.entries(FORMS).map(([kind, { fields, advanced = [] }]) => ({
     kind,
     main: h('div', { class: 'stack' }, renderFields(fields, values)),
     advanced: h('div', { class: 'contents' }, renderFields(advanced, values)),
   }));
-  const showKind = () => sections.forEach(({ kind, main, advanced }) => main.hidden = advanced.hidden = kind !== kindSelect.value);
+  sections.filter(({ kind }) => kind === 'snmp').forEach(({ main }) => bindSnmpVersion(main));
+  const intervalField = renderField(INTERVAL_FIELD, values);
+  const advancedFields = h('div', { class: 'contents' }, renderFields(COMMON_ADVANCED_FIELDS, values));
+  const showKind = () => {
+    sections.forEach(({ kind, main, advanced }) => main.hidden = advanced.hidden = kind !== kindSelect.value);
+    for (const spec of [INTERVAL_FIELD, ...COMMON_ADVANCED_FIELDS].filter(({ path }) => path in SNMP_PLACEHOLDERS)) {
+      find(`[name="${spec.path}"]`, spec === INTERVAL_FIELD ? intervalField : advancedFields)
+        .setAttribute('placeholder', kindSelect.value === 'snmp' ? SNMP_PLACEHOLDERS[spec.path] : spec.placeholder ?? '');
+    }
+  };
   kindSelect.addEventListener('change', showKind);
   showKind();
 
@@ -143,10 +184,10 @@ export function openCheckEditor(entry) {
       h('label', { class: 'field' }, 'Type', kindSelect),
       ...sections.map(section => section.main),
       h('div', { class: 'fields' },
-        renderField(INTERVAL_FIELD, values),
+        intervalField,
         renderSelectorField('node', FROM_FIELD, { from }, ['all'])),
       h('details', {}, h('summary', {}, 'Advanced options'),
-        h('div', { class: 'halves' }, sections.map(section => section.advanced), renderFields(COMMON_ADVANCED_FIELDS, values))),
+        h('div', { class: 'halves' }, sections.map(section => section.advanced), advancedFields)),
     ],
     transform(body) {
       if (Array.isArray(body.from) && body.from.length > 0 && body.from.every(term => String(term).includes('='))) {

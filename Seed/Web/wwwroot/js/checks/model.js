@@ -29,6 +29,7 @@
 /** @type {Record<string, string>} The display names of the check types, keyed by config key. */
 export const KINDS = {
   http: 'HTTP', tcp: 'TCP', tls: 'TLS', dns: 'DNS', ping: 'Ping', process: 'Process', command: 'Command', version: 'Version',
+  snmp: 'SNMP device',
 };
 
 /** Ordered from most to least severe. */

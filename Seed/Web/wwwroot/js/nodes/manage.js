@@ -68,7 +68,8 @@ export async function openRemoveNodeDialog(name) {
     title: `Remove ${name}?`,
     content: [
       h('p', {}, 'This deletes the node and its history and revokes its certificate. This action cannot be undone.'),
-      isReporting(node.state) && h('p', { class: 'notice warn' }, 'The agent is still connected. Stop it on the node first.'),
+      isReporting(node.state) && h('p', { class: 'notice warn' },
+        'The node is still monitored. Stop its agent first, or remove its check if it is a device.'),
       renderField({ path: 'confirmation', label: `Type ${name} to confirm` }),
     ],
     submitLabel: 'Remove node',

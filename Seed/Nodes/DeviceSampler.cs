@@ -1,0 +1,115 @@
+using ClusterMonitor.Seed.Metrics;
+
+namespace ClusterMonitor.Seed.Nodes;
+
+/// <summary>
+/// Produces one sample per second for a device by repeating its latest reading, as an agent does for its slow collectors. Charts, rules and
+/// rollups can then treat a device like any other node. Must only be used from within <see cref="NodeAggregate"/>.
+/// </summary>
+internal sealed class DeviceSampler(
+    string nodeId, NodeStore store, AgentProtocolHandler publisher, TimeProvider clock, ITimerScheduler timers, ILoggingAdapter log)
+{
+    private const long SampleIntervalMs = 1000;
+
+    /// <summary>The same as for an agent. The samples of an incomplete block are lost if the seed stops.</summary>
+    private const int SamplesPerBlock = 10;
+
+    /// <summary>Separate from the node's live tail, which keeps each sample until its block has been committed.</summary>
+    private readonly LiveSampleTail _unsealed = new();
+
+    private ByteString? _compressedSchema;
+    private MetricSchema? _schema;
+    private long[]? _values;
+    private long _expiresMs;
+    private long _lastSampleMs;
+
+    private long NowMs => clock.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public void Update(DeviceValues update)
+    {
+        var reading = update.Reading;
+        if (!reading.Schema.Equals(_compressedSchema))
+        {
+            _compressedSchema = reading.Schema;
+            _schema = RegisterSchema(reading.Schema);
+        }
+
+        if (_schema?.Count != reading.Values.Count || update.ExpiresMs <= NowMs)
+        {
+            Stop();
+            return;
+        }
+
+        _values = [.. reading.Values];
+        _expiresMs = update.ExpiresMs;
+        TakeSample();
+    }
+
+    public void TakeSample()
+    {
+        if (_values is null || _schema is null)
+        {
+            return;
+        }
+
+        var nowMs = NowMs;
+        var timeMs = nowMs - (nowMs % SampleIntervalMs);
+        var isExpired = nowMs >= _expiresMs;
+        timers.StartSingleTimer(nameof(SampleDue), default(SampleDue), TimeSpan.FromMilliseconds(timeMs + SampleIntervalMs - nowMs));
+        if (timeMs == _lastSampleMs)
+        {
+            return;
+        }
+
+        // The device may still be up when its reading expires. A final sample without values keeps pending alerts from firing.
+        var values = isExpired ? [.. _values.Select(_ => MetricValue.Missing)] : _values;
+        _lastSampleMs = timeMs;
+        _unsealed.Add(new LiveSampleEntry(DeviceNode.Incarnation, _schema, new Sample(timeMs, values, [])));
+        publisher.PublishSample(
+            new LiveSample { Incarnation = DeviceNode.Incarnation, SchemaHash = _schema.Hash, TimeMs = timeMs, Values = { values } },
+            ActorRefs.Nobody);
+        if (isExpired)
+        {
+            Stop();
+        }
+        else if (_unsealed.Entries.Count >= SamplesPerBlock)
+        {
+            SealBlock();
+        }
+    }
+
+    /// <summary>Stores the remaining samples and stops sampling until the next reading.</summary>
+    public void Stop()
+    {
+        timers.Cancel(nameof(SampleDue));
+        _values = null;
+
+        // The store discards a schema that is not used for a long time, so register it again with the next reading.
+        _compressedSchema = null;
+        SealBlock();
+    }
+
+    private MetricSchema? RegisterSchema(ByteString compressed)
+    {
+        try
+        {
+            var announced = CompressedSchema.Decode(compressed);
+            store.AddSchema(announced);
+            return store.Schemas.Find(announced.Hash);
+        }
+        catch (InvalidDataException e)
+        {
+            log.Warning("Ignoring an invalid reading of device {Node}: {Error}", store.Name, e.Message);
+            return null;
+        }
+    }
+
+    private void SealBlock()
+    {
+        store.StoreTailBlocks(_unsealed.SealIntoBlocks(nodeId, DeviceNode.Incarnation));
+        _unsealed.RemoveIncarnation(DeviceNode.Incarnation);
+    }
+
+    /// <summary>The timer message that triggers the next sample.</summary>
+    internal readonly record struct SampleDue;
+}

@@ -1,0 +1,129 @@
+using ClusterMonitor.Seed.Checks.Definitions;
+
+namespace ClusterMonitor.Seed.Tests.Checks;
+
+public sealed class DeviceCheckTests
+{
+    private const string Device = "shop { snmp = \"192.0.2.1\", community = hunter2 }";
+
+    [Fact]
+    public void Uses_version_2c_and_port_161_by_default()
+    {
+        var check = Read(Device);
+        Assert.Equal(("192.0.2.1:161", 30_000, 10_000, 3), (check.Task.Target, check.Task.IntervalMs, check.Task.TimeoutMs, check.Quorum));
+        Assert.Equal(new SnmpOptions { Version = "2c", Community = "hunter2" }, check.Task.Snmp);
+    }
+
+    [Fact]
+    public void A_user_selects_version_3() => Assert.Equal(
+        new SnmpOptions
+        {
+            Version = "3",
+            User = "monitor",
+            AuthProtocol = "sha256",
+            AuthPassword = "password-1",
+            PrivacyProtocol = "aes128",
+            PrivacyPassword = "password-2",
+        },
+        Read("a { snmp = sw, user = monitor, auth-protocol = sha256, auth-password = password-1, privacy-password = password-2 }")
+            .Task.Snmp);
+
+    [Theory]
+    [InlineData("", "missing credentials")]
+    [InlineData("comunity = hunter2", "unknown key \"a.comunity\"")]
+    [InlineData("community = hunter2, snmp-version = 2", "one of 1, 2c, 3")]
+    [InlineData("community = hunter2, user = monitor", "a.community is not used by SNMPv3")]
+    [InlineData("community = hunter2, auth-password = hunter222", "a.auth-password requires SNMPv3")]
+    [InlineData("snmp-version = 3", "missing key \"a.user\"")]
+    [InlineData("user = monitor, auth-password = hunter2", "a.auth-password must be 8 to 255 characters")]
+    [InlineData("user = monitor, privacy-password = hunter222", "requires \"auth-password\"")]
+    [InlineData("user = monitor, auth-protocol = md5", "requires \"auth-password\"")]
+    [InlineData("community = hunter2, labels { \" a\" = c }", "must be valid node labels")]
+    public void Rejects_invalid_options_without_showing_secrets(string options, string expected)
+    {
+        var error = Assert.Throws<HoconException>(() => Read($"a {{ snmp = sw\n{options} }}"));
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Assigns_only_agents_that_support_snmp()
+    {
+        var scenario = new ChecksScenario(Device).SetNodeState("old", AvailabilityUp, pollsDevices: false);
+        Assert.Empty(scenario.Engine.GetAssignments([])["id-old"].Tasks);
+        Assert.Equal("the selected agents do not support SNMP; upgrade them", scenario.Shop.Reason);
+
+        Assert.Equal(["new"], scenario.SetNodeState("new", AvailabilityUp).Locations);
+    }
+
+    [Fact]
+    public void Does_not_assign_checks_to_devices()
+    {
+        var scenario = new ChecksScenario("shop = \"192.0.2.1\"", "a");
+        scenario.Engine.Apply(new NodeStatusChanged(
+            DeviceNode.GetId("switch"), new NodeIdentity { Name = "switch" }, new NodeStanding { State = AvailabilityUp }));
+        Assert.Equal(["a"], scenario.Advance().Locations);
+    }
+
+    [Fact]
+    public void Fails_over_when_the_polling_agent_is_unreachable()
+    {
+        var scenario = new ChecksScenario(Device, "a", "b", "c").ProbeSuccessfully();
+        var first = GetPoller(scenario);
+        scenario.SetNodeState(first, AvailabilityUnreachable);
+        Assert.NotEqual(first, GetPoller(scenario));
+        Assert.Equal(AvailabilityUp, scenario.State);
+    }
+
+    [Fact]
+    public void Fails_over_and_stays_there_when_only_the_poller_cannot_reach_the_device()
+    {
+        var scenario = new ChecksScenario(Device, "a", "b", "c").ProbeSuccessfully();
+        var first = GetPoller(scenario);
+        Assert.Equal(first, GetPoller(scenario.Probe(node => node == first ? "timed out" : null)));
+
+        var second = GetPoller(scenario.Probe(node => node == first ? "timed out" : null));
+        Assert.NotEqual(first, second);
+        Assert.Equal(AvailabilityUp, scenario.State);
+        Assert.Equal(second, GetPoller(scenario.ProbeSuccessfully(2).SetNodeState("c", AvailabilityUp)));
+    }
+
+    [Fact]
+    public void Keeps_the_poller_while_the_device_is_down()
+    {
+        var scenario = new ChecksScenario(Device, "a", "b", "c").ProbeSuccessfully();
+        var first = GetPoller(scenario);
+        scenario.Probe(_ => "timed out").Probe(_ => "timed out");
+        Assert.Equal((AvailabilityDown, first), (scenario.State, GetPoller(scenario)));
+    }
+
+    [Fact]
+    public void Accepts_readings_only_from_the_poller_and_hides_them_from_viewers()
+    {
+        var scenario = new ChecksScenario(Device, "a", "b", "c", "d");
+        var poller = GetPoller(scenario);
+        foreach (var other in ((string[])["a", "b", "c", "d"]).Where(name => name != poller))
+        {
+            ReportReading(other);
+            Assert.Null(scenario.Shop.TakeDeviceStatus().Values);
+        }
+
+        ReportReading(poller);
+        Assert.Equal([7], scenario.Shop.TakeDeviceStatus().Values!.Reading.Values);
+        var info = scenario.Engine.GetServiceInfo(scenario.Shop, scenario.Now.WallMs, includeHistory: true);
+        Assert.All(info.Places, place => Assert.Equal((null, 0UL), (place.Last.Device, place.Last.Revision)));
+        Assert.DoesNotContain("hunter2", info.ToString(), StringComparison.Ordinal);
+
+        void ReportReading(string node)
+        {
+            var report = ChecksScenario.CreateReport("id-" + node, scenario.Shop.Check.Task, 1, CheckOutcome.Good, "", 1, 1);
+            report.Results[0].Device = new DeviceReading { Values = { 7 } };
+            scenario.Engine.Apply(report, scenario.Now);
+        }
+    }
+
+    private static Check Read(string text) => Assert.Single(CheckReader.Read(HoconReader.Read(text, "checks.conf")));
+
+    private static string GetPoller(ChecksScenario scenario) =>
+        Assert.Single(scenario.Engine.GetAssignments([]), agent => agent.Value.Tasks.Any(task => task.Poll)).Key["id-".Length..];
+}
